@@ -1,7 +1,6 @@
 /** Applies the `SearchHooks` of a model to the result of its search. */
 import { recoverLimit } from '../core/halt.ts'
-import { invariant } from '../core/invariant.ts'
-import { initialStateOf, simulation } from './interpreter/simulation.ts'
+import { replayStates, simulation } from './interpreter/simulation.ts'
 import type { Program } from './language/program.ts'
 import type { FinalVerdict, SearchHooks } from './language/search-hooks.ts'
 import type { StateObject } from './language/state.ts'
@@ -75,14 +74,6 @@ function withVerdicts(
 
 function replayTrace(program: Program, trace: Trace): StateObject[] {
   const interpreter = simulation(program)
-  let state = initialStateOf(interpreter, trace.initial)
-  invariant(state !== null, 'a counterexample starts in an initial state')
-  const states = [interpreter.view(state)]
-  for (const step of trace.steps) {
-    const taken = interpreter.take(state, step)
-    invariant('after' in taken, 'every step of a counterexample is enabled')
-    state = taken.after
-    states.push(interpreter.view(state))
-  }
-  return states
+  const { initial, transitions } = replayStates(interpreter, trace)
+  return [initial, ...transitions.map(({ after }) => after)].map(interpreter.view)
 }

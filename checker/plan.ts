@@ -251,6 +251,7 @@ function explainSingleThread(
   const { walks = 0, maxStates, maxViolations = 1 } = options
   const conflict = findWorkersConflict({ strategy })
   if (conflict !== false) return conflict
+  if (strategy === 'bfs' && program.filteredInboxes.length > 0) return 'a search that discards obsolete messages uses one thread'
   if (strategy === 'bfs')
     return reduction.kind !== 'none' && reduction.view !== undefined && `a search with ${reduction.view.name} uses one thread`
   if (!hasWalkThreads) return 'only the command line runs random walks in parallel'

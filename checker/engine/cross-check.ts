@@ -65,7 +65,10 @@ export class CrossCheck {
   }
 
   #successorsOf(id: number): Int32Array[] {
-    return this.#space.machine.successors.evaluate(this.#space.peek(id).slice())
+    const { successors, obsolete } = this.#space.machine
+    const states = successors.evaluate(this.#space.peek(id).slice())
+    for (const state of states) obsolete?.discard(state)
+    return states
   }
 
   #isVisited(state: Int32Array): boolean {

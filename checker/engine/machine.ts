@@ -16,12 +16,13 @@ import { Probes } from '../memo/projections.ts'
 import { createSemanticsCheck } from '../memo/semantics-check.ts'
 import type { DirectAccess } from '../memo/state-access.ts'
 import { Tiers } from '../memo/tiers.ts'
-import { Tracker } from '../memo/tracking.ts'
+import { type RecordedEffect, Tracker } from '../memo/tracking.ts'
 import type { Trie } from '../memo/trie.ts'
 import { defaultSettings, type EngineSettings } from '../settings.ts'
 import { ActionTable } from './action-table.ts'
 import { type ExpandedShape, expandSets } from './elements.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
+import { ObsoleteMessages } from './obsolete-messages.ts'
 import { SlotValues } from './slot-values.ts'
 import { splitArrays } from './split-arrays.ts'
 import { Successors } from './successors.ts'
@@ -45,6 +46,8 @@ export class Machine {
   readonly evaluator: DirectEvaluator | null
   readonly actions: ActionTable
   readonly successors: Successors
+  /** `null` if no network discards messages. `successors` and `actions` do not apply it. */
+  readonly obsolete: ObsoleteMessages | null
   /** Whether results may be cached. */
   readonly memoizes: boolean
   readonly #lookups: Lookup[] = []
@@ -85,6 +88,7 @@ export class Machine {
     this.evaluator = given.direct?.(this.values) ?? null
     this.actions = new ActionTable(this, memoize)
     this.successors = new Successors(this, this.actions, (trie) => this.lookup(trie))
+    this.obsolete = given.filteredInboxes.length > 0 ? new ObsoleteMessages(this) : null
   }
 
   /** A new state object for one call of a model function. */
@@ -122,6 +126,16 @@ export class Machine {
       return isAccepted
     }
     return new Combinations({ values, accepts, ...(reserve !== undefined && { reserve }) })
+  }
+
+  /** Returns the state after an effect of an action instance. */
+  applyEffect(instance: number, { writes, operations }: Pick<RecordedEffect, 'writes' | 'operations'>, state: Int32Array): Int32Array {
+    const after = state.slice()
+    for (const [slot, value] of writes) after[slot] = value
+    for (const [slot, operation] of operations) after[slot] = this.actions.apply(slot, operation, after[slot] as number, instance)
+    this.obsolete?.discard(after)
+    this.adapt()
+    return after
   }
 
   /** Decodes a state into the values of the model's slots, by slot name. */

@@ -46,7 +46,7 @@ export class Space {
   readonly boundary: Boundary | null
   readonly #enabledMask: Int32Array
   #current = outside
-  /** Called for each transition while its successor is in `#next`. Set only during `instanceBetween`. */
+  /** Called for each transition while its successor is in `#next`. Set only during `visitSteps`. */
   #onTransition: ((instance: number) => void) | null = null
 
   constructor(machine: Machine, reserve: (bytes: number) => void) {
@@ -120,19 +120,25 @@ export class Space {
   instanceBetween(parent: number, child: number): number {
     const target = this.peek(child).slice()
     let found = -1
-    this.load(parent)
+    this.visitSteps(parent, (instance, after) => {
+      if (found < 0 && after.every((value, slot) => value === target[slot])) found = instance
+    })
+    invariant(found >= 0, 'a state is among the successors of its parent')
+    return found
+  }
+
+  /** Makes a state the current one, and calls `visit` at least once for each of its steps. `after` is valid only during the call. */
+  visitSteps(id: number, visit: (instance: number, after: Int32Array) => void): void {
+    this.load(id)
     this.#onTransition = (instance) => {
-      if (found >= 0) return
       this.table.layout.unpack(this.#next, this.#scratch)
-      if (this.#scratch.every((value, slot) => value === target[slot])) found = instance
+      visit(instance, this.#scratch)
     }
     try {
       this.revisit()
     } finally {
       this.#onTransition = null
     }
-    invariant(found >= 0, 'a state is among the successors of its parent')
-    return found
   }
 
   /**
@@ -263,7 +269,7 @@ export class Space {
       if (failure >= 0) this.failed.push({ at: found, failure })
       if (this.#onTransition !== null) this.#onTransition(instance)
       this.instances[found] = instance
-      this.successors[found++] = this.#addSuccessor()
+      this.successors[found++] = this.#onTransition === null ? this.#addSuccessor() : outside
     }
     return found
   }
@@ -304,7 +310,18 @@ export class Space {
       if (value > mask) return -1
       next[word] = ((next[word] as number) & ~(mask << shift)) | (value << shift)
     }
+    if (this.machine.obsolete !== null && !this.#discardObsolete()) return -1
     return this.machine.values.fresh && this.table.hasRoom?.() === false ? -1 : at
+  }
+
+  /** Removes the obsolete messages from `#next`. Returns false if a value needs more bits. */
+  #discardObsolete(): boolean {
+    const { layout } = this.table
+    layout.unpack(this.#next, this.#scratch)
+    if (!this.machine.obsolete?.discard(this.#scratch)) return true
+    if (!layout.canPack(this.#scratch)) return false
+    layout.pack(this.#scratch, this.#next)
+    return true
   }
 
   #addSuccessor(): number {

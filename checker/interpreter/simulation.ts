@@ -7,6 +7,7 @@ import { isPlainContainer } from '../../core/canonical-key.ts'
 import { uniqBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { invariant } from '../../core/invariant.ts'
 import { canonicalKey, type Json, plain, type Reveal, revealed, sameJson } from '../../core/json.ts'
 import { checkEffectResult, type ProgramAction, requireBoolean, requireList } from '../language/actions.ts'
 import { type ArgumentBinding, bindArgument, type CellPath, resolveArgument, sortKeys } from '../language/arguments.ts'
@@ -23,7 +24,7 @@ import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
 import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
 import { type Judgement, type LivenessProperty, requireJudgement, violationMessage } from '../language/properties.ts'
 import type { FlatSlot, StateObject } from '../language/state.ts'
-import type { PropertyKind, TraceStep } from '../language/trace.ts'
+import type { PropertyKind, Trace, TraceStep } from '../language/trace.ts'
 import { View } from '../language/view.ts'
 import { isEncoded } from '../values/cell-codec.ts'
 
@@ -247,11 +248,21 @@ export function simulation(program: Program): Simulation {
     const offered = withChoices(chosen, 0, effect, reveal)?.map((element, i) => plain(element, `choose(...)[${i}]`, reveal))
     return offered === undefined ? { after, effects } : { offered: uniqBy(offered, (element) => canonicalKey(element)) }
   }
+  const discardObsolete = (outcome: Pick<Transition, 'after' | 'effects'>): typeof outcome => {
+    let { after, effects } = outcome
+    for (const { network, slot, isObsolete } of program.filteredInboxes) {
+      const envelopes = after[slot] as readonly Json[]
+      const obsolete = envelopes.filter((envelope) => look(outcome.after, `obsolete of ${network}`, (s) => isObsolete(s, envelope)))
+      after = after.with(slot, plain(envelopes.filter((envelope) => !obsolete.includes(envelope))))
+      effects = [...effects, ...obsolete.map((argument): Effect => ({ kind: 'operate', slot, operation: 'discard', argument }))]
+    }
+    return { after, effects }
+  }
   /** Returns one transition for each sequence of choices that the effect can make after `chosen`. */
   const outcomes = (at: State, action: ProgramAction, args: Arguments, process: number | null, chosen: readonly Json[]): Transition[] => {
     const outcome = call(`action ${action.name}`, () => runEffect(at, action, args, chosen), isSameOutcome)
     if ('offered' in outcome) return outcome.offered.flatMap((element) => outcomes(at, action, args, process, [...chosen, element]))
-    const { after, effects } = outcome
+    const { after, effects } = discardObsolete(outcome)
     const writes = after.flatMap<Effect>((value, slot) =>
       slots[slot]?.slot.kind === 'cell' && !sameJson(at[slot], value)
         ? [{ kind: 'write', slot, before: at[slot] as Json, after: value }]
@@ -351,6 +362,22 @@ export function simulation(program: Program): Simulation {
     inside: (at) => look(at, 'boundary', (s) => program.boundary?.(s) ?? true) === true,
     record: (at) => Object.fromEntries(slots.map(({ name }, slot) => [name, at[slot] as Json])),
   }
+}
+
+/** Replays a trace that a search of the same program has produced. */
+export function replayStates(
+  interpreter: Simulation,
+  trace: Trace,
+): { readonly initial: State; readonly transitions: readonly Transition[] } {
+  const initial = initialStateOf(interpreter, trace.initial)
+  invariant(initial !== null, 'a counterexample starts in an initial state')
+  const transitions: Transition[] = []
+  for (const step of trace.steps) {
+    const taken = interpreter.take(transitions.at(-1)?.after ?? initial, step)
+    invariant('after' in taken, 'every step of a counterexample is enabled')
+    transitions.push(taken)
+  }
+  return { initial, transitions }
 }
 
 /** Returns the initial state with these values by slot name, or `null` if there is none. Does not enumerate the initial states. */

@@ -171,12 +171,9 @@ function listSuccessors(machine: Machine, state: Int32Array): { readonly instanc
   const successors: { instance: number; after: Int32Array }[] = []
   const addSuccessorsOf = (candidate: number): void => {
     if (!actions.isEnabled(candidate, state, [])) return
-    actions.eachOutcome(candidate, state, [], (instance, { writes, operations }) => {
-      const after = state.slice()
-      for (const [slot, value] of writes) after[slot] = value
-      for (const [slot, operation] of operations) after[slot] = actions.apply(slot, operation, after[slot] as number, instance)
-      successors.push({ instance, after })
-    })
+    actions.eachOutcome(candidate, state, [], (instance, effect) =>
+      successors.push({ instance, after: machine.applyEffect(instance, effect, state) }),
+    )
   }
   for (const member of actions.groups.flat())
     ignoreUserError(() => {

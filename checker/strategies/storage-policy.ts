@@ -135,7 +135,7 @@ export class StoragePolicy {
   /** Moves the states into a WebAssembly set and returns its expander, or `null` if WebAssembly cannot handle this search. */
   #compile(): WasmExpander | null {
     const { space, judge, done, journal, limits } = this.#search
-    if (!space.machine.memoizes) return null
+    if (!space.machine.memoizes || space.machine.obsolete !== null) return null
     const compiled = new WasmExpander({
       space,
       judge,

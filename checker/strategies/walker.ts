@@ -66,7 +66,7 @@ export class PathWalker {
       const outcome = actions.outcomeOrChoices(instance, state)
       if (!('writes' in outcome)) return findInRandomOrder(outcome, random, tryEffect)
       const action = actions.instances[instance]?.action as number
-      const step = { findInstance: () => instance, action, after: this.#apply(instance, outcome, state) }
+      const step = { findInstance: () => instance, action, after: this.machine.applyEffect(instance, outcome, state) }
       return accept(step) ? step : null
     }
     const tryInstance = (instance: number): SimulatedStep | null => (actions.isEnabled(instance, state, null) ? tryEffect(instance) : null)
@@ -75,7 +75,7 @@ export class PathWalker {
       if (emitted === null) return findInRandomOrder(actions.instancesOf([member], state, null), random, tryInstance)
       if (emitted.length === 0) return null
       return findInRandomOrder([...emitted.keys()], random, (index) => {
-        const after = this.#apply(-1, { writes: emitted[index] as SlotWrites, operations: [] }, state)
+        const after = this.machine.applyEffect(-1, { writes: emitted[index] as SlotWrites, operations: [] }, state)
         const step = { findInstance: () => this.#listInstances(member, state)[index] as number, action: actions.actionOf(member), after }
         return accept(step) ? step : null
       })
@@ -121,14 +121,6 @@ export class PathWalker {
     for (const instance of actions.instancesOf([member], state, null))
       if (actions.isEnabled(instance, state, null)) actions.eachOutcome(instance, state, null, (chosen) => found.push(chosen))
     return found
-  }
-
-  #apply(instance: number, { writes, operations }: Pick<RecordedEffect, 'writes' | 'operations'>, state: Int32Array): Int32Array {
-    const after = state.slice()
-    for (const [slot, value] of writes) after[slot] = value
-    for (const [slot, operation] of operations) after[slot] = this.machine.actions.apply(slot, operation, after[slot] as number, instance)
-    this.machine.adapt()
-    return after
   }
 }
 

@@ -8,6 +8,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync } from
 import { dirname, join, resolve } from 'node:path'
 import { memoryUsage } from 'node:process'
 import type { Program } from '../../checker/index.ts'
+import { selectConstants } from '../../checker/language/program.ts'
 import { planCheckpoints } from '../../checker/plan.ts'
 import { type Checkpoint, type Journal, semanticsVersion } from '../../checker/search/checkpoint.ts'
 import { statesMax } from '../../checker/store/fingerprint-index.ts'
@@ -140,7 +141,9 @@ function planResume(root: Location, identity: SearchIdentity, search: SearchToSa
       continue
     }
     const withLateFiles = { ...identity, files: digestWithSavedFiles(search.loaded, manifest.search.files) }
-    requireSameSearch(root, manifest.search, withLateFiles)
+    // A later version of a bundled model may add constants, whose defaults keep its behaviour.
+    const defaults = search.loaded.file === null ? selectConstants(search.loaded.model, {}) : {}
+    requireSameSearch(root, { ...manifest.search, constants: { ...defaults, ...manifest.search.constants } }, withLateFiles)
     const disagreement = findDisagreement(search.loaded.model, search.request, manifest.checkpoint)
     if (disagreement !== null)
       throw root.reject(

@@ -17,6 +17,7 @@ import { noteVote } from './elections.ts'
 import { instances } from './instances.ts'
 import { termAt } from './log.ts'
 import type { CoreMessage } from './messages.ts'
+import { createObsoleteTest } from './obsolete.ts'
 import { appendEntries, isAwaiting, isSettled } from './replication.ts'
 import { handleCoreMessage } from './rules.ts'
 import { figure3 } from './safety.ts'
@@ -61,6 +62,10 @@ export const raft: Model = defineModel({
       max: 1,
       about: 'if 1, leaders and candidates may step down spontaneously, as they do in real implementations',
     },
+    discard: {
+      default: false,
+      about: 'whether messages that can no longer have an effect are discarded, which makes five servers feasible',
+    },
   },
   minimums: (c) => ({ inFlight: 2 * (c.servers - 1) }),
   scope: (c) =>
@@ -80,11 +85,16 @@ export const raft: Model = defineModel({
   bugs,
   instances,
   valueSemantics: true,
-  state: (c) => ({
+  state: (c, bug) => ({
     /** The persistent and volatile state of each server. */
     server: cells<Server>(c.servers, newServer),
     /** Requests and results in flight, unordered. */
-    net: network<CoreMessage>({ nodes: c.servers, drops: c.drops, duplicates: c.duplicates }),
+    net: network<CoreMessage>({
+      nodes: c.servers,
+      drops: c.drops,
+      duplicates: c.duplicates,
+      ...(c.discard && { obsolete: createObsoleteTest(c.maxTerm, bug) }),
+    }),
     /** Number of crashes remaining. */
     crashes: cell(c.crashes),
   }),
