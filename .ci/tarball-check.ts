@@ -99,6 +99,11 @@ step('the binary checks a user model in a CommonJS project', () => {
   expectEqual('verdict', checkJson(['commonjs/main.ts']).verdict, 'holds')
 })
 
+step('the binary copies a protocol into the project, and finds its known bug', () => {
+  counterpoint(['init', 'specs', '--from', 'replication'])
+  expectEqual('verdict', checkJson(['specs/replication-model.ts', '--bug', 'promotes-the-last'], 1).verdict, 'violated')
+})
+
 step('the binary verifies a recorded history', () => counterpoint(['verify', 'examples/stale-read.edn'], 1))
 
 step('the binary reads CSV, runs jobs in threads, and writes a page', () => {

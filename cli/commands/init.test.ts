@@ -56,11 +56,25 @@ describe('counterpoint init', () => {
     ['first-model.test.js', [], 'first-model.test.js already exists'],
     ['first-model.ts', [], 'first-model.ts already exists'],
     ['package.json', [], 'package.json: cannot be read as JSON'],
+    ['raft-model.spec.ts', ['--from', 'raft'], 'raft-model.spec.ts already exists'],
     ['notes', ['notes'], 'notes: not a directory'],
   ])('writes nothing if %s is in the way', async (name, args, message) => {
     const cwd = createProject({ [name]: 'mine' })
     expect(await runCli(['init', ...args], { cwd })).toMatchObject({ status: 2, stderr: expect.stringContaining(message) })
     expect(readdirSync(cwd).map((file) => readFileSync(join(cwd, file), 'utf8'))).toEqual(['mine'])
+  })
+
+  it('prints a command that finds the known bug with --from', { tags: 'slow' }, async () => {
+    const cwd = createProject({ 'first-model.js': 'mine' })
+    const { stdout } = await runCli(['init', '--from', 'replication'], { cwd })
+    const [, command = ''] = /npx counterpoint (.* --bug .*)/.exec(stdout) ?? []
+    expect(await runCli(command.split(' '), { cwd })).toMatchObject({ status: 1, stderr: expect.not.stringContaining('warning') })
+  })
+
+  it('lists the protocols and writes nothing if --from names another', async () => {
+    const cwd = createProject({})
+    expect(await runCli(['init', '--from', 'paxos'], { cwd })).toMatchObject({ status: 2, stderr: expect.stringContaining('raft, dynamo') })
+    expect(readdirSync(cwd)).toEqual([])
   })
 
   it('is suggested by list if no bundled model matches', async () => {

@@ -1,11 +1,12 @@
 /** `counterpoint init`: adds a first model and its test to a project. It creates files, and never changes one. */
 import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
+import { Option } from 'commander'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { visible } from '../../core/text/text.ts'
 import { detectProject, type ProjectSetup } from '../init/project.ts'
-import { createStarterFiles, type StarterFile, starterBug, starterName } from '../init/templates.ts'
+import { createStarterFiles, loadTemplate, type Protocol, protocolBugs, type StarterFile } from '../init/templates.ts'
 import { exitStatus } from '../io.ts'
 import { packageFolder } from '../package.ts'
 import type { Command } from './command.ts'
@@ -16,15 +17,20 @@ const newManifest: StarterFile = {
 }
 
 export const defineInit: Command = (command, io, end) => {
-  command.addHelpText('after', '\nExamples:\n  counterpoint init\n  counterpoint init specs').action((given: string = '.') => {
+  command
+    .addOption(new Option('--from <protocol>', 'start from a single-file model of this protocol').choices(Object.keys(protocolBugs)))
+    .addHelpText('after', '\nExamples:\n  counterpoint init\n  counterpoint init specs --from raft')
+  command.action((given: string = '.', options: { readonly from?: Protocol }) => {
     const requested = resolve(io.cwd, given)
     if (existsSync(requested) && !statSync(requested).isDirectory())
       throw new UserError('bad-file', `${given}: not a directory; give the directory for the new files`)
     const project = detectProject(requested)
-    const { model, test } = createStarterFiles(project)
+    const template = loadTemplate(options.from)
+    const { model, test } = createStarterFiles(project, template)
     const files = [...(project.root === null ? [newManifest] : []), model, test]
     const displayPath = (name: string): string => relative(io.cwd, join(project.directory, name))
     // A file with another extension counts too, because the test's import could resolve to it.
+    const isStarterFile = (name: string): boolean => name.replace(/(\.test|\.spec)?\.[cm]?[jt]s$/, '.ts') === `${template.name}.ts`
     const existing = existsSync(project.directory) ? readdirSync(project.directory).find(isStarterFile) : undefined
     if (existing !== undefined)
       throw new UserError('bad-file', `${displayPath(existing)} already exists; rename it, or give another directory`)
@@ -37,17 +43,13 @@ export const defineInit: Command = (command, io, end) => {
       }
       io.stdout.write(`created ${visible(displayPath(name))}\n`)
     }
-    io.stdout.write(formatNextSteps(project, model.name, test.name, io.cwd))
+    io.stdout.write(formatNextSteps(project, model.name, test.name, template.bug, io.cwd))
     end(exitStatus.holds)
   })
 }
 
-function isStarterFile(name: string): boolean {
-  return new RegExp(`^${starterName}(\\.test|\\.spec)?\\.[cm]?[jt]s$`).test(name)
-}
-
 /** The commands run in the project's root, where the test runner finds its configuration. */
-function formatNextSteps(project: ProjectSetup, model: string, test: string, cwd: string): string {
+function formatNextSteps(project: ProjectSetup, model: string, test: string, bug: string, cwd: string): string {
   const { directory, runner, isTypeScript, dependencies, installCommand, hasCounterpoint } = project
   const root = project.root ?? directory
   const quotePath = (from: string, to: string): string => shellQuote(relative(from, to).split(sep).join('/').replace(/^-/, './-'))
@@ -61,7 +63,7 @@ function formatNextSteps(project: ProjectSetup, model: string, test: string, cwd
   const check = `npx counterpoint check ${quotePath(root, join(directory, model))}`
   const steps: readonly (readonly [title: string, commands: readonly string[]])[] = [
     ['First:', preparation],
-    ['Check the model, then enable its known bug to see a counterexample:', [check, `${check} --bug ${starterBug}`]],
+    ['Check the model, then enable its known bug to see a counterexample:', [check, `${check} --bug ${bug}`]],
     ['Run its test:', [`${chooseTestCommand(project)} ${quotePath(root, join(directory, test))}`]],
     ['Check it again whenever you save:', [`${check} --watch`]],
   ]

@@ -1,4 +1,7 @@
-/** The files that `init` writes. The same source is valid JavaScript and TypeScript; only its imports and exports vary. */
+/** The files that `init` writes. Templates are written for TypeScript and vitest, and converted to the project's conventions. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { packageFolder } from '../package.ts'
 import type { ProjectSetup } from './project.ts'
 
 export interface StarterFile {
@@ -6,34 +9,78 @@ export interface StarterFile {
   readonly text: string
 }
 
-export const starterName = 'first-model'
-export const starterBug = 'no-deduplication'
+export interface Template {
+  /** The model's file name, without an extension. */
+  readonly name: string
+  /** The known bug to try first. */
+  readonly bug: string
+  readonly model: string
+  readonly test: string
+}
 
-export function createStarterFiles(project: ProjectSetup): { readonly model: StarterFile; readonly test: StarterFile } {
+/** The models in examples/protocols/, each with the known bug to try first. */
+export const protocolBugs = {
+  raft: 'vote-not-persisted',
+  dynamo: 'siblings-dropped',
+  transactions: 'upgrade-without-conflict-check',
+  replication: 'promotes-the-last',
+  chubby: 'no-sequencer-check',
+} as const
+
+export type Protocol = keyof typeof protocolBugs
+
+const starterBug = 'no-deduplication'
+
+/** Without a protocol, returns a minimal model that introduces the language. */
+export function loadTemplate(protocol?: Protocol): Template {
+  if (protocol === undefined) return { name: 'first-model', bug: starterBug, model: starterModel, test: starterTest }
+  const name = `${protocol}-model`
+  const read = (file: string): string => readFileSync(join(packageFolder(), 'examples/protocols', file), 'utf8').replaceAll('\r\n', '\n')
+  return { name, bug: protocolBugs[protocol], model: read(`${name}.ts`), test: read(`${name}.test.ts`) }
+}
+
+export function createStarterFiles(project: ProjectSetup, template: Template): { readonly model: StarterFile; readonly test: StarterFile } {
   const { runner, isTypeScript, isModule, requiresExtensions, testSuffix, dependencies } = project
   // Jest cannot load ES modules in a CommonJS project. The other runners load .mjs files anywhere.
   const usesRequire = runner === 'jest' && !isTypeScript && !isModule
   const extension = isTypeScript ? 'ts' : isModule || usesRequire ? 'js' : 'mjs'
   // Jest does not resolve .js to .ts unless it is configured to.
   const importedExtension = !isTypeScript ? `.${extension}` : runner !== 'jest' || requiresExtensions ? '.js' : ''
-  const importLine = (names: string, from: string): string =>
-    usesRequire ? `const ${names} = require('${from}')\n` : `import ${names} from '${from}'\n`
   const usesGlobals = runner === 'jest' && (!isTypeScript || dependencies.has('@types/jest'))
-  const testImports = [
-    usesGlobals ? '' : importLine('{ test }', runner === 'jest' ? '@jest/globals' : runner),
-    importLine('{ assertBreaks, assertHolds }', 'counterpoint/assert'),
-    importLine('model', `./${starterName}${importedExtension}`),
-  ]
+  const runnerImport = usesGlobals ? '' : `import { test } from '${runner === 'jest' ? '@jest/globals' : runner}'\n`
+  const test = template.test
+    .replace("import { test } from 'vitest'\n", runnerImport)
+    .replace(`${template.name}.ts`, template.name + importedExtension)
+    // node:test has no time limit by default, and takes none in this position.
+    .replace(/^\}, [\d_]+\)$/gm, runner === 'node:test' ? '})' : '$&')
+  const model = isTypeScript ? template.model : stripTypes(template.model)
   return {
-    model: {
-      name: `${starterName}.${extension}`,
-      text: `${importLine('{ defineModel }', 'counterpoint')}\n${usesRequire ? 'module.exports =' : 'export default'} ${model}`,
-    },
-    test: { name: `${starterName}.${testSuffix}.${extension}`, text: `${testImports.join('')}\n${tests}` },
+    model: { name: `${template.name}.${extension}`, text: usesRequire ? convertToCommonJs(model) : model },
+    test: { name: `${template.name}.${testSuffix}.${extension}`, text: usesRequire ? convertToCommonJs(test) : test },
   }
 }
 
-const model = `defineModel({
+function convertToCommonJs(source: string): string {
+  return source.replace(/^import (.*) from (.*)$/gm, 'const $1 = require($2)').replace(/^export default/m, 'module.exports =')
+}
+
+/**
+ * Converts a template to JavaScript. A compiler would discard its comments and layout, so this handles just the syntax that templates use,
+ * and a test compares the result with a compiler's. Type aliases document the data, so they become comments.
+ */
+function stripTypes(source: string): string {
+  const assertion = / as (?:[A-Z]\w*|number|string|'\w+')(?:\[\])?(?: \| (?:null|'\w+'))*(?=[,)]|$)/gm
+  return source
+    .replace(/^type \w+ = ReturnType<.*\n/gm, '')
+    .replace(/^type .*(?:\n[ }].*)*/gm, (alias) => alias.replace(/^/gm, '// '))
+    .replace(/^ *function .*/gm, (signature) => signature.replace(/: [^,)]+?(?=[,)]| \{$)/g, ''))
+    .replace(/(?<=\w)<[\w[\]]+>(?=\()/g, '')
+    .replace(/^ *[^ /*\n].*/gm, (code) => code.replace(assertion, ''))
+}
+
+const starterModel = `import { defineModel } from 'counterpoint'
+
+export default defineModel({
   name: 'payment',
   about: 'A client retries a payment, and the server must charge only once',
 
@@ -101,7 +148,11 @@ const model = `defineModel({
 })
 `
 
-const tests = `test('a retried payment is charged once', () => {
+const starterTest = `import { test } from 'vitest'
+import { assertBreaks, assertHolds } from 'counterpoint/assert'
+import model from './first-model.ts'
+
+test('a retried payment is charged once', () => {
   assertHolds(model)
 })
 

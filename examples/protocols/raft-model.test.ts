@@ -1,0 +1,23 @@
+import { assertBreaks, assertHolds } from 'counterpoint/assert'
+import { test } from 'vitest'
+import model from './raft-model.ts'
+
+test('three servers agree despite restarts and lost messages', () => {
+  assertHolds(model)
+}, 600_000)
+
+test('two servers agree despite reordered messages', () => {
+  assertHolds(model, { constants: { servers: 2, inFlight: 2 } })
+}, 600_000)
+
+test('a tied election among four servers has no winner', () => {
+  assertHolds(model, { constants: { servers: 4, maxTerm: 1, maxLog: 1 } })
+}, 600_000)
+
+test('a forgotten vote elects two leaders in one term', () => {
+  assertBreaks(model, 'electionSafety', { bugs: ['vote-not-persisted'] })
+}, 600_000)
+
+test('without the log check, a new leader lacks a committed entry', () => {
+  assertBreaks(model, 'leaderCompleteness', { bugs: ['vote-without-log-check'] })
+}, 600_000)

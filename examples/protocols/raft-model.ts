@@ -1,0 +1,171 @@
+/**
+ * Raft keeps one log of commands on several servers, and works while a majority of them can communicate.
+ *
+ * Time is divided into numbered terms. In each term, a majority may elect a leader, which copies its log to the others. An entry of that
+ * term is committed once a majority stores it. Any two majorities share a server, and both guarantees follow from that:
+ *
+ * - A term has at most one leader, because the shared server votes only once.
+ * - A committed entry is never lost, because the shared server does not vote for a candidate whose log is behind its own.
+ *
+ * Omitted: membership changes, snapshots and reads. `counterpoint list raft` describes the full model.
+ * Source: Ongaro & Ousterhout, In Search of an Understandable Consensus Algorithm, 2014, Figures 2 and 3.
+ */
+import { cells, choose, defineModel, ids, network } from 'counterpoint'
+
+type Entry = { term: number; command: string }
+type Message =
+  | { kind: 'requestVote'; term: number; lastIndex: number; lastTerm: number }
+  | { kind: 'vote'; term: number }
+  | { kind: 'append'; term: number; prevIndex: number; prevTerm: number; entries: Entry[]; commitIndex: number }
+  | { kind: 'appended'; term: number; matchIndex: number }
+type Role =
+  | { is: 'follower' }
+  | { is: 'candidate'; votes: boolean[] }
+  // For each server, the last entry that it has confirmed.
+  | { is: 'leader'; matchIndex: number[] }
+type Server = { term: number; votedFor: number | null; log: Entry[]; commitIndex: number; role: Role }
+
+/** Log indexes start at 1. Returns 0 if there is no such entry. */
+function termAt(log: readonly Entry[], index: number): number {
+  return log[index - 1]?.term ?? 0
+}
+
+function isMajority(answers: readonly boolean[]): boolean {
+  return answers.filter(Boolean).length > answers.length / 2
+}
+
+function sharePrefix(a: readonly Entry[], b: readonly Entry[], length: number): boolean {
+  return a.length >= length && a.slice(0, length).every((entry, k) => entry.command === b[k]?.command)
+}
+
+export default defineModel({
+  name: 'my-raft',
+  about: 'Servers elect a leader, which replicates its log',
+  constants: {
+    servers: { default: 3, min: 2, max: 5, isBound: true },
+    maxTerm: { default: 2, min: 1, isBound: true },
+    maxLog: { default: 2, min: 1, isBound: true },
+    inFlight: { default: 1, min: 1, about: 'messages in flight at once' },
+  },
+  scope: (c) => `${c.servers} servers, terms up to ${c.maxTerm}, logs up to length ${c.maxLog}, any number of restarts and lost messages`,
+  bugs: {
+    'vote-not-persisted': 'A server forgets its vote when it restarts',
+    'vote-without-log-check': 'A server votes for a candidate whose log is behind its own',
+    // This mistake takes four terms to show, so the default bounds miss it.
+    'commit-earlier-term': {
+      about: 'A leader commits an entry of an earlier term because a majority stores it',
+      constants: { maxTerm: 4, maxLog: 1, inFlight: 1 },
+    },
+  },
+
+  // `cells` is an array whose elements the checker stores separately and by value, which makes the search much faster.
+  valueSemantics: true,
+  state: (c) => ({
+    servers: cells<Server>(c.servers, { term: 0, votedFor: null, log: [], commitIndex: 0, role: { is: 'follower' } }),
+    net: network<Message>({ nodes: c.servers, drops: Infinity }),
+  }),
+  boundary: (s, c) => s.net.size <= c.inFlight,
+
+  actions: (on, c, bug) => ({
+    // A slow leader looks like a dead one, so an election may start at any time.
+    timeout: on.action({
+      each: ids(c.servers),
+      when: (s, i) => s.servers[i].role.is !== 'leader' && s.servers[i].term < c.maxTerm,
+      then: (s, i) => {
+        s.servers[i].term += 1
+        s.servers[i].votedFor = i
+        s.servers[i].role = { is: 'candidate', votes: ids(c.servers).map((j) => j === i) }
+      },
+    }),
+    clientRequest: on.action({
+      each: ids(c.servers),
+      when: (s, i) => s.servers[i].role.is === 'leader' && s.servers[i].log.length < c.maxLog,
+      then: (s, i) => {
+        const { term, log } = s.servers[i]
+        log.push({ term, command: `set ${term}.${log.length + 1}` })
+      },
+    }),
+    // Candidates and leaders repeat their requests, so a server may get one twice. An append without entries is a heartbeat.
+    send: on.action({
+      each: ids(c.servers),
+      over: (_, i) => ids(c.servers).filter((j) => j !== i),
+      when: (s, i) => s.servers[i].role.is !== 'follower',
+      then: (s, i, to) => {
+        const { term, log, commitIndex, role } = s.servers[i]
+        if (role.is === 'leader') {
+          // A real leader guesses where the logs agree (nextIndex), and steps back if it is rejected. Any guess is safe, so try them all.
+          const prevIndex = choose(ids(log.length + 1))
+          const entries = log.slice(prevIndex, prevIndex + 1)
+          s.net.send(i, to, { kind: 'append', term, prevIndex, prevTerm: termAt(log, prevIndex), entries, commitIndex })
+        } else s.net.send(i, to, { kind: 'requestVote', term, lastIndex: log.length, lastTerm: termAt(log, log.length) })
+      },
+    }),
+    receive: on.receive('net', {
+      then: (s, i, m, from) => {
+        const server = s.servers[i]
+        // Terms are a logical clock: an older message is obsolete, and a newer one makes the receiver a follower.
+        if (m.term < server.term) return
+        if (m.term > server.term) Object.assign(server, { term: m.term, votedFor: null, role: { is: 'follower' } })
+        const { term, log, role } = server
+
+        if (m.kind === 'requestVote') {
+          const lastTerm = termAt(log, log.length)
+          const isBehind = m.lastTerm < lastTerm || (m.lastTerm === lastTerm && m.lastIndex < log.length)
+          if (isBehind && !bug('vote-without-log-check')) return
+          if (server.votedFor !== null && server.votedFor !== from) return
+          server.votedFor = from
+          s.net.send(i, from, { kind: 'vote', term })
+        } else if (m.kind === 'vote' && role.is === 'candidate') {
+          role.votes[from] = true
+          if (isMajority(role.votes)) server.role = { is: 'leader', matchIndex: role.votes.map(() => 0) }
+        } else if (m.kind === 'append') {
+          server.role = { is: 'follower' }
+          // If the logs agree on the preceding entry, then by induction they agree on all earlier ones.
+          if (termAt(log, m.prevIndex) !== m.prevTerm) return
+          // Truncate only at a conflict. A delayed request must not remove the entries that followed it.
+          const hasEntries = m.entries.every((entry, k) => entry.term === termAt(log, m.prevIndex + k + 1))
+          if (!hasEntries) server.log = [...log.slice(0, m.prevIndex), ...m.entries]
+          const matchIndex = m.prevIndex + m.entries.length
+          server.commitIndex = Math.max(server.commitIndex, Math.min(m.commitIndex, matchIndex))
+          s.net.send(i, from, { kind: 'appended', term, matchIndex })
+        } else if (m.kind === 'appended' && role.is === 'leader') {
+          role.matchIndex[from] = Math.max(role.matchIndex[from] ?? 0, m.matchIndex)
+          // An entry of an earlier term can be overwritten even on a majority (Figure 8). It commits with the next entry of this term.
+          if (termAt(log, m.matchIndex) !== term && !bug('commit-earlier-term')) return
+          const isStored = role.matchIndex.map((index, j) => j === i || index >= m.matchIndex)
+          if (isMajority(isStored)) server.commitIndex = Math.max(server.commitIndex, m.matchIndex)
+        }
+      },
+    }),
+    // The term, vote and log are on disk. Raft need not persist commitIndex, but the properties use it to remember what was applied.
+    restart: on.action({
+      each: ids(c.servers),
+      then: (s, i) => {
+        s.servers[i].role = { is: 'follower' }
+        if (bug('vote-not-persisted')) s.servers[i].votedFor = null
+      },
+    }),
+  }),
+
+  properties: (on, c) => ({
+    electionSafety: on.always('a term has at most one leader', (s) => {
+      const terms = s.servers.filter(({ role }) => role.is === 'leader').map(({ term }) => term)
+      return new Set(terms).size === terms.length
+    }),
+    logMatching: on.always('logs with the same term at an index are equal up to that index', (s) =>
+      s.servers.every((a) => s.servers.every((b) => a.log.every((e, k) => e.term !== b.log[k]?.term || sharePrefix(a.log, b.log, k + 1)))),
+    ),
+    leaderCompleteness: on.always('a leader has every entry that was committed up to its term', (s) =>
+      s.servers.every((a) => a.role.is !== 'leader' || s.servers.every((b) => b.term > a.term || sharePrefix(a.log, b.log, b.commitIndex))),
+    ),
+    stateMachineSafety: on.always('no two servers commit different commands at an index', (s) =>
+      s.servers.every((a) => s.servers.every((b) => sharePrefix(a.log, b.log, Math.min(a.commitIndex, b.commitIndex)))),
+    ),
+    // A cluster that does nothing is safe too. These witnesses show that the search reaches the interesting cases.
+    logCommitted: on.sometimes('every server commits a full log', (s) => s.servers.every(({ commitIndex }) => commitIndex === c.maxLog)),
+    ...(c.maxTerm > 1 &&
+      c.servers > 2 && {
+        conflict: on.sometimes('two logs conflict', (s) => [1, 2].every((term) => s.servers.some(({ log }) => termAt(log, 1) === term))),
+      }),
+  }),
+})
