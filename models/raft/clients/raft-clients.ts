@@ -59,7 +59,11 @@ export const raftClients: Model = defineModel({
     writes: { default: 1, min: 0, max: 3, isBound: true, about: 'writes per writer' },
     readsEach: { default: 1, min: 0, max: 3, isBound: true, about: 'reads per client' },
     retries: { default: 0, min: 0, isBound: true, about: 'maximum number of times that clients resend commands' },
-    inFlight: { default: 2, min: 1, about: 'how many messages between servers may be in flight at once' },
+    inFlight: {
+      default: 2,
+      min: 1,
+      about: 'how many messages between servers may be in flight at once; unless set, it grows with the cluster',
+    },
     crashes: { default: 0, min: 0, isBound: true, about: 'how many times servers may crash' },
     isElected: { default: false, about: 'whether server 0 starts as the leader of term 1, with its no-op, if any, committed' },
     electionTimeout: { default: 3, min: 1, about: 'for leases: ticks without hearing from a leader before a server may vote or campaign' },
@@ -76,6 +80,7 @@ export const raftClients: Model = defineModel({
   bugs,
   instances,
   tables,
+  minimums: (c) => ({ inFlight: c.servers - 1 }),
   valueSemantics: true,
   state: (c) => ({
     server: cells<Server>(c.servers, (i) =>

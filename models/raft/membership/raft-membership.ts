@@ -56,11 +56,12 @@ export const raftMembership: Model = defineModel({
       about:
         'whether an RPC is a request and a reply message, or one atomic step, which has fewer interleavings and allows larger clusters',
     },
-    inFlight: { default: 2, min: 1, about: 'how many messages may be in flight at once' },
+    inFlight: { default: 2, min: 1, about: 'how many messages may be in flight at once; unless set, it grows with the cluster' },
     crashes: { default: 0, min: 0, isBound: true, about: 'how many times servers may crash' },
   },
   bugs,
   instances,
+  minimums: (c) => ({ inFlight: c.calls === 'atomic' ? 1 : c.members - 1 }),
   valueSemantics: true,
   state: (c) => {
     if (c.members > c.servers)

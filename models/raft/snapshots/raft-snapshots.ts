@@ -53,13 +53,14 @@ export const raftSnapshots: Model = defineModel({
       isBound: true,
       about: 'maximum log length, including discarded entries; a leader with a full log accepts no requests',
     },
-    inFlight: { default: 2, min: 1, about: 'how many messages may be in flight at once' },
+    inFlight: { default: 2, min: 1, about: 'how many messages may be in flight at once; unless set, it grows with the cluster' },
     crashes: { default: 0, min: 0, isBound: true, about: 'how many times servers may crash' },
     duplicates: { default: 0, min: 0, isBound: true, about: 'how many messages may arrive twice' },
     isElected: { default: false, about: 'whether server 0 starts as the leader of term 1' },
   },
   bugs,
   instances,
+  minimums: (c) => ({ inFlight: c.servers - 1 }),
   valueSemantics: true,
   state: (c) => ({
     server: cells<CompactedServer>(c.servers, (i) => ({
