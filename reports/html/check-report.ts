@@ -112,6 +112,7 @@ function heldText(held: readonly string[], unchecked: readonly string[]): string
 function statistics(result: CheckResult): Fact[] {
   const { strategy, seed, symmetry, unreduced, generated, depth, seconds, statesPerSecond, walks, limit } = result
   const facts: readonly (readonly [string, string | number | null])[] = [
+    ['scope', result.scope ?? null],
     ['strategy', strategyNames[strategy]],
     ['seed', seed],
     [strategy === 'simulate' ? 'state visits' : 'states', symmetry?.isLowerBound ? null : statesSeen(result)],
