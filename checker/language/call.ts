@@ -13,6 +13,8 @@ export interface ModelCall {
   /** Whether sets are native `Set` objects, which cost a read of the whole slot, instead of lazy proxies. */
   isNative: boolean
   needsNative: boolean
+  /** Whether cells are real objects too, because one has reached a `structuredClone` that the model saved before it was wrapped. */
+  isCloning: boolean
   /**
    * Set once the checker has interrupted the function by throwing. If the model catches that and continues, its later errors are ignored.
    */
@@ -63,6 +65,7 @@ function createCall(): ModelCall {
   return {
     isNative: false,
     needsNative: false,
+    isCloning: false,
     isAborted: false,
     failure: null,
     picks: [],
@@ -83,6 +86,7 @@ export function callModel<T>(host: CallHost<T>): T {
   const call = outer === null ? outermost : createCall()
   call.isNative = host.isNative
   call.needsNative = false
+  call.isCloning = false
   call.failure = null
   call.shifted = undefined
   if (call.picks.length > 0) call.picks.length = 0
@@ -114,8 +118,11 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
       result = host.run()
       verify(call)
     } catch (error) {
-      // As in `Set.prototype.has.call(s.seen, x)`, or when a proxy reaches the original `structuredClone`.
-      call.needsNative ||= !call.isNative && error instanceof Error && /incompatible receiver|could not be cloned/.test(error.message)
+      const message = error instanceof Error ? error.message : ''
+      const isFirstClone = !call.isCloning && message.includes('could not be cloned')
+      call.isCloning ||= isFirstClone
+      // As in `Set.prototype.has.call(s.seen, x)`.
+      call.needsNative ||= isFirstClone || (!call.isNative && message.includes('incompatible receiver'))
       if (!call.needsNative) call.failure ??= { error }
     }
     throwIfHalted()

@@ -37,6 +37,7 @@ describe('a message in a quantifier', () => {
   it.each([
     '[s.seen].every((one) => one.ok)',
     "[9].map((max) => s.n < max || 'too many').every(Boolean)",
+    "[9].map((max) => s.n < max || 'overdrawn').every(Boolean)",
     "[9, 999].map((max) => s.n < max || 'overdrawn').every(Boolean)",
     "[999, 9].map((max) => s.n < max || 'overdrawn').every((ok) => ok)",
   ])('warns about a message that the callback only passes on: %s', (property) => {

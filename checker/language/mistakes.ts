@@ -15,6 +15,8 @@ export class DiagnosticLog {
   readonly warnings: Set<string> = new Set()
   /** The source texts of the callbacks that have returned a message. Each is located once, because a stack trace is slow. */
   readonly callbacks: Set<string> = new Set()
+  /** The warning for each single word that a callback has passed on. The word may be data; see `listPassedMessages`. */
+  readonly words: Map<string, readonly string[]> = new Map()
   /** By weak collection, the `calls.version` at which an effect first added to it, or -1 once it has been located. */
   readonly weakCollections: WeakMap<object, number> = new WeakMap()
   /** The innermost call of `runModelCode`. */
@@ -41,6 +43,11 @@ export function logMistakes<T>(to: DiagnosticLog | null, compute: () => T): T {
 /** Returns the warnings of the running check. */
 export function listMistakes(): readonly string[] {
   return [...(log?.warnings ?? [])]
+}
+
+/** Returns the warnings for words that reached `every` or `some`, as in `.map(check).every(Boolean)`, and that no state has held. */
+export function listPassedMessages(stored: readonly unknown[]): readonly string[] {
+  return [...(log?.words ?? [])].flatMap(([word, warnings]) => (stored.includes(word) ? [] : warnings))
 }
 
 /** Runs model code that does not go through `callModel`, such as `state`. Throws if it is impure, even if it catches the error. */
@@ -161,6 +168,7 @@ export function watchForMessages(quantifier: string, test: Predicate, self: unkn
     if (result === true) hasTrue = true
     else if (typeof result === 'string') text = result
     if (text !== '' && isMessage(text, test, hasTrue)) reportMessage(quantifier, String(test))
+    else if (text !== '' && element === text && log?.words.has(text) === false) log.words.set(text, describeMessage(quantifier))
     return Boolean(result)
   }
 }
@@ -176,11 +184,16 @@ function isMessage(text: string, test: Predicate, hasTrue: boolean): boolean {
 function reportMessage(quantifier: string, source: string): void {
   if (log === null || log.callbacks.has(source)) return
   log.callbacks.add(source)
+  for (const warning of describeMessage(quantifier)) log.warnings.add(warning)
+}
+
+/** Returns the warning for the current call of `every` or `some`, or none if a library made it. */
+function describeMessage(quantifier: string): string[] {
   const site = modelCallSite(errorWithCallers('bad-model', ''))
-  if (site?.isThroughLibrary) return
+  if (site?.isThroughLibrary) return []
   const remedy = quantifier === 'every' ? 'use everyOf(elements, check)' : 'compare it with `=== true`, or use everyOf(elements, check)'
-  log.warnings.add(
+  return [
     `${site === null ? '' : `${site.location}: `}the callback of \`${quantifier}\` returned a string, which counts as true, so a ` +
       `violation may have been missed. If it is a failure message, ${remedy}; otherwise return a boolean.`,
-  )
+  ]
 }

@@ -31,7 +31,11 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
     if (!hasOwnList) return findHeap(s).slots.decodeMessages(label)
     const listed = over(s, ...args.slice(0, -1))
     const source = domainOf(listed)
-    if (source === undefined) return new LabelledArguments(requireList(listed), classes).find(label)
+    if (source === undefined) {
+      const element = new LabelledArguments(requireList(listed), classes).find(label)
+      if (action.fair === 'each') warnOfChangingUnit(name, element as object, findHeap(s))
+      return element
+    }
     findHeap(s).slots.receive(source.slot, label)
     return label
   }
@@ -91,6 +95,15 @@ export function adaptProperty(property: Property, layout: Layout): Property {
     return Object.is(old, now) || check(old, now)
   }
   return { ...property, slot: null, check: checkField }
+}
+
+/** A unit of fairness is named by the label of its argument, so an object that changes becomes another unit. */
+function warnOfChangingUnit(action: string, element: object, heap: PlainHeap): void {
+  const { registry, warnings } = heap.fields.rules
+  if (heap.holds(element) && !registry.constants.has(element))
+    warnings.add(
+      `Action ${action} is fair to each object that \`over\` lists, but tells them apart only by their contents, which may change. List their IDs instead.`,
+    )
 }
 
 function findHeap(s: StateObject): PlainHeap {

@@ -40,12 +40,12 @@ export class PlainFields {
   /** By slot. */
   readonly names: string[] = []
   readonly #caches: WeakMap<TermTable, TableCaches> = new WeakMap()
-  readonly #rules: BoundaryRules
+  readonly rules: BoundaryRules
   readonly #scratch: ScratchForms
 
   constructor(rules: BoundaryRules, prototype: object, slotsByName: ReadonlyMap<string, number>) {
     const { registry } = rules
-    this.#rules = rules
+    this.rules = rules
     this.registry = registry
     this.prototype = prototype
     this.slotsByName = slotsByName
@@ -56,7 +56,7 @@ export class PlainFields {
   /** @param like a heap whose terms the new one must be able to compare */
   createHeap(access: SlotAccess, like?: PlainHeap): PlainHeap {
     const { terms } = access
-    const slots = new SlotBoundary(access, this.#rules)
+    const slots = new SlotBoundary(access, this.rules)
     if (terms === undefined) {
       const forms = like?.forms ?? this.#scratch.get()
       const table = forms.terms

@@ -37,6 +37,11 @@ export class Wrappers {
     this.#installed = []
   }
 
+  /** Returns the name of a function if it is the original of an installed wrapper. */
+  findName(value: unknown): string | undefined {
+    return this.#installed.find(([, , original]) => original === value)?.[1]
+  }
+
   run<T>(compute: () => T): T {
     this.acquire()
     const users = this.#users

@@ -15,7 +15,7 @@ import { type Json, plain, type Reveal, revealed } from '../../core/json.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { Occurrences } from '../../core/occurrences.ts'
 import type { CellPath } from '../language/arguments.ts'
-import { fail } from '../language/call.ts'
+import { calls, fail } from '../language/call.ts'
 import type { DecodedAccess } from '../language/codecs.ts'
 import { fifoKind, isCollection, type SlotAccess, type TermAccess } from '../language/collections.ts'
 import { DecodedCells, storeOrEncode } from '../language/decoded-cells.ts'
@@ -352,6 +352,7 @@ export class Tracker implements SlotAccess {
     if (typeof value !== 'object' || value === null) return value
     this.hasObjects = true
     if (this.#values.isEncoded(slot, this.termOf(slot, this.#state[slot] as number))) return this.#decode(slot, value)
+    if (calls.current?.isCloning) return this.#decode(slot, this.#values.cellCodec.encode(structuredClone(value), 'value'))
     return this.#writing ? this.#draft(slot, value) : this.#reader(slot, value)
   }
 
