@@ -4,11 +4,17 @@
  */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { writeFileAtomically } from '../../api/traces.ts'
 import { runCli } from '../../cli/testing/io.ts'
 import { models } from '../../models/index.ts'
+import { addedProgram } from '../../traces/replay/servers/testing/added-servers.ts'
 import { type KnownBugReplay, knownBugsPath, renderKnownBugs, replays } from './known-bugs-page.ts'
+
+for (const server of ['consul', 'garage'] as const) {
+  const program = addedProgram(server, server)
+  if (program !== null) process.env['PATH'] += `${delimiter}${dirname(program)}`
+}
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-known-bugs-'))
 try {

@@ -29,9 +29,9 @@ async function verdictOf(one: TargetCase, level: string): Promise<string> {
 }
 
 describe('the table of known bugs', () => {
-  it('has one case for each bug of its models, at a level of its target', () => {
+  it('has a case for each bug of its models, at a level of its target', () => {
     const listed = models.filter(({ name }) => cases.some(({ model }) => model === name))
-    expect(cases.map(({ model, bug }) => `${model} ${bug}`).sort()).toEqual(
+    expect([...new Set(cases.map(({ model, bug }) => `${model} ${bug}`))].sort()).toEqual(
       listed.flatMap(({ name, bugs }) => Object.keys(bugs).map((bug) => `${name} ${bug}`)).sort(),
     )
     for (const { target, level } of cases) expect(targetNamed(target).levels).toContain(level)

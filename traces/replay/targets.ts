@@ -3,7 +3,9 @@ import { UserError } from '../../checker/index.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
 import { memcachedTarget } from './caches/memcached-target.ts'
+import { consulTarget } from './consul/consul-target.ts'
 import { etcdTarget } from './etcd/etcd-target.ts'
+import { garageTarget } from './garage/garage-target.ts'
 import { mariadbTarget, mysqlTarget } from './innodb/innodb-targets.ts'
 import { postgresReplicationTarget } from './postgres/postgres-replication-target.ts'
 import { postgresTarget } from './postgres/postgres-target.ts'
@@ -39,6 +41,8 @@ export const targets: readonly Target[] = [
   redisStreamTarget,
   memcachedTarget,
   couchdbTarget,
+  consulTarget,
+  garageTarget,
 ]
 
 /**

@@ -10,6 +10,8 @@ export type SystemName =
   | 'CouchDB'
   | 'etcd'
   | 'ZooKeeper'
+  | 'Consul'
+  | 'Garage'
   | '@markwylde/liferaft'
   | '@coaty/consensus.raft'
   | 'yjs'
@@ -28,6 +30,8 @@ export const triedVersions: Readonly<Record<SystemName, readonly string[]>> = {
   CouchDB: ['3.3'],
   etcd: ['3.4', '3.5'],
   ZooKeeper: ['3.8', '3.9'],
+  Consul: ['1.7'],
+  Garage: ['2.2'],
   '@markwylde/liferaft': ['1.4'],
   '@coaty/consensus.raft': ['1.0'],
   yjs: ['13.6'],

@@ -34,6 +34,6 @@ export function unsupportedStepError(action: string): UserError {
   return unsupportedError(`action ${action} cannot be replayed on these servers`)
 }
 
-function unsupportedError(why: string): UserError {
+export function unsupportedError(why: string): UserError {
   return new UserError('bad-option', `dynamo: ${why}`)
 }

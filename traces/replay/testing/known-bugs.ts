@@ -66,6 +66,7 @@ export const cases: readonly TargetCase[] = [
   ...casesOf('dynamo', [
     ...vectorClockBugs.map((bug) => rejected(bug, 'redis-quorum', asInTheTrace, 'The replicas store timestamps, not vector clocks.')),
     ...quorumBugs.map((bug): Row => [bug, 'redis-quorum', asInTheTrace, 'example']),
+    ['siblings-dropped', 'garage', 'last writer wins'],
   ]),
   ...casesOf('transactions', [
     ['lock-released-before-commit', 'mariadb', 'read uncommitted'],
@@ -137,6 +138,9 @@ export const cases: readonly TargetCase[] = [
     ['no-sequencer-check', 'etcd', 'unfenced'],
     ['no-lock-delay', 'etcd', 'unfenced'],
     ['lease-from-receipt', 'etcd', 'unfenced', 'example'],
+    ['no-sequencer-check', 'consul', 'unfenced'],
+    ['no-lock-delay', 'consul', 'unfenced'],
+    ['lease-from-receipt', 'consul', 'unfenced', 'example'],
   ]),
   ...casesOf('chubby-cell', [
     ['lease-from-receipt', 'redlock', 'appendonly no', 'example'],

@@ -3,7 +3,10 @@ import { existsSync } from 'node:fs'
 import type { PostgresPrograms } from '../../postgres/postgres-server.ts'
 
 /** Returns the path of an executable, or null if it is not installed. */
-export function addedProgram(server: 'postgresql' | 'mysql' | 'valkey' | 'couchdb' | `node${number}`, program: string): string | null {
+export function addedProgram(
+  server: 'postgresql' | 'mysql' | 'valkey' | 'couchdb' | 'consul' | 'garage' | `node${number}`,
+  program: string,
+): string | null {
   const file = `/opt/counterpoint/${server}/bin/${program}`
   return existsSync(file) ? file : null
 }
