@@ -451,7 +451,7 @@ it.each([
   ['objects of the state', 1, (s: Any) => s.jobs],
   ['computed records', 0, (s: Any) => s.jobs.map((_: unknown, index: number) => ({ index }))],
 ])("gives fair: 'each' over %s %i warnings", (_, count, over) => {
-  const actions = (on: Any) => ({ run: on.action({ fair: 'each', over, then: (s: Any) => void (s.jobs[0].done = true) }) })
+  const actions = (on: Any) => ({ run: on.action({ fair: 'each', over, then: (s: Any) => void Object.assign(s.jobs[0], { done: true }) }) })
   const { warnings } = check(script(() => ({ jobs: [{ done: false }] }), [() => {}], undefined, { actions }))
   expect(warnings).toEqual(Array(count).fill(expect.stringContaining('List their IDs')))
 })

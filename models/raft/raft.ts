@@ -68,6 +68,7 @@ export const raft: Model = defineModel({
     },
   },
   minimums: (c) => ({ inFlight: 2 * (c.servers - 1) }),
+  presets: { thorough: { constants: { maxLog: 2, inFlight: 2, drops: 1, duplicates: 1 } } },
   scope: (c) =>
     describeScope(
       [
