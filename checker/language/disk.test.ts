@@ -33,7 +33,8 @@ function collectCrashes(options: Options, steps: readonly Step[], recover: Step 
       }),
     }),
   })
-  expect(check(model)).toMatchObject({ verdict: 'holds', warnings: [] })
+  // The property has a side effect, so it must run in every state.
+  expect(check(model, { memoize: false, checkPurity: false })).toMatchObject({ verdict: 'holds', warnings: [] })
   return [...seen].sort()
 }
 
@@ -60,7 +61,7 @@ function generateCall(random: Random, image: DiskImage): DiskCall {
 describe('a crash', () => {
   it('leaves the files that brute force finds, whether a script is one step or many', { tags: 'slow' }, () => {
     const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
-    for (let run = 0; run < effort(20); run++) {
+    for (let run = 0; run < effort(30); run++) {
       const options = { atomicWrites: random(2) === 0 }
       const reference = new ReferenceDisk(!options.atomicWrites)
       const images = [['{}']]
@@ -133,6 +134,31 @@ describe('a crash', () => {
     }
     expect(() => collectCrashes({}, [step])).toThrow('catches the error with which a crash ends the step')
   })
+})
+
+it('copies records on reads and writes, without warnings about shared objects', () => {
+  const model = defineModel({
+    name: 'copies',
+    about: '',
+    state: () => ({ disk: disk<{ terms: number[] }>({ initial: { f: [{ terms: [] }] }, crashes: 1 }), memory: { terms: [] as number[] } }),
+    actions: (on) => ({
+      save: on.action({
+        when: (s) => s.memory.terms.length === 0,
+        then: (s) => {
+          s.disk.append('f', s.memory, s.memory)
+          s.memory.terms.push(1)
+        },
+      }),
+      crash: on.crash('disk', {
+        then: (s) => {
+          s.memory = s.disk.read('f')[0] as typeof s.memory
+          s.memory.terms.push(2)
+        },
+      }),
+    }),
+    properties: (on) => ({ unchanged: on.always((s) => s.disk.read('f').every((one) => one === 'corrupt' || one.terms.length === 0)) }),
+  })
+  expect(check(model)).toMatchObject({ verdict: 'holds', warnings: [] })
 })
 
 describe('a failed sync', () => {

@@ -9,7 +9,7 @@ import type { Json } from '../../core/json.ts'
 import { requireOptions } from '../../core/options.ts'
 import { type Action, type ActionRecord, type DiskActions, type DiskTag, eraseAction, kindOf, markGenerated } from './actions.ts'
 import { fail, rethrow } from './call.ts'
-import { chooseOutcome, type DirectoryChange, FileSystem, readFile, type StoredFile } from './file-system.ts'
+import { chooseOutcome, endOfFile, FileSystem, readFile, type StoredFile } from './file-system.ts'
 import { type CompositeSlot, cell, cells, composite, type Id, ids, type Slot } from './slots.ts'
 import type { Layout, StateObject } from './state.ts'
 import { strictPrototype } from './strict-members.ts'
@@ -209,11 +209,11 @@ class DiskHandle implements Disk<unknown> {
 
   static evict(handle: DiskHandle): void {
     const path = chooseOutcome('cached pages', DiskHandle.listEvictable(handle))
-    handle.#update((system) => delete system.find(path).cached)
+    handle.#update((system) => system.evict(path))
   }
 
   read(path: string): Json[] {
-    return this.exists(path) ? readFile(copyJson(this.#files[normalize(path)]) as StoredFile) : []
+    return this.exists(path) ? (copyJson(readFile(this.#files[normalize(path)] as StoredFile)) as Json[]) : []
   }
 
   exists(path: string): boolean {
@@ -225,7 +225,7 @@ class DiskHandle implements Disk<unknown> {
   }
 
   append(path: string, ...records: unknown[]): void {
-    this.#update((system) => system.write(normalize(path), this.read(path).length, copyRecords(path, records)))
+    this.#update((system) => system.write(normalize(path), endOfFile, copyRecords(path, records)))
   }
 
   write(path: string, index: number, ...records: unknown[]): void {
@@ -285,10 +285,10 @@ class DiskHandle implements Disk<unknown> {
   #update<R>(change: (system: FileSystem) => R): R {
     // A `finally` block must not reach the disk after the crash.
     if (this.#control.interruption !== null) throw this.#control.interruption.error
-    const system = new FileSystem(copyJson(this.#files), copyJson(Reflect.get(...this.#locate('unsynced')) as DirectoryChange[]))
+    const system = new FileSystem(this.#files, Reflect.get(...this.#locate('unsynced')))
     const result = change(system)
-    Reflect.set(...this.#locate('files'), copyJson(Object.fromEntries(system.files)))
-    Reflect.set(...this.#locate('unsynced'), copyJson(system.unsynced))
+    Reflect.set(...this.#locate('files'), Object.fromEntries(system.files))
+    Reflect.set(...this.#locate('unsynced'), system.unsynced)
     return result
   }
 

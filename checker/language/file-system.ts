@@ -1,6 +1,8 @@
 /**
  * The files of one disk, and the states in which a crash can leave them. A file holds its synced records and a redo log of later changes.
  * The directories hold the current names and an undo log. Neither needs inode numbers, which would distinguish equivalent states.
+ *
+ * Stored values are replaced, never mutated. They arrive as the engine's proxies, which are slow to copy but cheap to store again.
  */
 import { posix } from 'node:path'
 import { type Json, sameJson } from '../../core/json.ts'
@@ -12,10 +14,10 @@ export type FileChange =
   | { readonly kind: 'truncate'; readonly length: number }
 
 export type StoredFile = {
-  synced: Json[]
-  unsynced: FileChange[]
+  readonly synced: readonly Json[]
+  readonly unsynced: readonly FileChange[]
   /** Replaces `synced` for reads after a failed sync, which leaves clean pages in the cache that differ from the disk. */
-  cached?: Json[]
+  readonly cached?: readonly Json[]
 }
 
 export type DirectoryChange = {
@@ -30,13 +32,15 @@ export type DirectoryChange = {
 /** Each unsynced write triples the outcomes of a crash. */
 const maxUnsyncedChanges = 10
 
+export const endOfFile: unique symbol = Symbol('end of file')
+
 export class FileSystem {
   readonly files: Map<string, StoredFile>
   /** Oldest first. */
-  unsynced: DirectoryChange[]
+  unsynced: readonly DirectoryChange[]
 
-  constructor(files: Readonly<Record<string, StoredFile>>, unsynced: DirectoryChange[]) {
-    this.files = new Map(Object.entries(files))
+  constructor(files: Readonly<Record<string, StoredFile>>, unsynced: readonly DirectoryChange[]) {
+    this.files = new Map(Object.entries(files).sort(([a], [b]) => (a < b ? -1 : 1)))
     this.unsynced = unsynced
   }
 
@@ -45,27 +49,31 @@ export class FileSystem {
   }
 
   /** Creates the file if it is missing. */
-  write(path: string, start: number, records: readonly Json[]): void {
+  write(path: string, position: number | typeof endOfFile, records: readonly Json[]): void {
     if (!this.files.has(path)) this.#link({ kind: 'create', path }, { synced: [], unsynced: [] })
     const file = this.find(path)
     const current = readFile(file)
+    const start = position === endOfFile ? current.length : position
     requirePosition(path, start, current.length)
+    let { unsynced } = file
     for (const [offset, record] of records.entries()) {
       const change: FileChange = { kind: 'write', index: start + offset, record }
       // A mixture of equal bytes is not torn.
       if (file.cached === undefined && change.index < current.length && sameJson(current[change.index], record)) continue
       // An earlier copy of the write adds no outcome. Dropping it keeps the states of a loop of overwrites finite.
-      const truncation = file.unsynced.findLastIndex(({ kind }) => kind === 'truncate')
-      file.unsynced = file.unsynced.filter((earlier, i) => i < truncation || !sameJson(earlier, change))
-      addChange(file.unsynced, change, `the file "${path}"`)
+      const truncation = unsynced.findLastIndex(({ kind }) => kind === 'truncate')
+      if (change.index < current.length) unsynced = unsynced.filter((earlier, i) => i < truncation || !sameJson(earlier, change))
+      unsynced = withChange(unsynced, change, `the file "${path}"`)
     }
+    this.files.set(path, { ...file, unsynced })
   }
 
   truncate(path: string, length: number): void {
     const file = this.find(path)
     const current = readFile(file)
     requirePosition(path, length, current.length)
-    if (length < current.length) addChange(file.unsynced, { kind: 'truncate', length }, `the file "${path}"`)
+    if (length < current.length)
+      this.files.set(path, { ...file, unsynced: withChange(file.unsynced, { kind: 'truncate', length }, `the file "${path}"`) })
   }
 
   rename(from: string, path: string): void {
@@ -82,11 +90,18 @@ export class FileSystem {
 
   sync(path: string): void {
     const file = this.find(path)
-    this.#markClean(path, applyChanges(file.synced, file.unsynced))
+    const synced = applyChanges(file.synced, file.unsynced)
+    if (file.cached === undefined) this.files.set(path, { synced, unsynced: [] })
+    else this.#markClean(path, synced)
   }
 
   failSync(path: string, canTear: boolean): void {
     this.#markClean(path, chooseContents(path, this.find(path), canTear))
+  }
+
+  evict(path: string): void {
+    const { synced, unsynced } = this.find(path)
+    this.files.set(path, { synced, unsynced })
   }
 
   syncDirectory(directory: string): void {
@@ -105,14 +120,14 @@ export class FileSystem {
     for (const [path, file] of this.files) this.files.set(path, { synced: chooseContents(path, file, canTear), unsynced: [] })
   }
 
-  #markClean(path: string, synced: Json[]): void {
+  #markClean(path: string, synced: readonly Json[]): void {
     const cached = readFile(this.find(path))
     this.files.set(path, { synced, unsynced: [], ...(!sameJson(cached, synced) && { cached }) })
   }
 
   #link(change: DirectoryChange, file: StoredFile | undefined): void {
     const unlinked = this.files.get(change.path)
-    addChange(this.unsynced, { ...change, ...(unlinked && { unlinked }) }, 'the directories')
+    this.unsynced = withChange(this.unsynced, { ...change, ...(unlinked && { unlinked }) }, 'the directories')
     this.#setEntry(change.path, file)
   }
 
@@ -122,7 +137,7 @@ export class FileSystem {
   }
 }
 
-export function readFile({ synced, cached = synced, unsynced }: StoredFile): Json[] {
+export function readFile({ synced, cached = synced, unsynced }: StoredFile): readonly Json[] {
   return applyChanges(cached, unsynced)
 }
 
@@ -132,7 +147,8 @@ export function chooseOutcome<const T extends string>(subject: string, outcomes:
   return choose(outcomes.map((outcome) => prefix + outcome)).slice(prefix.length) as T
 }
 
-function applyChanges(base: readonly Json[], changes: readonly FileChange[]): Json[] {
+function applyChanges(base: readonly Json[], changes: readonly FileChange[]): readonly Json[] {
+  if (changes.length === 0) return base
   const records = [...base]
   for (const change of changes) {
     if (change.kind === 'truncate') records.splice(change.length)
@@ -145,7 +161,7 @@ function applyChanges(base: readonly Json[], changes: readonly FileChange[]): Js
 }
 
 /** Chooses the records that reach the disk. Starts with the newest change, so that those that it hides need no choice. */
-function chooseContents(path: string, { synced, unsynced }: StoredFile, canTear: boolean): Json[] {
+function chooseContents(path: string, { synced, unsynced }: StoredFile, canTear: boolean): readonly Json[] {
   const survivors: FileChange[] = []
   for (const change of unsynced.toReversed()) {
     if (change.kind === 'truncate') {
@@ -172,9 +188,10 @@ function excludeDurable(changes: readonly DirectoryChange[], isDurable: (change:
   return remaining
 }
 
-function addChange<T>(changes: T[], change: T, subject: string): void {
-  if (changes.push(change) > maxUnsyncedChanges)
+function withChange<T>(changes: readonly T[], change: T, subject: string): T[] {
+  if (changes.length >= maxUnsyncedChanges)
     fail('bad-operation', `more than ${maxUnsyncedChanges} changes to ${subject} are unsynced; sync earlier, or make fewer changes`)
+  return [...changes, change]
 }
 
 function requirePosition(path: string, position: number, length: number): void {
