@@ -9,6 +9,7 @@ const loaders: ReadonlyMap<string, () => Promise<Model>> = new Map([
   ['raft-snapshots', async () => (await import('./raft/snapshots/raft-snapshots.ts')).raftSnapshots],
   ['dynamo', async () => (await import('./dynamo/dynamo.ts')).dynamo],
   ['transactions', async () => (await import('./transactions/transactions.ts')).transactions],
+  ['recovery', async () => (await import('./recovery/recovery.ts')).recovery],
   ['replication', async () => (await import('./replication/replication.ts')).replication],
   ['chubby', async () => (await import('./chubby/chubby.ts')).chubby],
   ['chubby-cache', async () => (await import('./chubby/cache.ts')).chubbyCache],

@@ -25,6 +25,7 @@ import { raftLeadership } from './raft/leadership/raft-leadership.ts'
 import { raftMembership } from './raft/membership/raft-membership.ts'
 import { raft } from './raft/raft.ts'
 import { raftSnapshots } from './raft/snapshots/raft-snapshots.ts'
+import { recovery } from './recovery/recovery.ts'
 import { abdRegister } from './registers/abd.ts'
 import { cachedRegister } from './registers/cached.ts'
 import { growOnlyCounter } from './registers/grow-only-counter.ts'
@@ -68,6 +69,7 @@ export {
   raftMembership,
   raftSnapshots,
   rateLimit,
+  recovery,
   redisCluster,
   replication,
   revisionTree,
@@ -97,6 +99,7 @@ export const models: readonly Model[] = [
   raftSnapshots,
   dynamo,
   transactions,
+  recovery,
   replication,
   chubby,
   chubbyCache,

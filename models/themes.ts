@@ -40,6 +40,7 @@ export const themes: Readonly<Record<string, Readonly<Record<string, readonly st
       'write skew',
       'serializability',
     ],
+    recovery: ['write-ahead log', 'WAL', 'ARIES', 'ACID', 'durability', 'buffer pool', 'fsync', 'torn page'],
     replication: [
       'primary and replicas',
       'MySQL',

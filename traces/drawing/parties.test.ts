@@ -379,6 +379,7 @@ describe('lanes of the built-in models', () => {
         "raft-membership": "server 0, server 1, server 2, server 3",
         "raft-snapshots": "server 0, server 1, server 2",
         "rate-limit": "node 0, node 1",
+        "recovery": "transaction 0, server",
         "redis-cluster": "node 0, node 1, client 0, client 1",
         "replication": "server 0, server 1, server 2, client 0, client 1",
         "revision-tree": "replica 0, replica 1, client 0, client 1",

@@ -7,6 +7,7 @@ import { consulTarget } from './consul/consul-target.ts'
 import { etcdTarget } from './etcd/etcd-target.ts'
 import { garageTarget } from './garage/garage-target.ts'
 import { mariadbTarget, mysqlTarget } from './innodb/innodb-targets.ts'
+import { postgresRecoveryTarget } from './postgres/postgres-recovery-target.ts'
 import { postgresReplicationTarget } from './postgres/postgres-replication-target.ts'
 import { postgresTarget } from './postgres/postgres-target.ts'
 import { coatyRaftTarget, liferaftTarget } from './raft/raft-targets.ts'
@@ -30,6 +31,7 @@ export const targets: readonly Target[] = [
   coatyRaftTarget,
   yjsTarget,
   postgresReplicationTarget,
+  postgresRecoveryTarget,
   redisReplicationTarget,
   etcdTarget,
   zookeeperTarget,
