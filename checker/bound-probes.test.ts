@@ -1,7 +1,5 @@
 import assert from 'node:assert'
 import { describe, expect, it } from 'vitest'
-import { assertHolds } from '../api/assert.ts'
-import { toHold } from '../api/vitest.ts'
 import { type CheckOptions, check, defineModel, ids, program, UserError } from './index.ts'
 import { withSettings } from './settings.ts'
 import { createSteppingClock } from './testing/settings.ts'
@@ -71,19 +69,6 @@ describe('probeBounds', () => {
 
   it('warns that it has no effect on random walks', () => {
     expect(probe({}, { strategy: 'random', walks: 1 }).warnings).toEqual([expect.stringContaining('(probeBounds) has no effect')])
-  })
-})
-
-describe('failOnWarning', () => {
-  const options = { constants: { bad: 3 }, probeBounds: true, failOnWarning: true }
-
-  it('fails an assertion with the warning and the options that show the trace', () => {
-    expect(() => assertHolds(counter, options)).toThrow(/good is violated with limit=3.*"limit":3/)
-    assertHolds(counter, { ...options, constants: {} })
-  })
-
-  it('also fails a negated matcher', () => {
-    expect(toHold.call({ isNot: true }, counter, options).pass).toBe(true)
   })
 })
 

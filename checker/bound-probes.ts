@@ -26,7 +26,7 @@ export interface PreparedSearch {
 type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
 
 /** The budget of a small check, which takes about a second: `Tiers.work` and states for breadth-first searches, and steps for walks. */
-const baseBudget = { work: 36_000, states: 100_000, steps: 8000 }
+const baseBudget = { work: 36_000, states: 50_000, steps: 8000 }
 
 /** A check earns one base budget for this many generated states, which take at least ten times as long. */
 const generatedPerBudget = 20_000_000
@@ -53,7 +53,7 @@ export function* probeBounds(
   const settings = settingsOf(options)
   const deadline = settings.clock.now() + (options.timeMs ?? Number.POSITIVE_INFINITY) - 1000 * result.seconds
   const common = withSettings(
-    { ...settings, pollIntervalMs: 5 },
+    { ...settings, pollIntervalMs: 10 },
     pick(options, [...programOptionNames, 'memoryBytes', 'signal', 'memoize']),
   )
   const probed: { readonly probe: BoundProbe; readonly generated: number }[] = []
@@ -90,7 +90,12 @@ export function* probeBounds(
 function* reportAs<T>(result: CheckResult, run: Generator<Progress, T, void>): Generator<Progress, T, void> {
   for (let step = run.next(); ; step = run.next()) {
     if (step.done) return step.value
-    yield { ...pick(result, ['distinct', 'generated', 'depth', 'seconds']), frontier: 0, memoryBytes: step.value.memoryBytes }
+    yield {
+      ...pick(result, ['distinct', 'generated', 'depth', 'seconds']),
+      frontier: 0,
+      isProbing: true,
+      memoryBytes: step.value.memoryBytes,
+    }
   }
 }
 

@@ -274,6 +274,8 @@ export class Successors {
       const before = reads.length
       if (!this.#actions.isEnabled(instance, state, reads)) continue
       this.#actions.eachOutcome(instance, state, reads, (chosen, done) => {
+        // Every outcome of a choice repeats the earlier reads, which would make this loop quadratic.
+        if (chosen !== instance) reads.push(...new Set(reads.splice(before)))
         const number = keep ? this.independence.internOutcome(chosen, [...common, ...reads.slice(before)], done, source) : 0
         enabled.push({ instance: chosen, done, number })
       })

@@ -338,6 +338,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
   }
 
   #runChecked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
+    this.#memo.tiers.countTrackedRun()
     return this.#checkSemantics(state, this.#runTracked(state, twice, coarse), this.#memo.tracker)
   }
 

@@ -26,8 +26,8 @@ const [groupWeight, functionWeight] = [1, 16]
 const missWeight = 1024
 /** A miss runs the model through proxies and records its reads. In the benchmarks, that costs as much as 4 to 40 direct evaluations. */
 const missCost = 12
-/** The cost of a miss in a short search, before V8 has optimized the proxies. That of a group excludes its functions. */
-const coldMissCost = { function: 40, group: 4 }
+/** The cost of adding an entry to a cache, without running the model. */
+const entryCost = 3
 /** The highest miss rate at which a cache is kept. It is well above `1 / missCost`, because a cache that reaches it is usually still warming up. */
 const missRateMax = 0.35
 /**
@@ -77,6 +77,10 @@ export class Tiers {
     const tier = new Tier(this, 'function')
     this.#functionTiers.push(tier)
     return tier
+  }
+
+  countTrackedRun(): void {
+    this.work += missCost
   }
 
   /** Frees the cached results of all functions. */
@@ -150,7 +154,7 @@ export class Tier {
 
   countMiss(): void {
     this.#misses++
-    this.#tiers.work += this.#subject === 'function' ? coldMissCost.function : coldMissCost.group
+    this.#tiers.work += entryCost
     this.#untilSample -= missWeight
   }
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { seeded } from '../../core/random.ts'
-import { showTrace } from '../../traces/drawing/show.ts'
 import { type CheckOptions, cells, check, defineModel, type Id, ids, type NetworkOptions, network, perId, program } from '../index.ts'
 import { checkWithResumes } from '../testing/memory-journal.ts'
 import { referenceExplore } from '../testing/reference.ts'
+import { replay } from '../testing/replay.ts'
 
 type Obsolete = (s: { term: readonly number[] }, to: Id, term: number) => boolean
 const isOld: Obsolete = (s, to, term) => term <= (s.term[to] as number)
@@ -49,11 +49,16 @@ describe('a network with obsolete messages', () => {
     expect(check(defineTerms(null, options), { maxStates: 2 * distinct }).limit).toBe('states')
   })
 
-  it.each(['bfs', 'dfs', 'random', 'pct', 'simulate'] as const)('gives a counterexample that can be drawn with %s', (strategy) => {
-    const model = defineTerms(isOld)
-    const [violation] = check(model, { strategy, constants: { forbidden: 2 } }).violations
-    expect(violation && showTrace(model, violation.trace)).toContain('allowed is violated')
-  })
+  it.each(['bfs', 'dfs', 'random', 'pct', 'simulate'] as const)(
+    'gives a counterexample that the interpreter replays with %s',
+    (strategy) => {
+      const model = defineTerms(isOld)
+      const [violation] = check(model, { strategy, constants: { forbidden: 2 } }).violations
+      expect(violation && replay(program(model, { constants: { forbidden: 2 } }), violation.trace).findings).toMatchObject([
+        { property: 'allowed' },
+      ])
+    },
+  )
 
   it.each<[string, Obsolete, CheckOptions, RegExp]>([
     ['has an effect', () => true, {}, /delivering it by the action receive changes term\[\d\]/],

@@ -20,6 +20,8 @@ export interface Progress {
   readonly expected?: { readonly least: number; readonly most: number } | null
   /** Slots whose values keep growing, which suggests an infinite state space. BFS only. */
   readonly growing?: readonly string[]
+  /** Set during the searches of the option `probeBounds`. The counts are then the final ones of the check. */
+  readonly isProbing?: true
 }
 
 export interface PropertyResult {

@@ -52,6 +52,7 @@ export function createCommandProgress(json: boolean, io: Io, strategy: Strategy 
 
 export function progressText(progress: Progress, strategy: Strategy): string {
   const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [] } = progress
+  if (progress.isProbing) return `${formatCount(distinct)} states; searching beyond the bounds`
   const all = expected
     ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}`
     : ''

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest'
+import { anyOf, defineModel, ids } from '../checker/index.ts'
+import { assertHolds } from './assert.ts'
+import { toHold } from './vitest.ts'
+
+const dice = defineModel({
+  name: 'dice',
+  about: '',
+  constants: { sides: { default: 2, isBound: true } },
+  state: (c) => ({ face: anyOf(ids(c.sides)) }),
+  actions: () => ({}),
+  properties: (on) => ({ low: on.always((s) => s.face < 2) }),
+})
+const options = { probeBounds: true, failOnWarning: true }
+
+it('fails an assertion with the warning and the options that show its trace', () => {
+  expect(() => assertHolds(dice, options)).toThrow(/low is violated with sides=3.*"sides":3/)
+  assertHolds(dice, { ...options, constants: { sides: 1 } })
+})
+
+it('fails a negated matcher whose check is violated with a warning', () => {
+  expect(toHold.call({ isNot: true }, dice, { ...options, constants: { sides: 3 }, seed: 2 }).pass).toBe(true)
+})
