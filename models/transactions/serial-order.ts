@@ -2,13 +2,13 @@
 import { type Id, ids } from '../../checker/index.ts'
 import { type Database, hasStatus, type Key, newest, transaction, type Version } from './database.ts'
 import { isWrite, readBy } from './programs.ts'
-import type { Workload } from './workloads.ts'
+import type { TransactionWorkload } from './workloads.ts'
 
 /**
  * Returns whether some serial order of the committed transactions gives the same reads and final versions. Unlike the clients' history,
  * the final versions expose a lost write that no transaction reads. No transaction may be running.
  */
-export function hasSerialOrder({ programs, keys, rows }: Workload, db: Database): boolean {
+export function hasSerialOrder({ programs, keys, rows }: TransactionWorkload, db: Database): boolean {
   /** Applies the writes of `t` to `store`, and returns whether it reads the same versions as in `db`. */
   const execute = (t: Id, store: Map<Key, Version>): boolean => {
     const reads = transaction(db, t).reads

@@ -15,9 +15,9 @@ import {
 } from './database.ts'
 import { type Statement, writesFrom } from './programs.ts'
 import { reachable } from './reachable.ts'
-import type { Workload } from './workloads.ts'
+import type { TransactionWorkload } from './workloads.ts'
 
-export interface TransactionSystem extends Workload {
+export interface TransactionSystem extends TransactionWorkload {
   readonly control: ConcurrencyControl
 }
 

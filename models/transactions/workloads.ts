@@ -16,7 +16,7 @@ export interface Keyspace {
   readonly rows: readonly Key[]
 }
 
-export interface Workload extends Keyspace {
+export interface TransactionWorkload extends Keyspace {
   readonly programs: readonly TransactionProgram[]
   readonly isCustom: boolean
 }
@@ -89,7 +89,7 @@ export const standardKeyspace: Keyspace = { keys: ['x', 'y', ...rows], rows }
  * Resolves the constant `workload`, which is a name or a list of programs.
  * @throws UserError `bad-constant` if it is neither, or if the programs leave nothing to check
  */
-export function resolveWorkload(text: string): Workload {
+export function resolveWorkload(text: string): TransactionWorkload {
   const name = text.trim()
   if (Object.hasOwn(texts, name))
     return { ...standardKeyspace, programs: texts[name as WorkloadTextName].flatMap(parsePrograms), isCustom: false }
@@ -107,7 +107,7 @@ export function resolveWorkload(text: string): Workload {
 }
 
 /** Returns a phrase such as "2 transactions on 2 keys". It points out a lack of conflicts, which a misspelled key can cause. */
-export function describeWorkload({ programs }: Workload): string {
+export function describeWorkload({ programs }: TransactionWorkload): string {
   const size = `${plural(programs.length, 'transaction')} on ${plural(usedKeys(programs).length, 'key')}`
   return hasConflict(programs) ? size : `${size} (trivially isolated: none writes a key that another uses)`
 }

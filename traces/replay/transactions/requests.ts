@@ -1,7 +1,7 @@
 /** Converts transaction requests to planned steps, and derives their expected results from the model's state. */
 import type { State } from '../../../checker/index.ts'
 import { splitUpdates, type TransactionProgram, writesFrom } from '../../../models/transactions/programs.ts'
-import { resolveWorkload, type Workload } from '../../../models/transactions/workloads.ts'
+import { resolveWorkload, type TransactionWorkload } from '../../../models/transactions/workloads.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { OutcomePattern, PlannedStep } from '../scenario.ts'
 
@@ -33,7 +33,7 @@ interface ModelRead {
   readonly isDraft?: true
 }
 
-export function workloadOf({ trace }: Replay): Workload {
+export function workloadOf({ trace }: Replay): TransactionWorkload {
   return resolveWorkload(String(trace.constants['workload']))
 }
 
