@@ -70,6 +70,52 @@ describe('a network with obsolete messages', () => {
     expect(() => check(defineTerms(obsolete), options)).toThrow(message)
   })
 
+  it('rejects a predicate that is true in only one state of an orbit', () => {
+    const obsolete: Obsolete = ({ term }) => term[0] === 1 && term[1] === 2
+    const model = defineModel({
+      name: 'orbit',
+      about: '',
+      state: () => ({ term: cells(2, 0), net: network<number>({ nodes: 2, obsolete }) }),
+      symmetry: () => ({ ids: ids(2), in: { term: perId(), net: {} } }),
+      actions: (on) => ({
+        start: on.action({
+          each: ids(2),
+          over: () => [2, 0],
+          when: (s) => s.term.every((term) => term === 0),
+          then: (s, i, term) => {
+            const low = term === 0 ? i : 1 - i
+            for (const node of ids(2)) s.term[node] = node === low ? 1 : term
+          },
+        }),
+        overtake: on.action({
+          each: ids(2),
+          when: (s, i) => s.term[i] === 0 && s.term[1 - i] === 1,
+          then: (s, i) => {
+            s.term[i] = 2
+            s.net.send(i, i, 2)
+          },
+        }),
+        receive: on.receive('net', { then: () => {} }),
+      }),
+      properties: (on) => ({ small: on.always((s) => s.term.every((term) => term < 3)) }),
+    })
+    expect(() => check(model, { symmetry: true })).toThrow(/permuted/)
+  })
+
+  it('rejects the predicate if the omitted delivery would violate a step property', () => {
+    const model = defineModel({
+      name: 'progress',
+      about: '',
+      state: () => ({ sent: 0, net: network<number>({ nodes: 1, obsolete: () => true }) }),
+      actions: (on) => ({
+        send: on.action({ when: (s) => s.sent === 0, then: (s) => s.net.send(0, 0, ++s.sent) }),
+        receive: on.receive('net', { then: () => {} }),
+      }),
+      properties: (on) => ({ grows: on.step('every step sends', (before, after) => after.sent > before.sent) }),
+    })
+    expect(() => check(model)).toThrow(/action receive violates grows/)
+  })
+
   it('verifies the messages that were discarded before a checkpoint', () => {
     expect(() =>
       checkWithResumes(

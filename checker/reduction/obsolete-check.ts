@@ -2,8 +2,11 @@
  * Verifies the `obsolete` predicates of networks after a search. For each explored state, and each message that was discarded anywhere and
  * is obsolete in that state:
  * - delivering it changes nothing, except that it may send obsolete messages, which then count as discarded;
- * - it is obsolete in every successor;
- * - under symmetry reduction, its images are obsolete in the images of the state, and count as discarded.
+ * - that delivery violates no step property;
+ * - it is obsolete in every successor.
+ *
+ * Under symmetry reduction, the images of a discarded message count as discarded. The predicate must be symmetric even where it is false,
+ * because a message may have been discarded in another state of the orbit.
  *
  * By induction, every state of the unreduced model is then an explored state plus obsolete messages. The search itself cannot verify this,
  * because it may expand a state before it discards a message on another path to that state.
@@ -76,8 +79,7 @@ export class ObsoleteCheck {
       if (this.#verified.find(group.root, state) >= 0) continue
       const reads: number[] = []
       for (const message of group.messages) {
-        if (!message.isObsolete.call(state, reads)) continue
-        this.#checkDelivery(message, state, reads)
+        if (message.isObsolete.call(state, reads)) this.#checkDelivery(message, state, reads)
         this.#checkImages(message, state, reads)
       }
       const added = this.#machine.memo.probes.slotsOf(reads).filter((slot) => !group.slots.includes(slot))
@@ -98,6 +100,7 @@ export class ObsoleteCheck {
 
   #checkDelivery(message: InboxMessage, state: Int32Array, reads: number[]): void {
     const { actions, program, values } = this.#machine
+    const { actionProperties } = this.#machine.successors.entries
     const { inbox, element } = message
     const add = values.operation(inbox.slot, 'add', values.argumentValue(element))
     const before = state.with(inbox.slot, values.apply(inbox.slot, add, state[inbox.slot] as number))
@@ -108,6 +111,11 @@ export class ObsoleteCheck {
       actions.eachOutcome(instance, before, reads, (chosen, effect) => {
         const change = this.#describeChange(chosen, effect, before, reads)
         if (change !== null) this.#reject(message, `delivering it by the action ${name} ${change}`)
+        // With unlimited duplicates the message stays in flight, and step properties ignore a step that changes nothing.
+        const isConsumed = effect.operations.some(([, operation]) => values.operationAt(operation).name === 'remove')
+        if (!isConsumed || !actionProperties.hasProperties) return
+        const [failure] = actionProperties.check(before, [[inbox.slot, state[inbox.slot] as number]], reads)
+        if (failure !== undefined) this.#reject(message, `delivering it by the action ${name} violates ${failure.property}`)
       })
     }
   }
