@@ -58,6 +58,24 @@ describe('probeBounds', () => {
     expect(probe(constants).probes).toBeUndefined()
   })
 
+  it.each<[string | string[]]>([['a'], [['a']]])('ends if %j doubles in every step outside the boundary', { tags: 'slow' }, (log) => {
+    const doubling = defineModel({
+      name: 'doubling',
+      about: '',
+      state: () => ({ log }),
+      actions: (on) => ({
+        merge: on.action({
+          then: (s) => {
+            s.log = typeof s.log === 'string' ? s.log.repeat(2) : [...s.log, ...s.log]
+          },
+        }),
+      }),
+      properties: (on) => ({ kept: on.always((s) => s.log[0] === 'a') }),
+      boundary: (s) => s.log.length < 5,
+    })
+    expect(check(doubling, { probeBounds: true })).toMatchObject({ verdict: 'holds', warnings: [], probes: [{ raised: null }] })
+  })
+
   it('gives the same findings on a slow machine', () => {
     expect(probe({ bad: 3 }, withSettings({ clock: createSteppingClock(5000) }, {})).probes).toEqual(probe({ bad: 3 }).probes)
   })

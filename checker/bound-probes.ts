@@ -4,6 +4,7 @@
  *
  * The budgets count evaluations, states and steps, so the findings do not depend on the machine.
  */
+import { LimitReached } from '../core/budget.ts'
 import { pick, sortBy } from '../core/collections.ts'
 import { isUserError } from '../core/errors.ts'
 import { groupsOf } from '../core/groups.ts'
@@ -25,8 +26,14 @@ export interface PreparedSearch {
 
 type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
 
-/** The budget of a small check, which takes about a second: `Tiers.work` and states for breadth-first searches, and steps for walks. */
-const baseBudget = { work: 36_000, states: 50_000, steps: 8000 }
+/**
+ * The budget of a small check, which takes about a second: `Tiers.work` and states for breadth-first searches, steps for walks, and the total
+ * length of long values for both.
+ */
+const baseBudget = { work: 36_000, states: 50_000, steps: 8000, length: 100_000 }
+
+/** Longer values count against the budget. Outside the boundary, a list or string may double in every step. */
+const freeLengthMax = 1000
 
 /** A check earns one base budget for this many generated states, which take at least ten times as long. */
 const generatedPerBudget = 20_000_000
@@ -109,15 +116,22 @@ function* runProbe(
   const isBfs = options.strategy === 'bfs'
   const maxStates = Math.ceil(share * (isBfs ? baseBudget.states : baseBudget.steps))
   let prepared: PreparedSearch | undefined
+  let remainingLength = share * baseBudget.length
+  const onIntern = (length: number): void => {
+    if (length <= freeLengthMax) return
+    remainingLength -= length
+    if (remainingLength < 0) throw new LimitReached('memory')
+  }
   // The search notices this at a time that varies, so anything that it finds afterwards is discarded.
-  const isOverBudget = (): boolean => isBfs && (prepared?.search.space.machine.memo.tiers.work ?? 0) > share * baseBudget.work
+  const isOverBudget = (): boolean =>
+    remainingLength < 0 || (isBfs && (prepared?.search.space.machine.memo.tiers.work ?? 0) > share * baseBudget.work)
   const signal = {
     get aborted(): boolean {
       return options.signal?.aborted === true || isOverBudget()
     },
   }
   try {
-    prepared = prepare(program(model, options), { ...options, maxStates, signal })
+    prepared = prepare(program(model, options), withSettings({ onIntern }, { ...options, maxStates, signal }))
     const {
       violations: [violation],
       limit,

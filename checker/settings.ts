@@ -108,6 +108,8 @@ export interface EngineSettings {
   readonly reserveBytesMin: number
   /** The cache of states that were read from external storage. */
   readonly paging: { readonly states: number; readonly words: number; readonly pages: number }
+  /** Receives the length of each string, list and record that is stored in a field or cell. It may throw `LimitReached`. */
+  readonly onIntern?: (length: number) => void
 }
 
 export const defaultSettings: EngineSettings = Object.freeze({

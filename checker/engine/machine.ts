@@ -21,6 +21,7 @@ import type { Trie } from '../memo/trie.ts'
 import { defaultSettings, type EngineSettings } from '../settings.ts'
 import { ActionTable } from './action-table.ts'
 import { type ExpandedShape, expandSets } from './elements.ts'
+import { MeteredTermTable } from './metered-terms.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
 import { ObsoleteMessages } from './obsolete-messages.ts'
 import { SlotValues } from './slot-values.ts'
@@ -67,7 +68,7 @@ export class Machine {
     }
     this.program = program
     this.slots = program.shape.slots.length
-    this.values = new SlotValues(program.shape, program.cellCodec)
+    this.values = new SlotValues(program.shape, program.cellCodec, settings.onIntern && new MeteredTermTable(settings.onIntern))
     const probes = new Probes({
       slots: this.slots,
       domainOf: (slot) => this.values.familyOf[slot] as number,

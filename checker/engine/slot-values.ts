@@ -36,9 +36,9 @@ function createInterner(slot: FlatSlot['slot'], terms: TermTable, elements: Plai
  * slots of one family share a space of value IDs.
  */
 export class SlotValues implements TrackedValues, ValueIds {
-  readonly terms: TermTable = new TermTable()
+  readonly terms: TermTable
   readonly cellCodec: CellCodec
-  readonly #encodedKey: TermKey = this.terms.key(tags.cell)
+  readonly #encodedKey: TermKey
   readonly families: readonly string[]
   /** The index in `families` of each slot's family. */
   readonly familyOf: readonly number[]
@@ -61,7 +61,9 @@ export class SlotValues implements TrackedValues, ValueIds {
   /** For each family, the power of two that covered its values at the last call of `needsMoreBits`. */
   readonly #capacities: number[] = []
 
-  constructor({ slots }: StateShape, cellCodec: CellCodec) {
+  constructor({ slots }: StateShape, cellCodec: CellCodec, terms: TermTable = new TermTable()) {
+    this.terms = terms
+    this.#encodedKey = terms.key(tags.cell)
     this.cellCodec = cellCodec
     this.#slots = slots
     this.families = [...new Set(slots.map(({ family }) => family))]
