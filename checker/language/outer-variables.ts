@@ -13,6 +13,9 @@ import type { Program } from './program.ts'
 /** The search for variables is breadth first, so these limits cut off libraries before the model's own modules. */
 const [functionsMax, objectsMax] = [16, 2000]
 
+/** A larger collection is not watched, because copying a table of test data could take longer than the check. */
+const elementsMax = 1000
+
 type Members = ReadonlyMap<unknown, unknown>
 
 /**
@@ -58,8 +61,8 @@ export function watchOuterVariables({ functions, registry }: Program, hasCatch: 
 
 /** Runs no getters, except those through which a bundler exposes the exports of a module. */
 function listMembers(object: object): Members {
-  if (types.isMap(object) || types.isSet(object)) return new Map(object.entries())
-  if (ArrayBuffer.isView(object)) return new Map()
+  if (types.isMap(object) || types.isSet(object)) return new Map(object.size > elementsMax ? [] : object.entries())
+  if (ArrayBuffer.isView(object) || (Array.isArray(object) && object.length > elementsMax)) return new Map()
   try {
     const descriptors = Object.getOwnPropertyDescriptors(object)
     if (Symbol.toStringTag in descriptors && Reflect.get(object, Symbol.toStringTag) === 'Module') return new Map(Object.entries(object))
