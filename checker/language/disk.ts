@@ -31,7 +31,10 @@ interface DiskOptions<T> {
 }
 
 interface DiskView<T> {
-  /** Returns a copy of a file's records, including unsynced ones, or `[]` if it is missing. A torn record or a hole is `'corrupt'`. */
+  /**
+   * Returns a copy of a file's records, including unsynced ones, or `[]` if it is missing. A torn record or a hole is `'corrupt'`. Keys are
+   * sorted; to keep their order, store the JSON text.
+   */
   read(path: string): (T | 'corrupt')[]
   exists(path: string): boolean
   /** Returns the paths of all files, sorted. */
