@@ -5,6 +5,7 @@
 
 import { isPlainContainer, isSorted } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 import { errorWithCallers, pickAmongEqual } from './call.ts'
 import { contentsOf, isObject } from './object-contents.ts'
@@ -46,11 +47,14 @@ export function bindArgument(element: unknown, locate: (value: object) => CellPa
   }
   const members = Object.entries(element as object).map(([name, member]) => [name, bindArgument(member, locate, reveal)] as const)
   const isList = Array.isArray(element)
+  const names = originalKeysOf(element)
   return {
     key: `(${members.map(([, { key }]) => key).join()})`,
     resolve: (cell) => {
       const entries = members.map(([name, member]) => [name, member.resolve(cell)] as const)
-      return Object.freeze(isList ? entries.map(([, member]) => member) : Object.fromEntries(entries))
+      const argument = Object.freeze(isList ? entries.map(([, member]) => member) : Object.fromEntries(entries))
+      if (names !== undefined) originalKeys.set(argument, names)
+      return argument
     },
   }
 }
@@ -76,6 +80,20 @@ export function containsPart(value: unknown, locate: (value: object) => CellPath
   return locate(value) !== undefined || Object.values(value).some((member) => containsPart(member, locate))
 }
 
+const originalKeys: WeakMap<object, readonly string[]> = new WeakMap()
+
+/** Returns the keys of an argument as the model created them, or `undefined` if sorting has changed neither it nor an object inside it. */
+export function originalKeysOf(value: unknown): readonly string[] | undefined {
+  return isObject(value) ? originalKeys.get(value) : undefined
+}
+
+/** Records the key order of `source` for its sorted copy. */
+function inheritKeys(copy: unknown, source: unknown): void {
+  if (copy === source || !isObject(copy) || !isObject(source) || View.of(source) !== undefined) return
+  originalKeys.set(copy, originalKeysOf(source) ?? Object.keys(source))
+  for (const [name, member] of Object.entries(copy)) inheritKeys(member, Reflect.get(source, name))
+}
+
 /** Deeper values may be circular, which `plain` reports. */
 const sortedDepthMax = 8
 
@@ -85,9 +103,10 @@ export function sortKeys<T>(value: T, depth: number = 0): T {
   if (View.of(value) !== undefined || !Object.isExtensible(value) || !isPlainContainer(value)) return value
   const record = value as Record<string, unknown>
   const names = Object.keys(record)
-  for (const name of names) sortKeys(record[name], depth + 1)
+  for (const name of names) if (originalKeysOf(sortKeys(record[name], depth + 1))) getOrMake(originalKeys, record, () => names)
   if (Array.isArray(value) || isSorted(names)) return value
-  for (const name of names.sort()) {
+  getOrMake(originalKeys, record, () => names)
+  for (const name of names.toSorted()) {
     const descriptor = Object.getOwnPropertyDescriptor(record, name) as PropertyDescriptor
     if (Reflect.deleteProperty(record, name)) Object.defineProperty(record, name, descriptor)
   }
@@ -97,6 +116,7 @@ export function sortKeys<T>(value: T, depth: number = 0): T {
 /** Validates and freezes an argument that contains no part of a cell, keeping its identity. */
 export function staticArgument(value: unknown, path: string, reveal?: Reveal): Json {
   const copy = plain(sortKeys(value), path, reveal)
+  inheritKeys(copy, value)
   // The keys of a frozen constant cannot be sorted.
   return copy !== value && isDeeplyFrozen(value) && value !== 0 ? (value as Json) : copy
 }

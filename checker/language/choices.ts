@@ -18,6 +18,7 @@ interface EffectRun {
   /** The candidates of the `choose` call that aborted the effect, or `null`. */
   offered: readonly unknown[] | null
   readonly reveal: Reveal | undefined
+  readonly prepare: (candidate: unknown) => unknown
   /** Set if the arguments are labels; see `labelChoices`. */
   classes: Classifier | null
 }
@@ -45,11 +46,11 @@ export function choose<const T>(from: Iterable<T>): T {
   const labelled = run.classes !== null && domainOf(from) === undefined ? new LabelledArguments(from, run.classes) : null
   if (run.offered === null && run.next < run.args.length) {
     const chosen = run.args[run.next++]
-    return (labelled === null ? findChosen(from, chosen, run.reveal) : labelled.find(chosen)) as T
+    return (labelled === null ? findChosen(from, chosen, run) : labelled.find(chosen)) as T
   }
   if (run.args.length >= choicesMax)
     fail('bad-model', `a step calls choose(...) more than ${choicesMax} times; bound the loop, or split it into several steps`)
-  run.offered ??= labelled?.labels ?? elementsOf(from)
+  run.offered ??= labelled?.labels ?? elementsOf(from, run)
   if (calls.current !== null) calls.current.isAborted = true
   throw stopped
 }
@@ -64,15 +65,15 @@ export function isInPlainEffect(): boolean {
   return running.run !== null && running.run.classes !== null
 }
 
-function elementsOf(from: Iterable<unknown>): readonly unknown[] {
-  return domainOf(from) === undefined ? [...from].map((element) => sortKeys(element)) : membersOf(from)
+function elementsOf(from: Iterable<unknown>, { prepare }: EffectRun): readonly unknown[] {
+  return domainOf(from) === undefined ? [...from].map((element) => prepare(element)) : membersOf(from)
 }
 
 /** Returns the element of `from` that has the chosen value, so that the effect gets the object itself and not a copy. */
-function findChosen(from: Iterable<unknown>, chosen: unknown, reveal: Reveal | undefined): unknown {
+function findChosen(from: Iterable<unknown>, chosen: unknown, run: EffectRun): unknown {
   if (typeof chosen !== 'object' || chosen === null) return chosen
   const key = canonicalKey(chosen)
-  const equal = [...new Set(elementsOf(from))].filter((element) => canonicalKey(revealed(element, 'choose(...)', reveal)) === key)
+  const equal = [...new Set(elementsOf(from, run))].filter((element) => canonicalKey(revealed(element, 'choose(...)', run.reveal)) === key)
   if (equal.length < 2) return equal[0] ?? chosen
   const ambiguity = errorWithCallers('bad-model', ambiguityText('choose(...)', 'choose(s.list.keys())'))
   return pickAmongEqual(equal, () => ambiguity)
@@ -83,11 +84,18 @@ const stopped = new Error('choose(...) restarts `then` for each element; do not 
 
 /**
  * Runs an effect, answering its `choose` calls with `args` from index `first` on.
+ * @param prepare maps a candidate to the object that the effect receives
  * @returns the candidates of the next choice, or `null` if the effect completed
  */
-export function withChoices(args: readonly unknown[], first: number, effect: () => void, reveal?: Reveal): readonly unknown[] | null {
+export function withChoices(
+  args: readonly unknown[],
+  first: number,
+  effect: () => void,
+  reveal?: Reveal,
+  prepare: EffectRun['prepare'] = sortKeys,
+): readonly unknown[] | null {
   const outer = running.run
-  const run: EffectRun = { args, next: first, offered: null, reveal, classes: null }
+  const run: EffectRun = { args, next: first, offered: null, reveal, prepare, classes: null }
   running.run = run
   try {
     effect()

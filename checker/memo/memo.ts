@@ -17,6 +17,7 @@ import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { blameModel } from '../language/blame.ts'
 import { type CallHost, callModel } from '../language/call.ts'
 import { recordFailedCall } from './failed-call.ts'
+import { commonRanks, reverseRank } from './permutations.ts'
 import type { Probes } from './projections.ts'
 import type { CheckedFunction, SemanticsCheck } from './semantics-check.ts'
 import type { DirectAccess, StateAccess } from './state-access.ts'
@@ -305,7 +306,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
     const route = this.#route
     if (semantics === null || route === null || !access.hasObjects || tiers.isBypassed) return result
     this.#subject ??= { where: this.#where, runWith: this.#runWith.bind(this), isEquivalent: route.isEquivalent ?? route.agree }
-    semantics.check(this.#subject, state, result, access.storedObjects)
+    semantics.check(this.#subject, state, result, access)
     return result
   }
 
@@ -324,11 +325,11 @@ export class MemoizedFunction<T> implements ReleasableCache {
     }
   }
 
-  /** Adds the reads that the function makes on reversed keys and elements, so that the semantics check holds for every cache hit too. */
-  #readReversed(): void {
+  /** Adds the reads that the function makes on permuted keys and elements, so that the semantics check holds for every cache hit too. */
+  #readPermuted(rank: number): void {
     const { tracker, tiers } = this.#memo
     tracker.rollBack()
-    tracker.isReversed = true
+    tracker.rank = rank
     try {
       tiers.bypass(() => callModel(this.#host))
     } catch {
@@ -372,7 +373,10 @@ export class MemoizedFunction<T> implements ReleasableCache {
     tracker.begin(state, coarse)
     try {
       const result = callModel(this.#host)
-      if (semantics !== null && tracker.hasEnumerated) this.#readReversed()
+      if (semantics === null) return result
+      if (semantics.uncacheable.has(this.#where)) tracker.readAll()
+      if (tracker.longestList > 1) this.#readPermuted(reverseRank)
+      if (tracker.longestList > 2) for (const rank of commonRanks) this.#readPermuted(rank)
       return result
     } catch (error) {
       const blamed = blameModel(error, this.#where, () => this.#describeMissing(state))

@@ -13,6 +13,7 @@ import { PairMap } from '../../core/pair-map.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { calls, rethrow, verifyAfterCall } from '../language/call.ts'
 import { type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
+import { checkedMonitorOf } from '../language/monitors.ts'
 import { isObject } from '../language/object-contents.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
 import { View } from '../language/view.ts'
@@ -162,7 +163,7 @@ class PlainAccess implements DirectAccess {
   }
 
   wrapArguments(args: readonly unknown[]): readonly unknown[] {
-    this.hasObjects ||= isObject(args.at(-1))
+    this.hasObjects ||= isObject(args[0]) || isObject(args[1])
     return args
   }
 
@@ -211,7 +212,7 @@ class PlainAccess implements DirectAccess {
 
   query(slot: number, query: string, argument: unknown): Json {
     const answer = this.#answer(slot, query, argument)
-    this.hasObjects ||= isObject(answer)
+    this.hasObjects ||= isObject(answer) || checkedMonitorOf(this.#values.slotAt(slot)) !== null
     return answer
   }
 

@@ -30,6 +30,11 @@ type Example = readonly [expected: string, state: string, actions: readonly stri
 const fill = `{ each: ['a', 'b', 'c'], then(s, k) { s.x[k] = 1 } }`
 const add = `{ each: ['a', 'b', 'c'], then(s, k) { s.x.add(k) } }`
 const pair = 'x: cell(null), l: cell([{ id: 1 }])'
+const avoid = (list: string, order: string): string => `always((s) => ${list}.join('') !== '${order}')`
+const log = (initial: string, event: string, question: string, rest: string = ''): string =>
+  `m: monitor({ name: 'log', initial: ${initial}, events: { see: (v, x) => ${event} }, questions: { ok: (v) => ${question} }, ${rest} })`
+const see = `s.m.see(choose(['a', 'b']))`
+const isOk = 'always((s) => s.m.ok)'
 
 const examples: readonly Example[] = [
   ['order 3', 'x: cell({})', [fill, 's.n = Object.keys(s.x)[0] ?? 0']],
@@ -52,6 +57,39 @@ const examples: readonly Example[] = [
   ['', 'x: cell({})', [fill, '{ over: (s) => Object.keys(s.x), then(s, k) { delete s.x[k] } }', 's.n = choose(Object.keys(s.x))']],
   ['', 'x: set(), y: set()', [add, '{ over: (s) => [...s.x], then(s) { s.n = choose(s.x) } }', 'for (const k of s.x) s.y.add(k)']],
   ['', 'x: set()', [add], 'always((s) => s.x.size < 3 || [...s.x].join())'],
+
+  ['order 3', 'x: set()', [add], avoid('[...s.x]', 'bac')],
+  ['order 3', 'x: cell({})', [fill], avoid('Object.keys(s.x)', 'acb')],
+  ['order 3', 'x: cell(new Box())', [fill], avoid('Object.keys(s.x)', 'nbac')],
+  ['order 2', `x: set([...'cafbed'])`, [], avoid('[...s.x]', 'cafbed')],
+  ['order 2', `x: set([...'bac']), y: bag([...'dfe'])`, [], avoid('[...s.x, ...s.y]', 'bacdfe')],
+  ['order 3', `x: set([...'bdac'])`, ['s.n = 1'], `always((s) => [...s.x].join('') !== 'bdac' || s.n === 0)`],
+  ['order 3', 'x: set(ids(8))', ['if (s.n < 200) s.n++'], 'always((s) => s.n < 0 || [...s.x][2] !== 7)'],
+  ['', 'x: set(ids(4))', [], 'always((s) => [...s.x].join() === [...s.x].join())'],
+
+  ['order 2', '', ['{ each: [A], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['order 2', '', ['{ each: [[A]], when: (s, [u]) => Object.keys(u)[0] === "n", then() {} }']],
+  ['order 2', '', ['{ each: [A], over: () => [1], then(s, u) { for (s.n in u); } }']],
+  ['order 2', '', ['{ each: [[Object.freeze({ b: 1, a: 1 })]], then(s, u) { s.n = JSON.stringify(u) } }']],
+  ['order 2', '', ['{ each: [A], then(s, u) { s.n = (u === A) + Object.keys(u)[0] } }']],
+  ['order 2', '', ['{ over: () => [A], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['order 2', 'x: cell([])', ['{ over: (s) => [{ b: s.x, a: 1 }], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['order 2', '', ['s.n = Object.keys(choose([A]))[0]']],
+  ['order 2', 'x: cell([{ b: 1, a: 2 }])', ['s.n = Object.keys(choose(s.x))[0]']],
+  ['order 3', 'x: cell({})', ['{ each: [A], then(s, u) { s.x = { ...u } } }'], avoid('Object.keys(s.x)', 'nid')],
+  ['order 3', 'x: set()', ['s.x.add(choose([A]))'], avoid('[...s.x].map((u) => Object.keys(u)[0])', 'n')],
+  ['', '', ['{ each: [A], then(s, u) { s.n = new Map([[A, [1]]]).get(u).length + Object.keys(u).length } }', 's.n = choose([A]) === A']],
+
+  ['order 1', log('{}', '({ ...v, [x]: 1 })', `Object.keys(v).join() !== 'b,a'`), [see], isOk],
+  ['order 1', log('{}', '({ ...v, [x]: Object.keys(v)[0] ?? 0 })', 'true'), [see]],
+  ['order 2', log('0', 'Object.keys(x)[0]', 'true'), ['s.m.see({ b: 1, a: 2 })']],
+  ['order 2', log('{ b: 1, a: 2 }', 'v', 'v'), [], avoid('Object.keys(s.m.ok)', 'ba')],
+  ['same object 3', log('null', 'x', 'v !== A'), ['s.m.see(A)'], isOk],
+  ['same object 3', log('null', 'A', 'v !== A'), [see], isOk],
+  ['changes 3', `x: cell([1]), ${log('[1]', 'x', 'v.length > 0')}`, ['if (s.x.length > 0) s.m.see(s.x)', 's.x.pop()'], isOk],
+  ['', log('{}', '({ ...v, [x]: 1 })', 'Object.keys(v).length < 2 || Object.keys(v).join()'), [see], isOk],
+  ['', `x: cells(2, 0), ${log('0', 'x.all', 'true')}`, ['s.x[0] = 1', 's.m.see({ all: s.x })']],
+  ['', log('{ b: 1, a: 2 }', 'v', `Object.keys(v)[0] === 'a'`, 'valueSemantics: true'), [see], isOk],
 
   ['changes 3', pair, ['s.x = s.l[0]', 's.l[0].id = 2']],
   ['changes 2', pair, ['s.l[0].id = 2', 'if (s.n < 3) s.n++; else if (s.l[0].id === 1) s.x = s.l[0]']],
@@ -115,6 +153,16 @@ describe('beyond the states that are searched again', { tags: 'slow' }, () => {
   })
 
   it.each([
+    [`x: set([...'bac']), y: cell([0])`, 'if (s.y[0] < 300) s.y[0]++', `s.y && ([...s.x].join('') !== 'bac' || s.y[0] < 300)`, 'order 4'],
+    ['y: cell({ b: 1, c: 1, d: 1, a: 1 })', '', `Object.keys(s.y).join('') !== 'bcda' || s.n < 300`, 'order 4'],
+    ['x: cell(A)', '', 's.x !== A || s.n < 300', 'same object 4'],
+    [log('{ b: 1, a: 0 }', '({ ...v, a: v.a < 250 ? v.a + 1 : Object.keys(v)[0] })', 'true'), 's.m.see()', 'true', 'order 1'],
+  ])('checks a cached function whose dependence on order or identity begins late: %s', (state, effect, condition, expected) => {
+    const model = compileModel(`n: cell(0), ${state}`, [effect || 'if (s.n < 300) s.n++', idle], `always((s) => ${condition})`)
+    expect(summarize(check(model))).toBe(expected)
+  })
+
+  it.each([
     ['s.x.id = Object.keys(s.y)[0]', 's.y = { b: 1, a: 1 }', 'order 2'],
     ['s.x = s.y', 'if (s.n === 300) s.y.id = 2', 'changes 3'],
   ])('warns after resuming a checkpoint that was saved after %s', (first, second, expected) => {
@@ -123,6 +171,14 @@ describe('beyond the states that are searched again', { tags: 'slow' }, () => {
     expect(journal.saved?.checkpoint.levels.length).toBeGreaterThan(210)
     expect(summarize(check(compileLate(first, second), { journal }))).toBe(expected)
   })
+})
+
+it('warns once of a cell that holds an object with a codec, unless the model declares value semantics', () => {
+  const base = compileModel('n: cell(0), x: cell([/a/]), p: /b/', ['s.n = s.x[0].source', 's.n = s.x[0].source + s.p.source'])
+  const codecs = { RegExp: { is: (x: object) => x instanceof RegExp, encode: (x: RegExp) => x.source, decode: RegExp } }
+  const model = { ...base, spec: { ...base.spec, codecs } }
+  expect(check(model).warnings).toEqual([expect.stringMatching(/user\.js:2:\d+: slot x holds an object with a codec.* not checked/)])
+  expect(check(declareValueSemantics(model)).warnings).toEqual([])
 })
 
 it('reports the warnings of walks on other threads', () => {

@@ -7,15 +7,17 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { throwIfHalted } from '../../core/halt.ts'
 import { isCollection } from '../language/collections.ts'
 import { isPlainField } from '../language/decoded-cells.ts'
+import { checkedMonitorOf } from '../language/monitors.ts'
 import { contentsOf, findObjects, hasContents, isObject } from '../language/object-contents.ts'
 import type { Program } from '../language/program.ts'
 import { modelLocation } from '../language/source-location.ts'
 import type { FlatSlot } from '../language/state.ts'
 import { View } from '../language/view.ts'
 import type { Place } from './aliases.ts'
+import { OrderSchedule } from './permutations.ts'
 import { type Cause, SemanticsFindings } from './semantics-findings.ts'
 import { baseline, type Interpretation, type Part, ShadowAccess, type Use } from './shadow-access.ts'
-import type { DirectAccess } from './state-access.ts'
+import type { DirectAccess, StateAccess } from './state-access.ts'
 import type { TrackedValues, Tracker } from './tracking.ts'
 
 /** A model function under the check. */
@@ -32,9 +34,10 @@ interface Run<T> {
   readonly subject: CheckedFunction<T>
   readonly state: Int32Array
   readonly result: T
+  readonly access: StateAccess
 }
 
-/** Bounds the rotations of one run, and the equal objects that are tried as an alias. */
+/** Bounds the equal objects that are tried as an alias. */
 const alternativesMax = 4
 
 const findingsByProgram: WeakMap<Program, SemanticsFindings> = new WeakMap()
@@ -53,18 +56,25 @@ export function createSemanticsCheck(program: Program, values: TrackedValues, tr
 
 export class SemanticsCheck {
   readonly findings: SemanticsFindings
+  /** A snapshot of `findings.uncacheable`, because the read set of a function must depend only on the state. */
+  readonly uncacheable: ReadonlySet<string>
   readonly #values: TrackedValues
   readonly #shadow: ShadowAccess
+  readonly #schedules: Map<string, OrderSchedule> = new Map()
   readonly #isStep: boolean
   readonly #aliasedTerms: Set<number> = new Set()
   /** The number of `aliasedValues` that are in `#aliasedTerms`. */
   #interned = 0
+  /** The result of the last shadow run that did not throw. */
+  #result: unknown
   /** The error of the last shadow run, or `null`. */
   #error: unknown = null
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
   constructor(findings: SemanticsFindings, values: TrackedValues, tracker: Tracker, afterOffset: number | null) {
     this.findings = findings
+    this.uncacheable = new Set(findings.uncacheable)
+    tracker.readsMonitors = true
     this.#values = values
     this.#shadow = new ShadowAccess(values, tracker, findings, afterOffset)
     this.#isStep = afterOffset !== null
@@ -96,7 +106,7 @@ export class SemanticsCheck {
             if (other !== undefined) this.#learnShared(object, other, place)
             if (constants.has(object)) this.#learnConstant(object, place, false)
             // The keys of initial elements are already sorted.
-            if (slot.slot.kind === 'cell') this.#learnOrder(object)
+            if (slot.slot.kind === 'cell' || checkedMonitorOf(slot)) this.#learnOrder(object)
             own.set(object, place)
             earlier.set(object, place)
           })
@@ -108,31 +118,35 @@ export class SemanticsCheck {
     }
   }
 
-  /** Checks a run. `stored` lists the objects that it stored or sent. */
-  check<T>(subject: CheckedFunction<T>, state: Int32Array, result: T, stored: readonly unknown[]): void {
+  /** Checks the run that has just ended on `access`. */
+  check<T>(subject: CheckedFunction<T>, state: Int32Array, result: T, access: StateAccess): void {
     if (this.findings.hasWarned(subject.where)) return
-    const run = { subject, state, result }
+    const run = { subject, state, result, access }
     const shadow = this.#shadow
+    const lengths = new Map<number, number>()
+    shadow.enumerated = lengths
     const isSame = this.#agrees(run, baseline)
-    const sizes: number[] = []
-    const aliased: Part[] = []
-    for (const open of shadow.open.values()) {
-      for (const size of open.sizes) sizes.push(size)
-      for (const part of open.aliased) aliased.push(part)
-    }
+    shadow.enumerated = null
+    const { hasSortedArguments } = shadow
+    const aliased = shadow.listAliased()
     const { version } = this.findings.orders
-    const changed = shadow.isFinished ? this.#learnEffect(stored) : []
-    if (this.findings.orders.version > version) this.findings.statesBeforeOrders = this.findings.countStates()
+    const changed = shadow.isFinished ? this.#learnEffect(access.storedObjects) : []
     if (shadow.isFinished && this.#checkChanges(run, changed)) return
     if (!isSame) this.#explainDifference(run)
-    else if (!this.#checkOrders(run, sizes)) this.#checkAliases(run, aliased, changed)
+    else if (!this.#checkOrders(run, lengths)) this.#checkAliases(run, aliased, changed)
+    if (isSame && hasSortedArguments) this.#checkArguments(run)
+    if (this.findings.orders.version > version) this.findings.statesBeforeOrders = this.findings.countStates()
   }
 
-  #agrees<T>({ subject, state, result }: Run<T>, interpretation: Interpretation): boolean {
+  #agrees<T>({ subject, state, result, access }: Run<T>, interpretation: Interpretation): boolean {
     this.#shadow.interpretation = interpretation
     this.#error = null
     try {
-      return subject.isEquivalent(result, subject.runWith(this.#shadow, state), state)
+      this.#result = subject.runWith(this.#shadow, state)
+      // Copies of arguments have another identity, and may take a branch that the model never takes.
+      if (interpretation.argumentKeys === undefined)
+        for (const slot of this.#shadow.reads) if (access.hasRead?.(slot) === false) this.findings.uncacheable.add(subject.where)
+      return subject.isEquivalent(result, this.#result as T, state)
     } catch (error) {
       throwIfHalted()
       this.#error = error
@@ -161,16 +175,31 @@ export class SemanticsCheck {
       if (this.#shadow.computed === null) this.#warn(run, 'change', modelLocation(this.#error))
     }
     // The engine pairs the unchanged objects before and after a step, and a shadow run does not.
-    else if (!this.#isStep) this.#warn(run, 'identity', this.#trace(run, { order: 'sorted' }).at(-1)?.location)
+    else if (!this.#isStep) {
+      const isEvent = this.#shadow.storedObjects.length > 0 && this.#agrees(run, { order: 'sorted', argumentKeys: 'sorted' })
+      this.#warn(run, isEvent ? 'event' : 'identity', this.#trace(run, { order: 'sorted' }).at(-1)?.location)
+    }
   }
 
-  /** Tries further orders of the records and collections with these sizes. Returns whether it warned. */
-  #checkOrders<T>(run: Run<T>, sizes: readonly number[]): boolean {
-    if (sizes.length === 0) return false
-    const largest = sizes.reduce((one, other) => Math.max(one, other))
-    const orders: Interpretation['order'][] = sizes.length > 1 ? ['alternating'] : []
-    for (let by = 1; largest > 2 && by < largest && by <= alternativesMax; by++) orders.push(by)
-    return orders.some((order) => !this.#agrees(run, { order }) && this.#warnOfOrder(run, { order }))
+  /** Tries further orders of the lists that the baseline has enumerated. Returns whether it warned. */
+  #checkOrders<T>(run: Run<T>, lengths: ReadonlyMap<number, number>): boolean {
+    if (lengths.size === 0) return false
+    const schedule = getOrMake(this.#schedules, run.subject.where, () => new OrderSchedule())
+    const order = schedule.select(lengths).find((order) => !this.#agrees(run, { order }))
+    return order !== undefined && this.#warnOfOrder(run, { order })
+  }
+
+  /** Repeats a run with the original key order of its arguments. They are frozen, so it gets copies. */
+  #checkArguments<T>(run: Run<T>): void {
+    const shadow = this.#shadow
+    const original = { ...baseline, argumentKeys: 'original' } as const
+    const isSame = this.#agrees(run, original)
+    if (shadow.isFinished) shadow.forEachResult((value, place) => this.#walk(value, place, (object) => this.#learnOrder(object)))
+    if (isSame) return
+    // Sorted copies have lost their identity too, so they differ from the others only in their order.
+    this.#agrees(run, { ...baseline, argumentKeys: 'sorted' })
+    const control = { ...run, result: this.#result as T }
+    if (this.#error === null && !this.#agrees(control, original)) this.#warnOfOrder(control, original)
   }
 
   #warnOfOrder<T>(run: Run<T>, interpretation: Interpretation): true {
@@ -238,7 +267,7 @@ export class SemanticsCheck {
     this.#shadow.openAll()
     this.#shadow.forEachResult((value) => results.push(value))
     const held = findObjects(results)
-    const others = [...this.#shadow.open.values()].flatMap(({ aliased }) => aliased).filter(({ object }) => held.has(object))
+    const others = this.#shadow.listAliased().filter(({ object }) => held.has(object))
     return shared.find((part) => others.some((other) => mayAlias(part, other)))
   }
 
@@ -268,7 +297,7 @@ export class SemanticsCheck {
       this.#learnOrder(object)
       if (other !== undefined) this.#learnShared(object, other, place)
       if (origin === undefined) {
-        constants ??= findObjects(stored)
+        constants ??= findObjects([...stored, ...shadow.storedObjects])
         if (constants.has(object)) this.#learnConstant(object, place, true)
       } else if (origin !== place) {
         aliases.join(origin, place)
@@ -322,12 +351,14 @@ function locateChange(uses: readonly Use[], changed: Place): string {
   return (write ?? uses.findLast(({ place }) => place.path[0] === changed.path[0]) ?? uses.at(-1))?.location ?? ''
 }
 
-/** Returns the initial values of a cell, or the initial elements of a collection. */
+/** Returns the initial values of a cell or a custom monitor, or the initial elements of a collection. */
 function listInitial(flat: FlatSlot): readonly unknown[] {
   const { slot } = flat
   return slot.kind === 'cell' && !isPlainField(flat) ? slot.alternatives : listElements(slot)
 }
 
 function listElements(slot: FlatSlot['slot']): readonly unknown[] {
-  return slot.kind === 'accumulator' && isCollection(slot.type) ? (slot.initial() as unknown[]) : []
+  if (slot.kind !== 'accumulator') return []
+  if (isCollection(slot.type)) return slot.initial() as unknown[]
+  return slot.type.isModelCode ? [slot.initial()] : []
 }

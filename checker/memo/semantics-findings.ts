@@ -1,4 +1,6 @@
 /** The facts and warnings of the semantics check. All machines of a program share them. */
+import { isPlainField } from '../language/decoded-cells.ts'
+import { checkedMonitorOf } from '../language/monitors.ts'
 import type { Program } from '../language/program.ts'
 import { Aliases, type Place, type SavedAliasClass } from './aliases.ts'
 import { KeyOrders } from './key-orders.ts'
@@ -9,6 +11,10 @@ const causes = {
   change: 'changes an object that is also stored elsewhere, was sent or is a constant, but slots hold separate copies; store a copy',
   possibleChange:
     'changes an object that may also be stored elsewhere, have been sent or be a constant, but slots hold separate copies; store a copy',
+  event:
+    'calls a monitor event that depends on the key order or identity of an argument, but events get sorted copies; pass a list or an id',
+  codec:
+    'holds an object with a codec, and it was not checked whether the model depends on its key order, sharing or identity; store its data',
 }
 
 /** The reason why a function's result could differ on plain data. */
@@ -31,17 +37,23 @@ export class SemanticsFindings {
   initialAliases = 0
   /** The number of states when the last key order was found to vary. */
   statesBeforeOrders = 0
+  /** The functions whose shadow runs have read a slot outside the read set of the real run. Later machines do not reuse their results. */
+  readonly uncacheable: Set<string> = new Set()
   countStates: () => number = () => 0
   /** Whether an object has a codec. Its members may belong to a library, and are left alone. */
   readonly isOpaque: (object: object) => boolean
+  readonly hasPlainFields: boolean
   /** By function name. */
   readonly #warnings: Map<string, string> = new Map()
   readonly #cellFamilies: ReadonlySet<string | undefined>
 
   constructor({ shape, model }: Program) {
     const codecs = Object.values(model.spec.codecs ?? {})
-    this.isOpaque = (object) => codecs.some((codec) => codec.is(object))
-    this.#cellFamilies = new Set(shape.slots.filter(({ slot }) => slot.kind === 'cell').map(({ family }) => family))
+    this.isOpaque = (object) => codecs.length > 0 && codecs.some((codec) => codec.is(object))
+    this.hasPlainFields = shape.slots.some(isPlainField)
+    this.#cellFamilies = new Set(
+      shape.slots.filter((flat) => flat.slot.kind === 'cell' || checkedMonitorOf(flat)).map(({ family }) => family),
+    )
   }
 
   /** Changes with every fact that could change the result of an earlier check. */
@@ -51,11 +63,12 @@ export class SemanticsFindings {
 
   /** Whether a result may have been cached, or a state visited, before a fact about it was known. */
   get hasLateFacts(): boolean {
-    return this.orders.version > 0 || this.#hasAliasesInCells
+    return this.uncacheable.size > 0 || this.orders.version > 0 || this.#hasAliasesInCells
   }
 
   /** The number of states that a second search must visit for every cached call to be checked against all facts. */
   get statesToRepeat(): number {
+    if (this.uncacheable.size > 0) return Number.POSITIVE_INFINITY
     // Any later state may have used a result that was cached before a value was known to be shared.
     return this.aliases.version > this.initialAliases && this.#hasAliasesInCells ? Number.POSITIVE_INFINITY : this.statesBeforeOrders
   }

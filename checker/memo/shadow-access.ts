@@ -1,21 +1,26 @@
 /**
  * Runs a model function on ordinary objects that have an order and identities which the state could have had in JavaScript. The semantics check
- * compares the result of such a shadow run with the real one. Plain fields pass through unchanged.
+ * compares the result of such a shadow run with the real one. Plain fields pass through unchanged. A custom monitor acts as a cell, so that its
+ * events and queries are part of the run.
  */
 
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, type Reveal } from '../../core/json.ts'
-import { type CellPath, locateParts } from '../language/arguments.ts'
-import { errorWithCallers } from '../language/call.ts'
+import { hashPair } from '../../core/pair-table.ts'
+import { type CellPath, locateParts, originalKeysOf } from '../language/arguments.ts'
+import { calls, errorWithCallers } from '../language/call.ts'
 import { type AccumulatorKind, fifoKind, isCollection, type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
 import { isPlainField } from '../language/decoded-cells.ts'
+import { checkedMonitorOf } from '../language/monitors.ts'
 import { contentsOf, findObjects, isObject, type ObjectContents, replaceContents } from '../language/object-contents.ts'
 import { modelLocation } from '../language/source-location.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
 import { isEncoded } from '../values/cell-codec.ts'
+import { isReference } from '../values/classes.ts'
 import { noTerm, setMember } from '../values/terms.ts'
 import type { AliasClass, Place } from './aliases.ts'
+import { type Order, permute, reverseRank } from './permutations.ts'
 import { createDirectAccess } from './plain-access.ts'
 import type { SemanticsFindings } from './semantics-findings.ts'
 import type { DirectAccess } from './state-access.ts'
@@ -23,11 +28,10 @@ import type { RecordedEffect, TrackedValues, Tracker } from './tracking.ts'
 
 /** A way to turn the values of a state into objects. */
 export interface Interpretation {
-  /**
-   * The order of sets, bags and records whose order varies. `alternating` reverses every other one, and a number rotates them. Unless it is
-   * `sorted`, all other records have the order in which the model creates them.
-   */
-  readonly order: 'sorted' | 'reversed' | 'alternating' | number
+  /** The order of sets, bags and records whose order varies. Unless it is `sorted`, other records have the order in which they are created. */
+  readonly order: 'sorted' | Order
+  /** If present, arguments whose keys were sorted in place are replaced by copies with this key order. `sorted` applies to events too. */
+  readonly argumentKeys?: 'sorted' | 'original'
   /** If present, equal objects that may be aliases are one object. Otherwise every position has its own. */
   readonly merge?: {
     /** Which of the equal objects in a place is the alias, unless all of them may be. */
@@ -58,15 +62,12 @@ export interface Part extends ObjectContents {
 
 /** The objects that were created for one slot. */
 interface OpenSlot {
+  readonly slot: number
   /** The current value of a cell. */
   value: unknown
   /** For a collection, the object of each interned element. */
   elements: Map<unknown, unknown> | null
   readonly parts: Part[]
-  /** The parts that have a key. */
-  readonly aliased: Part[]
-  /** The sizes of the records and collections whose order varies. */
-  readonly sizes: number[]
 }
 
 /** An element that an effect added to a collection, with its term at that time. */
@@ -77,19 +78,26 @@ interface SentElement {
 }
 
 /** The interpretation that every checked run gets first. */
-export const baseline: Interpretation = { order: 'reversed' }
+export const baseline: Interpretation = { order: () => reverseRank }
 
 export class ShadowAccess implements DirectAccess {
   readonly isWatching: boolean = true
   readonly isTouched: boolean = true
-  readonly hasObjects: boolean = true
-  readonly storedObjects: readonly object[] = []
+  hasObjects = true
+  /** The results of repeated monitor events. Any object that the run itself has stored too is a constant. */
+  storedObjects: unknown[] = []
   readonly terms: TermAccess
   /** Takes effect at the next `begin`. */
   interpretation: Interpretation = baseline
   /** The slots that the last run used. */
   open: Map<number, OpenSlot> = new Map()
   sent: SentElement[] = []
+  /** If set, receives the ID and length of each list with a varying order that the model enumerates. */
+  enumerated: Map<number, number> | null = null
+  /** Whether the last run received an argument whose keys were sorted in place. */
+  hasSortedArguments = false
+  /** The slots that the last run has read, with repetitions. */
+  reads: number[] = []
   /** Whether the last run was an effect that ran to its end. */
   isFinished = false
   /** The objects in an argument that `over` computed. They are reused across calls, but may be new in each call of `over`. */
@@ -102,11 +110,12 @@ export class ShadowAccess implements DirectAccess {
   readonly #afterOffset: number | null
   readonly #keys: WeakMap<object, string> = new WeakMap()
   #state: Int32Array = new Int32Array(0)
+  #collections: readonly number[] | null = null
   #isWriting = false
   /** The baseline objects of cells, which functions that only read share until the state or the facts change. */
   #reusable: Map<number, OpenSlot> = new Map()
   #version = -1
-  #permuted = 0
+  #argumentCopies: Map<unknown, object> | null = null
   #removed: { readonly slot: number; readonly element: unknown }[] = []
   /** The interned element that is the function's argument, and its object, which stands for it in every collection. */
   #argument: readonly [unknown, unknown] | null = null
@@ -121,7 +130,14 @@ export class ShadowAccess implements DirectAccess {
     this.#values = values
     this.#findings = findings
     this.#inner = createDirectAccess(values, tracker, afterOffset)
-    this.terms = this.#inner.terms as TermAccess
+    const terms = this.#inner.terms as TermAccess
+    this.terms = {
+      ...terms,
+      get: (slot) => {
+        this.reads.push(slot)
+        return terms.get(slot)
+      },
+    }
     this.#afterOffset = afterOffset
     this.#after = shiftAccess(this, afterOffset ?? 0)
   }
@@ -135,6 +151,7 @@ export class ShadowAccess implements DirectAccess {
       this.#version = this.#findings.version
       this.#reusable = new Map()
     }
+    this.reads = []
     this.#inner.begin(state)
     this.rollBack()
   }
@@ -148,7 +165,9 @@ export class ShadowAccess implements DirectAccess {
     this.computed = null
     this.#isWriting = false
     this.#isEncodedStep = false
-    this.#permuted = 0
+    this.storedObjects = []
+    this.hasSortedArguments = false
+    this.#argumentCopies = null
     this.#removed = []
     this.#argument = null
     this.#merged = null
@@ -173,11 +192,29 @@ export class ShadowAccess implements DirectAccess {
     return shape.buildStep(this, this.#after, (slot) => this.#twinOf(slot + (this.#afterOffset as number)) === slot)
   }
 
-  wrapArguments(args: readonly unknown[]): readonly unknown[] {
+  readonly prepareArgument = (value: unknown): unknown => {
+    const original = originalKeysOf(value)
+    if (original === undefined) return value
+    this.hasSortedArguments = true
+    const { argumentKeys, trace } = this.interpretation
+    if (argumentKeys === undefined) return value
+    this.#argumentCopies ??= new Map()
+    return getOrMake(this.#argumentCopies, value, () => {
+      if (Array.isArray(value)) return value.map(this.prepareArgument)
+      const sorted = Object.keys(value as object)
+      const names = argumentKeys === 'sorted' ? sorted : original
+      const copy = Object.fromEntries(names.map((name) => [name, this.prepareArgument(Reflect.get(value as object, name))]))
+      return trace ? this.#watch(copy, this.#findings.aliases.root, sorted) : copy
+    })
+  }
+
+  wrapArguments(given: readonly unknown[]): readonly unknown[] {
+    const args = given.map(this.prepareArgument)
     const last = args.at(-1)
     if (!isObject(last) || this.#findings.aliases.constants.has(last)) return args
-    const slot = this.#state.findIndex((_, at) => this.#collectionKind(at) !== null && this.#elementsOf(at).includes(last))
-    if (slot < 0) {
+    this.#collections ??= [...this.#state.keys()].filter((at) => this.#collectionKind(at) !== null)
+    const slot = this.#collections.find((at) => this.#elementsOf(at).includes(last))
+    if (slot === undefined) {
       this.computed = findObjects([last])
       return args
     }
@@ -189,13 +226,14 @@ export class ShadowAccess implements DirectAccess {
     const slot = this.#twinOf(at)
     let open = this.open.get(slot)
     if (open === undefined) {
-      const isReusable = !this.#isWriting && this.interpretation === baseline && this.#afterOffset === null
+      this.reads.push(at)
+      const isReusable = !this.#isWriting && this.interpretation === baseline && this.#afterOffset === null && this.#allowsProxies
       open = isReusable ? this.#reusable.get(slot) : undefined
       if (open === undefined) {
         const data = this.#values.valueOf(slot, this.#state[slot] as number)
         if (!isObject(data) || isPlainField(this.#values.slotAt(slot))) return data
         this.#isEncodedStep ||= isEncoded(data) && this.#afterOffset !== null
-        open = createOpenSlot()
+        open = createOpenSlot(slot)
         open.value = this.#copy(isEncoded(data) ? this.#values.cellCodec.decode(data).value : data, this.placeOf(slot), open)
         if (isReusable) this.#reusable.set(slot, open)
       }
@@ -207,13 +245,21 @@ export class ShadowAccess implements DirectAccess {
 
   set(slot: number, value: unknown): void {
     if (!this.#isWriting) this.#inner.set(slot, value)
-    getOrMake(this.open, slot, createOpenSlot).value = value
+    this.#openSlot(slot).value = value
   }
 
   operate(slot: number, operation: string, argument: unknown, original: unknown = argument): void {
     const kind = this.#collectionKind(slot)
     const term = this.termOf(argument)
     const data = this.terms.table.value(term)
+    const event = checkedMonitorOf(this.#values.slotAt(slot))?.operations[operation]
+    if (event !== undefined) {
+      const before = this.get(slot) as Json
+      this.storedObjects.push(event(this.terms.table.value(this.termOf(before)), data))
+      this.set(slot, event(before, this.interpretation.argumentKeys === 'sorted' ? data : (argument as Json)))
+      this.#note('read', this.placeOf(slot))
+      return
+    }
     if (kind !== null && operation === kind.sends) {
       if (isObject(original)) this.sent.push({ slot, object: original, term })
       this.#note('read', this.placeOf(slot))
@@ -223,6 +269,9 @@ export class ShadowAccess implements DirectAccess {
   }
 
   query(slot: number, query: string, argument: unknown): Json {
+    const question = checkedMonitorOf(this.#values.slotAt(slot))?.queries[query]
+    if (question !== undefined) return question(this.get(slot) as Json, null)
+    this.reads.push(slot)
     const answer = this.#inner.query(slot, query, isObject(argument) ? this.reveal(argument) : argument)
     if (!isObject(answer)) return answer
     const kind = this.#collectionKind(slot)
@@ -231,19 +280,23 @@ export class ShadowAccess implements DirectAccess {
     const elements = [...(answer as Json[])].map((element) => this.#copyElement(slot, element) as Json)
     this.#note('read', this.placeOf(slot))
     if (kind === fifoKind || elements.length < 2) return elements
-    const open = getOrMake(this.open, slot, createOpenSlot)
-    return this.#note('enumerate', this.placeOf(slot)) ? this.#permute(elements, open, [...this.open.keys()].indexOf(slot)) : elements
+    const list = hashPair(this.#twinOf(slot), -1)
+    this.#noteEnumerated(list, elements.length)
+    return this.#note('enumerate', this.placeOf(slot)) ? this.#permute(elements, list) : elements
   }
 
   finish(): RecordedEffect {
+    const monitors: (readonly [slot: number, value: number])[] = []
     for (const [slot, { value }] of this.open) {
+      if (checkedMonitorOf(this.#values.slotAt(slot))) monitors.push([slot, this.#values.intern(slot, value, this.reveal)])
       if (this.#values.slotAt(slot).slot.kind !== 'cell') continue
-      const before = this.terms.get(slot)
+      const before = (this.#inner.terms as TermAccess).get(slot)
       const after = this.termOf(value, before)
       if (after !== before) this.terms.set(slot, after)
     }
     this.isFinished = true
-    return this.#inner.finish()
+    const effect = this.#inner.finish()
+    return monitors.length === 0 ? effect : { ...effect, writes: [...effect.writes, ...monitors] }
   }
 
   holds(): boolean {
@@ -259,7 +312,10 @@ export class ShadowAccess implements DirectAccess {
   }
 
   termOf(value: unknown, similar: number = noTerm): number {
+    const { enumerated } = this
+    this.enumerated = null
     const term = this.terms.table.ofSimilar(value, similar)
+    this.enumerated = enumerated
     return term === noTerm ? this.terms.table.of(this.#values.cellCodec.encode(value, 'value')) : term
   }
 
@@ -273,10 +329,18 @@ export class ShadowAccess implements DirectAccess {
     return this.#findings.aliases.root.child(this.#values.slotAt(slot).family)
   }
 
+  /** Returns the parts of the open slots that may have aliases. */
+  listAliased(): Part[] {
+    const aliased: Part[] = []
+    for (const { parts } of this.open.values()) for (const part of parts) if (part.key !== null) aliased.push(part)
+    return aliased
+  }
+
   /** Creates the objects of all slots that the run did not use. */
   openAll(): void {
     for (const slot of this.#state.keys()) {
-      if (this.#values.slotAt(slot).slot.kind === 'cell') this.get(slot)
+      const flat = this.#values.slotAt(slot)
+      if (flat.slot.kind === 'cell' || checkedMonitorOf(flat)) this.get(slot)
       else if (this.#collectionKind(slot) !== null) for (const element of this.#elementsOf(slot)) this.#copyOriginal(slot, element)
     }
   }
@@ -296,6 +360,10 @@ export class ShadowAccess implements DirectAccess {
   #twinOf(slot: number): number {
     const before = slot - (this.#afterOffset ?? 0)
     return before >= 0 && this.#state[before] === this.#state[slot] ? before : slot
+  }
+
+  #openSlot(slot: number): OpenSlot {
+    return getOrMake(this.open, slot, () => createOpenSlot(slot))
   }
 
   #collectionKind(at: number): AccumulatorKind | null {
@@ -318,15 +386,21 @@ export class ShadowAccess implements DirectAccess {
 
   #copyOriginal(slot: number, element: unknown): unknown {
     // An element that stays in its collection is the same object before and after a step.
-    const open = getOrMake(this.open, slot % (this.#afterOffset ?? this.#state.length), createOpenSlot)
+    const open = this.#openSlot(slot % (this.#afterOffset ?? this.#state.length))
     open.elements ??= new Map()
     return getOrMake(open.elements, element, () => this.#copy(element, this.placeOf(slot), open))
   }
 
   #copy(source: unknown, place: Place, open: OpenSlot): unknown {
-    if (!isObject(source)) return source
+    if (!isReference(source)) return source
+    if (this.#findings.isOpaque(source)) {
+      const where = `slot ${place.path[0]}`
+      if (!this.#findings.hasWarned(where)) this.#findings.warn(where, 'codec', modelLocation(errorWithCallers('bad-model', '')))
+      return source
+    }
     // An interned element can be, or contain, the very object that the model added.
-    if (open.elements !== null && (this.#findings.aliases.constants.has(source) || this.computed?.has(source))) return source
+    if (open.elements !== null && (this.#findings.aliases.constants.has(source) || this.computed?.has(source)))
+      return this.prepareArgument(source)
     const key = this.#keyIfAliased(source, place.aliasClass)
     const { merge } = this.interpretation
     if (key === null || merge === undefined) return this.#create(source, place, key, open)
@@ -355,33 +429,51 @@ export class ShadowAccess implements DirectAccess {
   }
 
   #create(source: object, place: Place, key: string | null, open: OpenSlot): object {
-    if (this.#findings.isOpaque(source)) return source
     const sorted = contentsOf(source)
-    const names = sorted.names && this.#arrange(sorted.names, open)
-    const originals = names?.map((name) => (source as Record<string, unknown>)[name]) ?? sorted.members
-    const members = originals.map((member, i) => (isObject(member) ? this.#copy(member, place.child(names?.[i]), open) : member))
+    const fixed = sorted.names && this.interpretation.order !== 'sorted' ? this.#findings.orders.orderOf(sorted.names) : sorted.names
+    let names = fixed ?? sorted.names
+    const originals = fixed?.map((name) => (source as Record<string, unknown>)[name]) ?? sorted.members
+    let members = originals.map((member, i) => (isReference(member) ? this.#copy(member, place.child(names?.[i]), open) : member))
+    // Members are copied before they are permuted, so that a list has the same ID in every run.
+    const list = hashPair(open.slot, open.parts.length)
+    if (names !== null && fixed === null) [names, members] = [this.#permute(names, list), this.#permute(members, list)]
     // JSON is frozen. Any other value has just been decoded, and needs no copy.
     let object = Object.isExtensible(source) ? source : names === null ? [...members] : {}
     if (object === source) replaceContents(object, { names, members })
     else if (names !== null)
       for (let i = 0; i < names.length; i++) setMember(object as Record<string, unknown>, names[i] as string, members[i])
     if (this.interpretation.trace && isPlainContainer(object)) object = this.#watch(object, place, sorted.names ?? [])
-    const part = { object, place, key, names, members }
-    open.parts.push(part)
-    if (key !== null) open.aliased.push(part)
+    else if (names !== null && fixed === null && this.interpretation === baseline) object = this.#watchKeys(object, list, names.length)
+    open.parts.push({ object, place, key, names, members })
     return object
   }
 
-  #arrange(sorted: readonly string[], open: OpenSlot): readonly string[] {
-    if (this.interpretation.order === 'sorted') return sorted
-    return this.#findings.orders.orderOf(sorted) ?? this.#permute([...sorted], open, this.#permuted++)
+  #permute<T>(items: readonly T[], list: number): T[] {
+    const { order } = this.interpretation
+    return permute(items, order === 'sorted' ? 0 : order(list))
   }
 
-  #permute<T>(items: T[], { sizes }: OpenSlot, index: number): T[] {
-    const { order } = this.interpretation
-    sizes.push(items.length)
-    if (typeof order === 'number') return items.map((_, i) => items[(i + order) % items.length] as T)
-    return order === 'reversed' || (order === 'alternating' && index % 2 === 0) ? items.reverse() : items
+  #noteEnumerated(list: number, length: number): void {
+    if (length > (this.enumerated?.get(list) ?? 0)) this.enumerated?.set(list, length)
+  }
+
+  /** A plain field cannot store a proxy, and the original `structuredClone` cannot copy one. */
+  get #allowsProxies(): boolean {
+    return !this.#findings.hasPlainFields && !calls.current?.isCloning
+  }
+
+  /** Detects the enumeration of a record, or assumes it if that is impossible. */
+  #watchKeys(object: object, list: number, length: number): object {
+    if (!this.#allowsProxies) {
+      this.#noteEnumerated(list, length)
+      return object
+    }
+    return new Proxy(object, {
+      ownKeys: (target) => {
+        this.#noteEnumerated(list, length)
+        return Reflect.ownKeys(target)
+      },
+    })
   }
 
   #watch(object: object, place: Place, sorted: readonly (string | symbol)[]): object {
@@ -417,6 +509,6 @@ export class ShadowAccess implements DirectAccess {
   }
 }
 
-function createOpenSlot(): OpenSlot {
-  return { value: undefined, elements: null, parts: [], aliased: [], sizes: [] }
+function createOpenSlot(slot: number): OpenSlot {
+  return { slot, value: undefined, elements: null, parts: [] }
 }

@@ -8,10 +8,14 @@ import type { RecordedEffect, Tracker } from './tracking.ts'
 export interface StateAccess extends SlotAccess {
   readonly isWatching: boolean
   readonly isTouched: boolean
-  readonly hasObjects: boolean
+  hasObjects: boolean
   readonly storedObjects: readonly unknown[]
   readonly reveal: Reveal
   readonly locate: Tracker['locate']
+  /** Replaces `sortKeys` for the elements that `over` and `choose` list. */
+  readonly prepareArgument?: (element: unknown) => unknown
+  /** Present if reads are recorded. */
+  hasRead?(slot: number): boolean
   rollBack(): void
   write(): void
   finish(): RecordedEffect

@@ -19,6 +19,7 @@ import { calls, fail } from '../language/call.ts'
 import type { DecodedAccess } from '../language/codecs.ts'
 import { fifoKind, isCollection, type SlotAccess, type TermAccess } from '../language/collections.ts'
 import { DecodedCells, storeOrEncode } from '../language/decoded-cells.ts'
+import { checkedMonitorOf } from '../language/monitors.ts'
 import { isObject } from '../language/object-contents.ts'
 import type { FlatSlot } from '../language/state.ts'
 import { probedByTools } from '../language/strict-members.ts'
@@ -28,6 +29,7 @@ import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
 import { hasInsertionOrder } from './key-orders.ts'
+import { permute } from './permutations.ts'
 import type { Probes, Query } from './projections.ts'
 import { Reader, type ReaderReads } from './readers.ts'
 import { StepIdentity, type StepPaths } from './step-identity.ts'
@@ -129,10 +131,12 @@ export class Tracker implements SlotAccess {
   hasChangedConstant = false
   /** Whether the run has received or stored an object, or listed a collection. Plain fields do not count. */
   hasObjects = false
-  /** Whether the run has listed keys or elements that would have an insertion order in JavaScript. */
-  hasEnumerated = false
-  /** Reverses such lists until the next `begin`. */
-  isReversed = false
+  /** The largest number of keys or elements that the run has listed at once, if they would have an insertion order in JavaScript. */
+  longestList = 0
+  /** Permutes such lists until the next `begin`. See `permute`. */
+  rank = 0
+  /** Whether any use of a custom monitor reads all of it, as it does in a shadow run. */
+  readsMonitors = false
   #decodedCells: DecodedCells | null = null
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
@@ -188,8 +192,8 @@ export class Tracker implements SlotAccess {
     this.#state = state
     this.hasChangedConstant = false
     this.hasObjects = false
-    this.hasEnumerated = false
-    this.isReversed = false
+    this.longestList = 0
+    this.rank = 0
     this.#watching = watching
     this.#coarse = coarse
     this.#reads = []
@@ -233,6 +237,16 @@ export class Tracker implements SlotAccess {
   /** The read set, as probe IDs in order of first read. */
   get reads(): readonly number[] {
     return this.#reads
+  }
+
+  /** Whether the read set has any part of a slot. */
+  hasRead(slot: number): boolean {
+    return this.#seen.has(slot) || this.#partsPerSlot.has(slot)
+  }
+
+  /** Adds the whole state to the read set. */
+  readAll(): void {
+    for (const slot of this.#state.keys()) this.#readWhole(slot)
   }
 
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
@@ -325,7 +339,7 @@ export class Tracker implements SlotAccess {
 
   /** Returns the arguments to pass to the function. A watching run wraps them in proxies. */
   wrapArguments(args: readonly unknown[]): readonly unknown[] {
-    this.hasObjects ||= isObject(args.at(-1))
+    this.hasObjects ||= isObject(args[0]) || isObject(args[1])
     return this.#watching
       ? args.map((argument) => (View.of(argument) ? argument : this.#wrapIfWatching(argument as Json, 'argument')))
       : args
@@ -368,11 +382,13 @@ export class Tracker implements SlotAccess {
     this.#requireWritable(slot, `calls ${operation} on`)
     const given = plain(argument, `${this.#values.nameOf(slot)}.${operation}(...)`, this.reveal)
     this.#noteStored(original)
+    this.#readMonitor(slot)
     this.#operations.push([slot, this.#values.operation(slot, operation, given)])
   }
 
   query(slot: number, query: string, argument: unknown): Json {
     const asked = plain(argument, `${this.#values.nameOf(slot)}.${query}(...)`, this.reveal)
+    this.#readMonitor(slot)
     if (query === 'where') for (const name of Object.keys(asked as object)) this.patterns.set(name, slot)
     const given = this.#values.argument(asked)
     const before = this.#state[slot] as number
@@ -393,14 +409,22 @@ export class Tracker implements SlotAccess {
     const { slot } = this.#values.slotAt(at)
     const isSorted = slot.kind === 'accumulator' && slot.type !== fifoKind && isCollection(slot.type) && (answer as Json[]).length > 1
     this.hasObjects = true
-    this.hasEnumerated ||= isSorted
-    return this.#wrapIfWatching(isSorted && this.isReversed ? (answer as Json[]).toReversed() : answer, this.#values.nameOf(at))
+    return this.#wrapIfWatching(isSorted ? this.#arrange(answer as Json[]) : answer, this.#values.nameOf(at))
   }
 
   #arrangeKeys(names: string[]): string[] {
-    if (!hasInsertionOrder(names)) return names
-    this.hasEnumerated = true
-    return this.isReversed ? names.reverse() : names
+    return hasInsertionOrder(names) ? this.#arrange(names) : names
+  }
+
+  #arrange<T>(items: T[]): T[] {
+    this.longestList = Math.max(this.longestList, items.length)
+    return this.rank === 0 ? items : permute(items, this.rank)
+  }
+
+  #readMonitor(slot: number): void {
+    if (!this.readsMonitors || checkedMonitorOf(this.#values.slotAt(slot)) === null) return
+    this.hasObjects = true
+    this.#readWhole(slot)
   }
 
   #noteStored(value: unknown): void {

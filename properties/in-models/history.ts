@@ -38,6 +38,7 @@ export interface OperationEvents<V> {
 
 export interface HistoryMonitor<V = HistoryValue> {
   readonly name: string
+  readonly valueSemantics?: boolean
   readonly initial: V
   readonly events: OperationEvents<V>
   readonly questions: {
@@ -88,6 +89,7 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
 
   return {
     name: `history of ${spec.name}`,
+    valueSemantics: true,
     initial: { open: [], possible: [{ state: initial ?? plainOf(spec.initial), placed: [], crashed: [], steps: [] }] },
     events: {
       invoke: (value, process, f, input = null) => {

@@ -40,6 +40,7 @@ export interface TransactionsValue {
 
 export interface TransactionsMonitor {
   readonly name: string
+  readonly valueSemantics?: boolean
   readonly initial: TransactionsValue
   readonly events: {
     readonly begin: (value: TransactionsValue, process: Process) => TransactionsValue
@@ -92,6 +93,7 @@ export function transactions(level: IsolationLevel = 'serializable'): Transactio
   }
   return {
     name: `${level} transactions`,
+    valueSemantics: true,
     initial: { running: [], ended: [], time: 0 },
     events: {
       begin: (value, process) => {

@@ -26,6 +26,7 @@ export function wholeHistory<S extends Value>(spec: Spec<S>): HistoryMonitor<rea
   }
   return {
     name: `whole history of ${spec.name}`,
+    valueSemantics: true,
     initial: [],
     events: {
       invoke: (value, process, f, input = null) => [...value, { process, type: 'invoke', f, value: input }],
