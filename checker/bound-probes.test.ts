@@ -77,7 +77,9 @@ describe('probeBounds', () => {
   })
 
   it('gives the same findings on a slow machine', () => {
-    expect(probe({ bad: 3 }, withSettings({ clock: createSteppingClock(5000) }, {})).probes).toEqual(probe({ bad: 3 }).probes)
+    expect(probe({ bad: 3 }, withSettings({ clock: createSteppingClock(5000) }, { timeMs: Infinity })).probes).toEqual(
+      probe({ bad: 3 }).probes,
+    )
   })
 
   it('warns if the time limit stops it', () => {

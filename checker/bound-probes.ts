@@ -35,10 +35,13 @@ const baseBudget = { work: 36_000, states: 50_000, steps: 8000, length: 100_000 
 /** Longer values count against the budget. Outside the boundary, a list or string may double in every step. */
 const freeLengthMax = 1000
 
+/** Ends the probes of a check without a time limit, if single steps beyond the bounds cost far more than the budget assumes. */
+const defaultTimeMs = 60_000
+
 /** A check earns one base budget for this many generated states, which take at least ten times as long. */
 const generatedPerBudget = 20_000_000
 
-/** `unusable`: the model rejects the raised constant. `exhausted`: the budget is spent. A `Limit` is one that the user has set. */
+/** `unusable`: the model rejects the raised constant. `exhausted`: the budget is spent. A `Limit` ends all probes. */
 type ProbeOutcome = { readonly property: string | null; readonly generated: number } | 'complete' | 'exhausted' | 'unusable' | Limit
 
 /** Returns the fields to add to the result of the check. */
@@ -58,7 +61,8 @@ export function* probeBounds(
   const budgets = Math.max(1, result.generated / generatedPerBudget)
   const bounds = groups.flatMap((group) => group.map((raised) => ({ raised, share: budgets / groups.length / group.length })))
   const settings = settingsOf(options)
-  const deadline = settings.clock.now() + (options.timeMs ?? Number.POSITIVE_INFINITY) - 1000 * result.seconds
+  const spentMs = 1000 * result.seconds
+  const deadline = settings.clock.now() + (options.timeMs === undefined ? Math.max(defaultTimeMs, spentMs) : options.timeMs - spentMs)
   const common = withSettings(
     { ...settings, pollIntervalMs: 10 },
     pick(options, [...programOptionNames, 'memoryBytes', 'signal', 'memoize']),

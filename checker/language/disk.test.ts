@@ -290,3 +290,18 @@ describe('an invalid use of a disk', () => {
     expect(() => collectCrashes({ initial: { f: [] } }, [step])).toThrow(message)
   })
 })
+
+it('reads a record back with its keys in the order in which they were written', () => {
+  const record = { z: 1, 7: 0, '~keys': [{ b: 1, a: 2 }], a: null }
+  const model = defineModel({
+    name: 'ordered',
+    about: '',
+    state: () => ({ disk: disk({ atomicWrites: true }) }),
+    actions: (on) => ({
+      write: on.action({ when: (s) => !s.disk.exists('log'), then: (s) => s.disk.append('log', record) }),
+      crash: on.crash('disk', { then: () => {} }),
+    }),
+    properties: (on) => ({ same: on.sometimes((s) => JSON.stringify(s.disk.read('log')) === JSON.stringify([record])) }),
+  })
+  expect(check(model)).toMatchObject({ verdict: 'holds', warnings: [] })
+})

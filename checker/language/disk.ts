@@ -5,8 +5,10 @@
 import { posix } from 'node:path'
 import { createCanonicalKey } from '../../core/canonical-key.ts'
 import { badModel, UserError } from '../../core/errors.ts'
-import type { Json } from '../../core/json.ts'
+import { type Json, sameJson } from '../../core/json.ts'
 import { requireOptions } from '../../core/options.ts'
+import { isArrayIndex } from '../values/classes.ts'
+import { escapeKey, tags, unescapeKey } from '../values/tags.ts'
 import { type Action, type ActionRecord, type DiskActions, type DiskTag, eraseAction, kindOf, markGenerated } from './actions.ts'
 import { fail, rethrow } from './call.ts'
 import { chooseOutcome, endOfFile, FileSystem, readFile, type StoredFile } from './file-system.ts'
@@ -216,7 +218,7 @@ class DiskHandle implements Disk<unknown> {
   }
 
   read(path: string): Json[] {
-    return this.exists(path) ? (copyJson(readFile(this.#files[normalize(path)] as StoredFile)) as Json[]) : []
+    return this.exists(path) ? (decodeRecord(readFile(this.#files[normalize(path)] as StoredFile)) as Json[]) : []
   }
 
   exists(path: string): boolean {
@@ -317,18 +319,35 @@ Object.setPrototypeOf(
   strictPrototype(['read', 'exists', 'list', 'append', 'write', 'writeFile', 'truncate', 'rename', 'remove', 'sync', 'syncDirectory']),
 )
 
-const serialize = createCanonicalKey({
+const requireJson = createCanonicalKey({
   bigints: false,
   refuse: (path, what) => rethrow(new UserError('not-plain-data', `${path} is ${what}; a disk holds only JSON, so convert it first`)),
 })
 
-function copyJson<T>(value: T, name?: string): T {
-  return JSON.parse(serialize(value, name))
+/** Returns a copy that names the order of its keys, which a cell would lose. */
+function encodeRecord(value: Json): Json {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return Array.from(value, encodeRecord)
+  const order = Object.keys(value).filter((key) => !isArrayIndex(key))
+  const members = Object.fromEntries(Object.entries(value).map(([key, member]) => [escapeKey(key), encodeRecord(member)]))
+  return sameJson(order, order.toSorted()) ? members : { ...members, [tags.keys]: order }
+}
+
+function decodeRecord(data: Json): Json {
+  if (typeof data !== 'object' || data === null) return data
+  if (Array.isArray(data)) return Array.from(data, decodeRecord)
+  const members = data as Readonly<Record<string, Json>>
+  const sorted = Object.keys(members)
+    .flatMap((name) => unescapeKey(name) ?? [])
+    .sort()
+  const keys = new Set([...((members[tags.keys] ?? []) as string[]), ...sorted])
+  return Object.fromEntries([...keys].map((key) => [key, decodeRecord(members[escapeKey(key)] as Json)]))
 }
 
 function copyRecords(path: string, records: readonly unknown[]): Json[] {
   if (!Array.isArray(records)) fail('bad-operation', `the contents of the file "${path}" are ${kindOf(records)}; use a list of records`)
-  return copyJson(records, 'records')
+  requireJson(records, 'records')
+  return encodeRecord(records) as Json[]
 }
 
 function createFiles(initial: Files<unknown>): Record<string, StoredFile> {

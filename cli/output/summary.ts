@@ -4,7 +4,7 @@ import { match, P } from 'ts-pattern'
 import { describeProbes } from '../../checker/bound-probes.ts'
 import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
 import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../../checker/index.ts'
-import { defaultViolationMessage, livenessKinds } from '../../checker/language/properties.ts'
+import { defaultViolationMessage, doesNotHold, livenessKinds } from '../../checker/language/properties.ts'
 import { nodeSlot } from '../../checker/language/search-hooks.ts'
 import { reportedFindings, statesSeen, viewQualifier } from '../../checker/search/result.ts'
 import { sortBy } from '../../core/collections.ts'
@@ -157,7 +157,9 @@ function propertyRows({ properties, unchecked }: CheckResult, width: number, sto
   const rows = shown.flatMap(([name, property]) => {
     if (isFolded && property.verdict === 'inconclusive') return []
     const { mark, style } = verdictMarks[property.verdict]
-    const sentence = [property.sentence, propertyDetail(name, property)].filter((part) => part !== '').join(' ')
+    // A property without a description has its failure message as one.
+    const description = property.verdict !== 'violated' && property.sentence === `${name}${doesNotHold}` ? '' : property.sentence
+    const sentence = [description, propertyDetail(name, property)].filter((part) => part !== '').join(' ')
     const row: StyledText = [
       span(`${mark} ${name.padEnd(column)}  `, style),
       span(property.verdict.padEnd(12), ['bold', style]),
