@@ -10,7 +10,7 @@
  * Omitted: membership changes, snapshots and reads. `counterpoint list raft` describes the full model.
  * Source: Ongaro & Ousterhout, In Search of an Understandable Consensus Algorithm, 2014, Figures 2 and 3.
  */
-import { cells, choose, defineModel, ids, network } from 'counterpoint'
+import { cells, choose, defineModel, id, ids, network } from 'counterpoint'
 
 type Entry = { term: number; command: string }
 type Message =
@@ -62,6 +62,8 @@ export default defineModel({
   valueSemantics: true,
   state: (c) => ({
     servers: cells<Server>(c.servers, { term: 0, votedFor: null, log: [], commitIndex: 0, role: { is: 'follower' } }),
+    // The number of elections won in each term. Only a property reads it, to remember leaders that have stepped down.
+    wins: cells(c.maxTerm + 1, 0),
     net: network<Message>({ nodes: c.servers, drops: Infinity }),
   }),
   boundary: (s, c) => s.net.size <= c.inFlight,
@@ -117,7 +119,9 @@ export default defineModel({
           s.net.send(i, from, { kind: 'vote', term })
         } else if (m.kind === 'vote' && role.is === 'candidate') {
           role.votes[from] = true
-          if (isMajority(role.votes)) server.role = { is: 'leader', matchIndex: role.votes.map(() => 0) }
+          if (!isMajority(role.votes)) return
+          s.wins[id(term)] += 1
+          server.role = { is: 'leader', matchIndex: role.votes.map(() => 0) }
         } else if (m.kind === 'append') {
           server.role = { is: 'follower' }
           // If the logs agree on the preceding entry, then by induction they agree on all earlier ones.
@@ -148,10 +152,7 @@ export default defineModel({
   }),
 
   properties: (on, c) => ({
-    electionSafety: on.always('a term has at most one leader', (s) => {
-      const terms = s.servers.filter(({ role }) => role.is === 'leader').map(({ term }) => term)
-      return new Set(terms).size === terms.length
-    }),
+    electionSafety: on.always('a term has at most one leader', (s) => s.wins.every((count) => count <= 1)),
     logMatching: on.always('logs with the same term at an index are equal up to that index', (s) =>
       s.servers.every((a) => s.servers.every((b) => a.log.every((e, k) => e.term !== b.log[k]?.term || sharePrefix(a.log, b.log, k + 1)))),
     ),
