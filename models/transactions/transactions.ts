@@ -70,7 +70,7 @@ export const transactions: Model = defineModel({
       'Overlapping predicates conflict like a single predicate, and disjoint ones are independent, like distinct items.',
     'Lock queues':
       'Unblocked transactions may resume in any order; a queue would remove some of these orders. It adds no anomalies, but can add deadlocks, because a request then also waits for earlier requests.',
-    'Crashes and the log': 'Recovery rolls back uncommitted transactions, as an abort does.',
+    'Crashes and the log': 'Recovery rolls back uncommitted transactions, as an abort does. The model recovery checks that.',
   },
   constants: {
     control: { default: 'two-phase-locking', oneOf: controlNames, about: 'the concurrency control' },
@@ -89,6 +89,10 @@ export const transactions: Model = defineModel({
   },
   presets: { thorough: { constants: { workload: 'r[x] w[y] c | r[y] w[p] c | r[P] u[x] c | w[y] a', deadlocks: 'timeout' } } },
   scope: (c) => `${describeWorkload(resolveWorkload(c.workload))}, ${c.deadlocks === 'timeout' ? 'lock timeouts, ' : ''}no crashes`,
+  warnings: (c) =>
+    c.judge === 'promise' && resolveWorkload(c.workload).isCustom && !levelOf(c)?.endsWith('serializable')
+      ? [`Only the control's own level, ${levelOf(c)}, was checked, and it allows anomalies. To look for them, set judge=serializable.`]
+      : [],
   bugs,
   valueSemantics: true,
   state: (c) => {
@@ -314,8 +318,10 @@ function isOver(all: Transactions): boolean {
 }
 
 function checkWaits(system: TransactionSystem, db: Database): true | string {
-  const stuck = findDeadlocked(blockedTransactions(system, db))
-  return stuck.length === 0 || `transactions ${stuck.join(' and ')} wait for each other`
+  const blocked = blockedTransactions(system, db)
+  const stuck = findDeadlocked(blocked)
+  const waits = blocked.flatMap(({ t, step }) => (stuck.includes(t) ? [`${t} to ${isWrite(step) ? 'write' : 'read'} ${step.key ?? 'P'}`] : []))
+  return stuck.length === 0 || `transactions ${stuck.join(' and ')} wait for each other: ${waits.join(', ')}`
 }
 
 /** The events of the transaction monitor. */

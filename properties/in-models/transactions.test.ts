@@ -71,7 +71,7 @@ describe('the transactions monitor', () => {
     const writes = [write(0, 'x', 1), write(1, 'y', 2), commit(0), commit(1)]
     const value = valueAfter('serializable', [...skew, ...writes])
     expect(transactions('serializable').questions.isolated(value)).toBe(
-      'write-skew (A5B). Let T1 = transaction 2: read x (initial), read y (initial), write y 2; T2 = transaction 1: read x (initial), read y (initial), write x 1. T1 < T2, because T1 read x before anything was written to it, and T2 wrote 1. However, T2 < T1, because T2 read y before anything was written to it, and T1 wrote 2: a contradiction.',
+      'write-skew (A5B). Let T1 = a transaction: read x (initial), read y (initial), write y 2; T2 = a transaction: read x (initial), read y (initial), write x 1. T1 < T2, because T1 read x before anything was written to it, and T2 wrote 1. However, T2 < T1, because T2 read y before anything was written to it, and T1 wrote 2: a contradiction.',
     )
     expect(transactions('snapshot-isolation').questions.isolated(valueAfter('snapshot-isolation', [...skew, ...writes]))).toBe(true)
   })

@@ -154,7 +154,9 @@ function checkIsolation({ running, ended }: TransactionsValue, level: IsolationL
   const story = storyOfLevel(found, judgement)
   if (story === null) return `the transactions are not ${level}`
   const { title, lets, because, conclusion } = story.explanation
-  return [`${title}. Let ${lets.map(trimmed).join('; ')}.`, ...because.map(trimmed), conclusion].join(' ').trim()
+  // A transaction without a session is numbered by its place in the sorted list, which a reader would take for its process.
+  const names = lets.map((text) => trimmed(text).replace(/= transaction \d+\b(?! of )/, '= a transaction'))
+  return [`${title}. Let ${names.join('; ')}.`, ...because.map(trimmed), conclusion].join(' ').trim()
 }
 
 function trimmed(text: string): string {
