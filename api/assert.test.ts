@@ -101,7 +101,7 @@ describe('a common mistake gets a remedy', () => {
   })
 
   it('if an unknown option resembles no other', () => {
-    expect(() => assertions.assertHolds(counter, { deadline: 1 } as never)).toThrow(/expected one of .*timeMs.*signal$/)
+    expect(() => assertions.assertHolds(counter, { deadline: 1 } as never)).toThrow(/expected one of .*timeMs.*failOnWarning$/)
   })
 })
 

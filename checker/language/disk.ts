@@ -65,8 +65,10 @@ type PerNode<T> = readonly T[] & { readonly [K in Id]: T }
 
 /** The members of a disk slot through which `withCrashes` interrupts steps. */
 interface Interruptible {
-  /** Set from a crash inside a sync until its error has unwound the effect. */
-  interruption: { readonly node: Id; readonly error: Error } | null
+  /** The node that has crashed inside a sync, until `signal` has unwound the effect. */
+  interruption: Id | null
+  /** Reused, because capturing a stack trace costs more than the rest of a crash. */
+  readonly signal: Error
   readonly crashes: number
   /** The results of `on.crash` for this slot. */
   readonly handlers: WeakSet<Action>
@@ -96,7 +98,8 @@ export function disk(options: DiskOptions<unknown> = {}): Slot<unknown, unknown>
     crashes: cell(crashes),
     ...(syncFailures > 0 && { syncFailures: cell(syncFailures) }),
   }
-  const control: Interruptible = { interruption: null, crashes, handlers: new WeakSet() }
+  const signal = new Error('the disk has crashed, which ends the step; do not catch this error')
+  const control: Interruptible = { interruption: null, signal, crashes, handlers: new WeakSet() }
   const slot = composite(parts, (state) => {
     const open = (node: Id): DiskHandle => new DiskHandle(state, node, options, control)
     return nodes === undefined ? open(0) : Object.freeze(ids(nodes).map(open))
@@ -172,7 +175,8 @@ export function withCrashes(layout: Layout, actions: ActionRecord, warnings: Set
       const { interruption } = control
       if (interruption === null) continue
       control.interruption = null
-      return outcome.error === interruption.error ? run(handler.then, s, [interruption.node]) : rethrow(interruption.error)
+      if (outcome.error === control.signal) return run(handler.then, s, [interruption])
+      fail('bad-model', 'catches the error with which a crash ends the step; rethrow it. A sync that fails returns false')
     }
     if ('error' in outcome) throw outcome.error
     return outcome.result
@@ -281,15 +285,14 @@ class DiskHandle implements Disk<unknown> {
     const outcome = faults.length === 0 ? 'ok' : chooseOutcome(subject, ['ok', ...faults])
     if (outcome === 'failed') this.#spend('syncFailures')
     if (outcome !== 'crash') return outcome === 'ok'
-    const error = badModel('catches the error with which a crash ends the step; rethrow it. A sync that fails returns false')
-    this.#control.interruption = { node: this.#node, error }
-    throw error
+    this.#control.interruption = this.#node
+    throw this.#control.signal
   }
 
   /** Runs `change` on a copy of the files, which is stored unless it throws. */
   #update<R>(change: (system: FileSystem) => R): R {
     // A `finally` block must not reach the disk after the crash.
-    if (this.#control.interruption !== null) throw this.#control.interruption.error
+    if (this.#control.interruption !== null) throw this.#control.signal
     const system = new FileSystem(this.#files, Reflect.get(...this.#locate('unsynced')))
     const result = change(system)
     Reflect.set(...this.#locate('files'), Object.fromEntries(system.files))

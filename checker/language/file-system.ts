@@ -29,8 +29,8 @@ export type DirectoryChange = {
   readonly unlinked?: StoredFile
 }
 
-/** Each unsynced write triples the outcomes of a crash. */
-const maxUnsyncedChanges = 10
+/** Each unsynced write triples the outcomes of a crash, and each change to a directory doubles them. */
+const [maxFileChanges, maxDirectoryChanges] = [10, 16]
 
 export const endOfFile: unique symbol = Symbol('end of file')
 
@@ -127,7 +127,7 @@ export class FileSystem {
 
   #link(change: DirectoryChange, file: StoredFile | undefined): void {
     const unlinked = this.files.get(change.path)
-    this.unsynced = withChange(this.unsynced, { ...change, ...(unlinked && { unlinked }) }, 'the directories')
+    this.unsynced = withChange(this.unsynced, { ...change, ...(unlinked && { unlinked }) }, 'the directories', maxDirectoryChanges)
     this.#setEntry(change.path, file)
   }
 
@@ -188,9 +188,9 @@ function excludeDurable(changes: readonly DirectoryChange[], isDurable: (change:
   return remaining
 }
 
-function withChange<T>(changes: readonly T[], change: T, subject: string): T[] {
-  if (changes.length >= maxUnsyncedChanges)
-    fail('bad-operation', `more than ${maxUnsyncedChanges} changes to ${subject} are unsynced; sync earlier, or make fewer changes`)
+function withChange<T>(changes: readonly T[], change: T, subject: string, max: number = maxFileChanges): T[] {
+  if (changes.length >= max)
+    fail('bad-operation', `more than ${max} changes to ${subject} are unsynced, too many to try every crash; model fewer records or files`)
   return [...changes, change]
 }
 
