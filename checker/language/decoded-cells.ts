@@ -12,6 +12,11 @@ export function isPlainField({ slot }: FlatSlot): boolean {
   return slot.kind === 'cell' && slot.isPlain === true
 }
 
+/** Whether a slot is a cell whose stored value never reaches model code, so that its order and identity cannot matter. */
+export function isHiddenCell(flat: FlatSlot): boolean {
+  return isPlainField(flat) || (flat.slot.kind === 'cell' && flat.slot.isPrivate === true)
+}
+
 /** Returns the result of `asJson`, or that of `asEncoded` if it meets a value that is not JSON. */
 export function storeOrEncode<T>(asJson: () => T, asEncoded: () => T): T {
   try {

@@ -12,7 +12,7 @@ import { escapeKey, tags, unescapeKey } from '../values/tags.ts'
 import { type Action, type ActionRecord, type DiskActions, type DiskTag, eraseAction, kindOf, markGenerated } from './actions.ts'
 import { fail, rethrow } from './call.ts'
 import { chooseOutcome, endOfFile, FileSystem, readFile, type StoredFile } from './file-system.ts'
-import { type CompositeSlot, cell, cells, composite, type Id, ids, type Slot } from './slots.ts'
+import { type CellSlot, type CompositeSlot, cell, composite, family, type Id, ids, type Slot } from './slots.ts'
 import type { Layout, StateObject } from './state.ts'
 import { strictPrototype } from './strict-members.ts'
 import { Annotation, type NamedParts, type Names, perId, type Renaming } from './symmetry.ts'
@@ -91,12 +91,14 @@ export function disk<T = Json>(options?: DiskOptions<NoInfer<T>>): CompositeSlot
 export function disk(options: DiskOptions<unknown> = {}): Slot<unknown, unknown> {
   validate(options)
   const { nodes, initial = {}, crashes = 2, syncFailures = 0 } = options
-  const createPart = (value: (node: Id) => Json): Slot<unknown, unknown> => (nodes === undefined ? cell(value(0)) : cells(nodes, value))
+  const createCell = (value: Json): CellSlot<Json> => ({ ...cell(value), isPrivate: true })
+  const createPart = (value: (node: Id) => Json): Slot<unknown, unknown> =>
+    nodes === undefined ? createCell(value(0)) : family(nodes, (node) => createCell(value(node)))
   const parts = {
     files: createPart((node) => createFiles(typeof initial === 'function' ? initial(node) : initial)),
     unsynced: createPart(() => []),
-    crashes: cell(crashes),
-    ...(syncFailures > 0 && { syncFailures: cell(syncFailures) }),
+    crashes: createCell(crashes),
+    ...(syncFailures > 0 && { syncFailures: createCell(syncFailures) }),
   }
   const signal = new Error('the disk has crashed, which ends the step; do not catch this error')
   const control: Interruptible = { interruption: null, signal, crashes, handlers: new WeakSet() }

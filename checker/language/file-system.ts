@@ -2,7 +2,7 @@
  * The files of one disk, and the states in which a crash can leave them. A file holds its synced records and a redo log of later changes.
  * The directories hold the current names and an undo log. Neither needs inode numbers, which would distinguish equivalent states.
  *
- * Stored values are replaced, never mutated. They arrive as the engine's proxies, which are slow to copy but cheap to store again.
+ * Stored values are frozen, so they are replaced instead of mutated.
  */
 import { posix } from 'node:path'
 import { type Json, sameJson } from '../../core/json.ts'

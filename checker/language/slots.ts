@@ -37,6 +37,8 @@ export interface CellSlot<T> extends Slot<T, T> {
   readonly codec?: SlotCodec
   /** Whether the cell holds the encoding of a plain field. */
   readonly isPlain?: boolean
+  /** Whether only the checker's own code uses the value. It gets frozen data, which it replaces as a whole. */
+  readonly isPrivate?: boolean
 }
 
 export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
@@ -379,6 +381,6 @@ function contentsOf<T>(initial: Contents<T>, index: Id): Iterable<T> {
   return typeof initial === 'function' ? initial(index) : initial
 }
 
-function family<View, Draft>(count: number, make: (index: Id) => Slot<unknown, unknown>): FamilySlot<View, Draft> {
+export function family<View, Draft>(count: number, make: (index: Id) => Slot<unknown, unknown>): FamilySlot<View, Draft> {
   return { kind: 'family', members: ids(count).map(make) }
 }

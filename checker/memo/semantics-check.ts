@@ -6,7 +6,7 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import { throwIfHalted } from '../../core/halt.ts'
 import { isCollection } from '../language/collections.ts'
-import { isPlainField } from '../language/decoded-cells.ts'
+import { isHiddenCell } from '../language/decoded-cells.ts'
 import { checkedMonitorOf } from '../language/monitors.ts'
 import { contentsOf, findObjects, hasContents, isObject } from '../language/object-contents.ts'
 import type { Program } from '../language/program.ts'
@@ -44,7 +44,7 @@ const findingsByProgram: WeakMap<Program, SemanticsFindings> = new WeakMap()
 
 /** Returns the check for a new machine, or `null` if the program needs none. */
 export function createSemanticsCheck(program: Program, values: TrackedValues, tracker: Tracker): SemanticsCheck | null {
-  if (program.model.spec.valueSemantics === true || program.tlc !== null || program.shape.slots.every(isPlainField)) return null
+  if (program.model.spec.valueSemantics === true || program.tlc !== null || program.shape.slots.every(isHiddenCell)) return null
   const known = findingsByProgram.get(program)
   const check = new SemanticsCheck(known ?? new SemanticsFindings(program), values, tracker, null)
   findingsByProgram.set(program, check.findings)
@@ -354,7 +354,7 @@ function locateChange(uses: readonly Use[], changed: Place): string {
 /** Returns the initial values of a cell or a custom monitor, or the initial elements of a collection. */
 function listInitial(flat: FlatSlot): readonly unknown[] {
   const { slot } = flat
-  return slot.kind === 'cell' && !isPlainField(flat) ? slot.alternatives : listElements(slot)
+  return slot.kind === 'cell' && !isHiddenCell(flat) ? slot.alternatives : listElements(slot)
 }
 
 function listElements(slot: FlatSlot['slot']): readonly unknown[] {

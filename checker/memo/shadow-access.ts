@@ -11,7 +11,7 @@ import { hashPair } from '../../core/pair-table.ts'
 import { type CellPath, locateParts, originalKeysOf } from '../language/arguments.ts'
 import { calls, errorWithCallers } from '../language/call.ts'
 import { type AccumulatorKind, fifoKind, isCollection, type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
-import { isPlainField } from '../language/decoded-cells.ts'
+import { isHiddenCell } from '../language/decoded-cells.ts'
 import { checkedMonitorOf } from '../language/monitors.ts'
 import { contentsOf, findObjects, isObject, type ObjectContents, replaceContents } from '../language/object-contents.ts'
 import { modelLocation } from '../language/source-location.ts'
@@ -231,7 +231,7 @@ export class ShadowAccess implements DirectAccess {
       open = isReusable ? this.#reusable.get(slot) : undefined
       if (open === undefined) {
         const data = this.#values.valueOf(slot, this.#state[slot] as number)
-        if (!isObject(data) || isPlainField(this.#values.slotAt(slot))) return data
+        if (!isObject(data) || isHiddenCell(this.#values.slotAt(slot))) return data
         this.#isEncodedStep ||= isEncoded(data) && this.#afterOffset !== null
         open = createOpenSlot(slot)
         open.value = this.#copy(isEncoded(data) ? this.#values.cellCodec.decode(data).value : data, this.placeOf(slot), open)
@@ -348,7 +348,7 @@ export class ShadowAccess implements DirectAccess {
   /** Calls `visit` with each value and element that the open slots hold after an effect. */
   forEachResult(visit: (value: unknown, place: Place) => void): void {
     for (const [slot, { value, elements }] of this.open) {
-      visit(value, this.placeOf(slot))
+      if (!isHiddenCell(this.#values.slotAt(slot))) visit(value, this.placeOf(slot))
       if (elements === null) continue
       const removed = this.#removed.filter((one) => one.slot === slot).map(({ element }) => canonicalKey(element))
       for (const [element, object] of elements) if (!removed.includes(canonicalKey(element))) visit(object, this.placeOf(slot))

@@ -18,7 +18,7 @@ import type { CellPath } from '../language/arguments.ts'
 import { calls, fail } from '../language/call.ts'
 import type { DecodedAccess } from '../language/codecs.ts'
 import { fifoKind, isCollection, type SlotAccess, type TermAccess } from '../language/collections.ts'
-import { DecodedCells, storeOrEncode } from '../language/decoded-cells.ts'
+import { DecodedCells, isHiddenCell, storeOrEncode } from '../language/decoded-cells.ts'
 import { checkedMonitorOf } from '../language/monitors.ts'
 import { isObject } from '../language/object-contents.ts'
 import type { FlatSlot } from '../language/state.ts'
@@ -364,6 +364,10 @@ export class Tracker implements SlotAccess {
     if (known !== undefined) return known.proxy
     const value = this.#values.valueOf(slot, this.#state[slot] as number)
     if (typeof value !== 'object' || value === null) return value
+    if (isHiddenCell(this.#values.slotAt(slot))) {
+      this.#readWhole(slot)
+      return value
+    }
     this.hasObjects = true
     if (this.#values.isEncoded(slot, this.termOf(slot, this.#state[slot] as number))) return this.#decode(slot, value)
     if (calls.current?.isCloning) return this.#decode(slot, this.#values.cellCodec.encode(structuredClone(value), 'value'))
