@@ -27,7 +27,7 @@ export interface PreparedSearch {
 type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
 
 /**
- * The budget of a small check, which takes about a second: `Tiers.work` and states for breadth-first searches, steps for walks, and the total
+ * The budget of a small check, which takes a second or two: `Tiers.work` and states for breadth-first searches, steps for walks, and the total
  * length of long values for both.
  */
 const baseBudget = { work: 36_000, states: 50_000, steps: 8000, length: 100_000 }
