@@ -320,7 +320,9 @@ function isOver(all: Transactions): boolean {
 function checkWaits(system: TransactionSystem, db: Database): true | string {
   const blocked = blockedTransactions(system, db)
   const stuck = findDeadlocked(blocked)
-  const waits = blocked.flatMap(({ t, step }) => (stuck.includes(t) ? [`${t} to ${isWrite(step) ? 'write' : 'read'} ${step.key ?? 'P'}`] : []))
+  const waits = blocked.flatMap(({ t, step }) =>
+    stuck.includes(t) ? [`${t} to ${isWrite(step) ? 'write' : 'read'} ${step.key ?? 'P'}`] : [],
+  )
   return stuck.length === 0 || `transactions ${stuck.join(' and ')} wait for each other: ${waits.join(', ')}`
 }
 
