@@ -274,9 +274,9 @@ export default defineModel({
   })
 
   it('ignores a closed stdout pipe', () => {
-    const { stdout, stderr } = shell('$COUNTERPOINT check two-phase-commit | head -1; echo "$' + '{PIPESTATUS[0]}"', folder)
+    const { stdout, stderr } = shell('$COUNTERPOINT check peterson | head -1; echo "$' + '{PIPESTATUS[0]}"', folder)
     expect(stderr).toBe('')
-    expect(stdout).toMatch(/^two-phase-commit: .*\n0\n$/)
+    expect(stdout).toMatch(/^peterson: .*\n0\n$/)
     expect(shell('$COUNTERPOINT list | true', folder).stderr).toBe('')
   })
 })
