@@ -63,8 +63,10 @@ export const raft: Model = defineModel({
       about: 'if 1, leaders and candidates may step down spontaneously, as they do in real implementations',
     },
     discard: {
-      default: false,
-      about: 'whether messages that can no longer have an effect are discarded, which makes five servers feasible',
+      default: 0,
+      min: 0,
+      max: 1,
+      about: 'if 1, messages that can no longer have an effect are discarded, which makes five servers feasible',
     },
   },
   minimums: (c) => ({ inFlight: 2 * (c.servers - 1) }),
@@ -94,7 +96,7 @@ export const raft: Model = defineModel({
       nodes: c.servers,
       drops: c.drops,
       duplicates: c.duplicates,
-      ...(c.discard && { obsolete: createObsoleteTest(c.maxTerm, bug) }),
+      ...(c.discard > 0 && { obsolete: createObsoleteTest(c.maxTerm, bug) }),
     }),
     /** Number of crashes remaining. */
     crashes: cell(c.crashes),
