@@ -146,7 +146,7 @@ export class RaceExecutor {
     const recording = recordChoices(strategy, tokens)
     const limited: SchedulingStrategy = {
       ...recording,
-      decide: (question) => question.ttlMs < expiryLimitMs && recording.decide?.(question) === true,
+      decide: (question) => (question.kind === 'fault' || question.ttlMs < expiryLimitMs) && recording.decide?.(question) === true,
     }
     const firstMs = realDateNow()
     try {

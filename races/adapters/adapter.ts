@@ -1,7 +1,7 @@
 /** The interface between a race search and a client library. */
 import type { SearchCancellation } from '../scheduler/cancellation.ts'
 import type { Patches } from '../scheduler/patches.ts'
-import type { Run } from '../scheduler/run.ts'
+import type { Run, RunCall } from '../scheduler/run.ts'
 
 export interface AdapterEnvironment {
   /** The search restores these when it ends. */
@@ -26,6 +26,8 @@ export interface IdTracking {
 export interface AdapterSession {
   /** Called after `setup` and before the calls start. */
   beginRun?(run: Run, ids: IdTracking | undefined): Promise<void>
+  /** Called when a crashed attempt has unwound. It must end that attempt's transactions and locks, as a server does when a client dies. */
+  endAttempt?(call: RunCall): Promise<void>
   /** Called when the calls have ended, however they did, and before `check`. It must end their open transactions and blocked statements. */
   endRun?(run: Run): Promise<void>
   /**

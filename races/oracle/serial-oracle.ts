@@ -218,7 +218,7 @@ export class SerialOracle {
     const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))
     const strategy: SchedulingStrategy = {
       choose: (steps) => chooseSerially(steps, positions),
-      decide: ({ ttlMs, isWithinCall }) => !isWithinCall && answers[ttls.push(ttlMs) - 1] === true,
+      decide: (question) => question.kind !== 'fault' && !question.isWithinCall && answers[ttls.push(question.ttlMs) - 1] === true,
     }
     return { execution: await this.#executor.execute(strategy, { avoidedIds, isSerial: true }), ttls }
   }

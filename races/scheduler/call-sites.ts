@@ -6,7 +6,7 @@ import { rawContext } from './context.ts'
 
 /** Database clients, pools and HTTP stacks. Their timers are not the application's, and outlive a run, so they stay real. */
 const infrastructure =
-  /^node:|node_modules[\\/](pg|pg-pool|tarn|knex|ioredis|mysql2|undici|generic-pool|sequelize-pool|@redis|postgres|avvio|fastify|light-my-request)[\\/]/
+  /^node:|node_modules[\\/](pg|pg-pool|tarn|knex|ioredis|mysql2|undici|generic-pool|sequelize-pool|@redis|postgres|mariadb|mysql|mongodb|avvio|fastify|light-my-request)[\\/]/
 
 /** Returns the files of the frames that called `callee`, innermost first. It skips source maps, which are slow. */
 export function listCallerFiles(callee: (...args: never[]) => unknown, limit: number): string[] {

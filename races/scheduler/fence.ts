@@ -11,9 +11,14 @@ const refusalCounts = new WeakMap<Run, number>()
 export function refuseIfFenced(): Promise<never> | undefined {
   const run = rawContext()?.call.run
   if (!run?.isFenced) return undefined
+  return countRefusal(run) ? Promise.reject(createEndedError()) : new Promise(() => {})
+}
+
+/** Counts a refused request of a run, and returns whether it is still answered. */
+export function countRefusal(run: Run): boolean {
   const count = refusalCounts.get(run) ?? 0
   refusalCounts.set(run, count + 1)
-  return count < maxLateRequests ? Promise.reject(createEndedError()) : new Promise(() => {})
+  return count < maxLateRequests
 }
 
 export function createEndedError(): Error {

@@ -1,7 +1,8 @@
 /** Turns an asynchronous request into steps of a run. This is the interface on which all adapters are built. */
 import { thrownText } from '../../core/errors.ts'
 import { runInContext, runOutside } from './context.ts'
-import { createEndedError } from './fence.ts'
+import { InjectedFault } from './faults.ts'
+import { countRefusal, createEndedError } from './fence.ts'
 import type { Footprint } from './footprint.ts'
 import type { LockMonitor, RunCall, ServerOperation } from './run.ts'
 import type { RaceLogEntry } from './types.ts'
@@ -28,6 +29,10 @@ export interface OperationSpec<T> {
   readonly isSent?: boolean
   /** See `StepChoice.label`. Both steps have it. */
   readonly label?: () => string
+  /** Whether it only gives up what the server would release if the process died, as a rollback does. A crash does not stop it. */
+  readonly isRelease?: boolean
+  /** Returns, after `send`, whether the connection would still be usable if the reply were lost. By default it would. */
+  readonly canLoseReply?: () => boolean
 }
 
 export interface OperationControl {
@@ -56,8 +61,12 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
     }
 
     async function perform(): Promise<void> {
-      const operation = { call, connection, locks, entry: run.record(call, spec.text(), location) }
-      const first = operation.entry
+      const text = spec.text()
+      if (!spec.isRelease && run.injectFault(call, 'crash', text)) run.record(call, `crashes before ${text}`, location)
+      // The operations with which a crashed attempt unwinds are not part of the story.
+      const first: RaceLogEntry = call.hasCrashed ? { call: call.name, text } : run.record(call, text, location)
+      if (run.settings.locate !== undefined) first.footprint = spec.footprint()
+      const operation = { call, connection, locks, entry: first }
       let pauses = 0
       let isPending = true
       /** Returns the log entry that takes the operation's next result. */
@@ -71,32 +80,48 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
           resume()
           const fire = (): void => {
             operation.entry = run.record(call, text, location)
+            if (run.settings.locate !== undefined) operation.entry.footprint = footprint()
             run.inFlight.add(operation)
             proceed()
           }
           run.addStep(call, { id: `${id}.${++pauses}`, kind: 'send', connection, isContinuation: true, footprint, fire })
         })
-      const send = async (): Promise<T> => spec.send({ operation, pause })
+      const send = async (): Promise<T> => {
+        if (!call.hasCrashed || spec.isRelease) return spec.send({ operation, pause })
+        if (countRefusal(run)) throw new InjectedFault('crash')
+        run.inFlight.delete(operation)
+        if (connection !== undefined) run.busyConnections.delete(connection)
+        return new Promise(() => {})
+      }
       const onRealIo = (): void => {
         if (isPending) run.inFlight.add(operation)
       }
 
       if (connection !== undefined) run.busyConnections.add(connection)
       if (!isInProcess) run.inFlight.add(operation)
-      const [deliver, result] = await (isInProcess ? runInContext({ call, onRealIo }, send) : runOutside(send)).then(
+      const [settle, result] = await (isInProcess ? runInContext({ call, onRealIo }, send) : runOutside(send)).then(
         (value) => [() => resolve(value), spec.describe(value)] as const,
-        (error: unknown) => [() => reject(error), `error: ${thrownText(error)}`] as const,
+        (error: unknown) => {
+          if (!isInProcess) run.serverErrors.push(thrownText(error))
+          return [() => reject(error), `error: ${thrownText(error)}`] as const
+        },
       )
       isPending = false
       if (connection !== undefined) run.busyConnections.delete(connection)
       const entry = resume()
       if (result !== '') entry.result = result
       // The run has given up on this call. Let its cleanup code run.
-      if (run.phase !== 'running') return deliver()
+      if (run.phase !== 'running') return settle()
+      const canLoseReply = run.mayInject('lostReply') && !spec.isRelease && spec.canLoseReply?.() !== false
       const fire = (): void => {
-        if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate)
+        if (canLoseReply && run.injectFault(call, 'lostReply', text)) {
+          run.log.push({ call: call.name, text: 'loses the reply', replyTo: first })
+          reject(new InjectedFault('lostReply'))
+          return
+        }
+        if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate && !call.hasCrashed)
           run.log.push({ call: call.name, text: 'gets the reply', replyTo: first })
-        deliver()
+        settle()
       }
       run.addStep(call, { id: `${id}.reply`, kind: 'reply', connection, label, footprint: () => run.memoryOf(call), fire })
     }

@@ -6,9 +6,10 @@
  * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
+import type { FaultKind, RaceFaults } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from './real-time.ts'
-import type { DelegatingStrategy, ExpiryQuestion, IdRange, RaceLogEntry, RaceStepKind, StepChoice } from './types.ts'
+import type { DelegatingStrategy, IdRange, OutgoingEffect, RaceLogEntry, RaceStepKind, RunQuestion, StepChoice } from './types.ts'
 
 export interface RunSettings {
   /** The virtual milliseconds by which a step may be late, and so the furthest that a timer can overtake it. */
@@ -20,6 +21,12 @@ export interface RunSettings {
    * unfinished, and wait otherwise.
    */
   readonly isSerial?: boolean
+  /**
+   * The schedule prefixes after which a call of a serial run has waited in vain, so that it evidently needs another call. Runs share the
+   * set, which spares later ones the wait.
+   */
+  readonly knownWaits?: Set<string>
+  readonly faults?: RaceFaults | undefined
   readonly maxSteps: number
   /** The real time for which unfinished calls may have no step before they count as stuck, if no real I/O is known to be pending. */
   readonly idleTimeoutMs: number
@@ -37,7 +44,9 @@ export interface RunCall {
   /** The number of steps created so far, which numbers the next one. */
   stepCount: number
   /** Set when the call has returned or thrown. */
-  outcome?: { readonly isError: boolean; readonly value: unknown }
+  outcome?: { readonly isError: boolean; readonly value: unknown } | undefined
+  /** Whether its process has crashed. A retry is another `RunCall` with the same index. */
+  hasCrashed?: boolean
 }
 
 export interface StepSpec {
@@ -55,6 +64,8 @@ export interface StepSpec {
   readonly dueMs?: number
   /** Returns whether the run may end while this timer is pending. */
   readonly isOptional?: () => boolean
+  /** Returns whether a step other than a timer can be chosen yet. */
+  readonly isReady?: () => boolean
 }
 
 export interface PendingStep extends StepSpec {
@@ -82,6 +93,10 @@ export interface LockMonitor {
   areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean>
 }
 
+export type CallBody = readonly [name: string, body: (call: RunCall) => Promise<unknown>]
+
+type RunEvent = 'start' | 'fault' | 'end'
+
 /** The real time for which the run waits for a server, a connection or other real I/O. */
 const ioTimeoutMs = 30_000
 /** The number of timers after which a serial run assumes that a call polls for one that has not started. */
@@ -105,6 +120,15 @@ export class Run {
   readonly notes: Set<string> = new Set()
   /** The real I/O whose order the run did not control, as noun phrases. */
   readonly uncontrolled: Set<string> = new Set()
+  /** The acknowledged writes that no snapshot can see, as noun phrases. */
+  readonly unseen: Set<string> = new Set()
+  readonly effects: OutgoingEffect[] = []
+  /** The errors with which servers have answered operations. */
+  readonly serverErrors: string[] = []
+  /** The kinds of fault that the run could have injected. */
+  readonly offeredFaults: Set<FaultKind> = new Set()
+  /** The fault that the run has injected. */
+  fault: { readonly kind: FaultKind; readonly call: RunCall } | undefined
   /** By generator, the IDs that it issued. */
   readonly idRanges: Map<string, IdRange> = new Map()
   /** The operations at servers. Between steps, all of them are blocked. */
@@ -120,20 +144,28 @@ export class Run {
   hasSkippedTimer = false
   /** Whether a key has expired, early or when it was due. */
   hasExpiredKey = false
+  /** Whether the run has scheduled I/O that the first version of replay strings has no steps for; see replay-string.ts. */
+  hasLowLevelSteps = false
+  /** The call whose step ran last. Only one step runs at a time, so work that has lost its context belongs to that call. */
+  runningCall: RunCall = this.background
+  /** A further call, which runs alone once the others and the work that they left behind have finished. Cleared when it starts. */
+  finalCall: CallBody | undefined
   #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
   readonly #holds: Map<{ readonly isPending: () => boolean; readonly isRealIo?: boolean }, string> = new Map()
   readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
-  readonly #listeners: { start: (() => void)[]; end: (() => void)[] } = { start: [], end: [] }
+  readonly #listeners: Record<RunEvent, (() => void)[]> = { start: [], fault: [], end: [] }
+  /** The index from which calls get no faults, which is that of `finalCall`. */
+  #faultFreeIndex = 0
   #wake: () => void = () => {}
 
   constructor(settings: RunSettings) {
     this.settings = settings
   }
 
-  /** Registers a listener for the start of the calls, or for the end of the run, however it ends. */
-  on(event: 'start' | 'end', listener: () => void): void {
+  /** Registers a listener for the start of the calls, for the injection of a fault, or for the end of the run, however it ends. */
+  on(event: RunEvent, listener: () => void): void {
     this.#listeners[event].push(listener)
   }
 
@@ -149,8 +181,8 @@ export class Run {
     this.#pending = this.#pending.filter((other) => other !== step)
   }
 
-  hasPendingSteps(): boolean {
-    return this.#pending.length > 0
+  hasPendingSteps(isCounted: (step: PendingStep) => boolean = () => true): boolean {
+    return this.#pending.some(isCounted)
   }
 
   /** Whether the application may be waiting for I/O that is not a step, and so continue after the run has ended. */
@@ -164,9 +196,30 @@ export class Run {
     return entry
   }
 
-  /** Asks the strategy whether a key expires early. Call it only while performing an operation whose footprint writes the key. */
-  decide(question: ExpiryQuestion): boolean {
+  /** Asks the strategy a question. Ask about a key only while performing an operation whose footprint writes it. */
+  decide(question: RunQuestion): boolean {
     return this.#strategy?.decide?.(question) ?? false
+  }
+
+  /** Whether a fault of this kind is enabled, and the run has had no fault yet. */
+  mayInject(kind: FaultKind): boolean {
+    return this.phase === 'running' && this.fault === undefined && Boolean(this.settings.faults?.[kind])
+  }
+
+  /**
+   * Asks the strategy whether a fault strikes a call now. If it does, the caller must carry it out and log it.
+   * @param text the operation, or the name of the call, to which the user's pattern applies
+   */
+  injectFault(call: RunCall, kind: FaultKind, text: string): boolean {
+    const scope = this.settings.faults?.[kind]
+    if (!this.mayInject(kind) || call.index < 0 || call.index >= this.#faultFreeIndex) return false
+    if (typeof scope === 'object' && text.search(scope) < 0) return false
+    this.offeredFaults.add(kind)
+    if (!this.decide({ kind: 'fault' })) return false
+    this.fault = { kind, call }
+    if (kind === 'crash') call.hasCrashed = true
+    for (const listener of this.#listeners.fault) listener()
+    return true
   }
 
   /**
@@ -204,21 +257,13 @@ export class Run {
    * @param startsTogether whether all calls start in the same tick, as with `Promise.all`, instead of in steps of their own
    * @throws Error if the calls exceed `maxSteps`, or real I/O does not finish
    */
-  async execute(
-    bodies: readonly (readonly [name: string, body: (call: RunCall) => Promise<unknown>])[],
-    strategy: DelegatingStrategy,
-    startsTogether = false,
-  ): Promise<void> {
+  async execute(bodies: readonly CallBody[], strategy: DelegatingStrategy, startsTogether = false): Promise<void> {
+    this.#faultFreeIndex = bodies.length
     this.#strategy = strategy
     this.epochMs = realDateNow()
     this.phase = 'running'
     for (const listener of this.#listeners.start) listener()
-    for (const [name, body] of bodies) {
-      const call: RunCall = { run: this, name, index: this.calls.length, stepCount: 0 }
-      this.calls.push(call)
-      if (startsTogether) this.#start(call, body)
-      else this.addStep(call, { kind: 'start', footprint: () => this.memoryOf(call), fire: () => this.#start(call, body) })
-    }
+    for (const body of bodies) this.#addCall(body, startsTogether)
     try {
       await this.#loop(strategy)
     } finally {
@@ -244,7 +289,15 @@ export class Run {
     return this.phase !== 'running' || this.settings.isOver?.() === true
   }
 
+  #addCall([name, body]: CallBody, startsNow: boolean): void {
+    const call: RunCall = { run: this, name, index: this.calls.length, stepCount: 0 }
+    this.calls.push(call)
+    if (startsNow) this.#start(call, body)
+    else this.addStep(call, { kind: 'start', footprint: () => this.memoryOf(call), fire: () => this.#start(call, body) })
+  }
+
   #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
+    this.runningCall = call
     this.record(call, 'starts')
     const finish = (isError: boolean) => (value: unknown) => {
       // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
@@ -263,6 +316,7 @@ export class Run {
       const [reply] = areCallsSeparate ? sortSteps(this.#pending.filter(({ kind }) => kind === 'reply')) : []
       if (reply !== undefined) {
         this.removeStep(reply)
+        this.runningCall = reply.call
         reply.fire()
         continue
       }
@@ -271,6 +325,11 @@ export class Run {
         finishedAtMs ??= this.nowMs
         const horizonMs = finishedAtMs + latencyMs
         if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) {
+          if (this.finalCall !== undefined) {
+            this.#addCall(this.finalCall, true)
+            this.finalCall = finishedAtMs = undefined
+            continue
+          }
           this.hasSkippedTimer = this.#pending.some(({ isOptional }) => !isOptional?.())
           if (this.hasSkippedTimer)
             this.notes.add(`A timer that was due over ${latencyMs} ms after the calls had returned never fired; raise latency to run it.`)
@@ -278,10 +337,16 @@ export class Run {
         }
       }
       const enabled = this.#listEnabled()
-      if (enabled.length === 0 && !strategy.hasOwnTasks?.()) {
+      const overlap = this.#findOverlap(enabled)
+      if (overlap !== undefined || (enabled.length === 0 && !strategy.hasOwnTasks?.())) {
         idleSince ??= elapsedMs()
-        if (elapsedMs() - idleSince >= (this.mayAwaitUnknownIo ? ioTimeoutMs / 6 : this.settings.idleTimeoutMs)) return
-        await this.#sleep(pollMs.max)
+        if (elapsedMs() - idleSince < (this.mayAwaitUnknownIo ? ioTimeoutMs / 6 : this.settings.idleTimeoutMs))
+          await this.#sleep(pollMs.max)
+        else if (overlap === undefined) return
+        else {
+          this.settings.knownWaits?.add(overlap)
+          idleSince = undefined
+        }
         continue
       }
       if (idleSince !== undefined && this.uncontrolled.size === 0) this.uncontrolled.add('an unknown event that a call waited for')
@@ -297,14 +362,25 @@ export class Run {
       this.trace.push(choices[index] as StepChoice)
       this.#executed.push(step)
       this.removeStep(step)
-      this.nowMs = step.dueMs ?? this.nowMs
+      this.nowMs = Math.max(this.nowMs, step.dueMs ?? 0)
+      this.runningCall = step.call
       step.fire()
     }
   }
 
+  /** Returns the schedule so far if a serial run could only continue by starting a call while another waits for something unknown. */
+  #findOverlap(enabled: readonly PendingStep[]): string | undefined {
+    const { isSerial, knownWaits } = this.settings
+    if (!isSerial || knownWaits === undefined || enabled.length === 0 || enabled.some(({ kind }) => kind !== 'start')) return undefined
+    const waiting = this.calls.filter((call) => call.outcome === undefined && !enabled.some((step) => step.call === call))
+    if (waiting.every((call) => [...this.inFlight].some((operation) => operation.call === call))) return undefined
+    const prefix = String(this.trace.map(({ id }) => id))
+    return knownWaits.has(prefix) ? undefined : prefix
+  }
+
   /** A connection keeps its order. Only the earliest timer can fire, and only if that makes no other step later than `latencyMs`. */
   #listEnabled(): PendingStep[] {
-    const steps = this.#pending.filter(({ kind }) => kind !== 'timer')
+    const steps = this.#pending.filter(({ kind, isReady }) => kind !== 'timer' && isReady?.() !== false)
     const isReady = (step: PendingStep, i: number): boolean =>
       step.connection === undefined ||
       step.isContinuation === true ||

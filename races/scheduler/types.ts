@@ -21,11 +21,19 @@ export interface StepChoice extends Footprint {
 
 /** Whether a key with a time to live expires now, before it is due. */
 export interface ExpiryQuestion {
+  readonly kind?: 'expiry'
   /** The key's original time to live. */
   readonly ttlMs: number
   /** Whether the current call has already accessed the key, so that the key would expire in the middle of the call. */
   readonly isWithinCall: boolean
 }
+
+/** Whether a fault is injected now, or a further choice within a fault. */
+export interface FaultQuestion {
+  readonly kind: 'fault'
+}
+
+export type RunQuestion = ExpiryQuestion | FaultQuestion
 
 /** Resolves the nondeterminism of one run. */
 export interface SchedulingStrategy {
@@ -34,8 +42,8 @@ export interface SchedulingStrategy {
    * @param isTimerNear whether a pending timer could overtake other steps. A timer that is cancelled later leaves no trace of that.
    */
   choose(steps: readonly StepChoice[], isTimerNear: boolean): number
-  /** Decides a question within the step that was chosen last. By default, no key expires early. */
-  decide?(question: ExpiryQuestion): boolean
+  /** Decides a question within the step that was chosen last. By default, the answer is no. */
+  decide?(question: RunQuestion): boolean
 }
 
 /** A strategy that delegates to another scheduler, which may also have tasks that are not steps of the run. */
@@ -55,6 +63,15 @@ export interface IdRange {
   readonly callEnd: number
 }
 
+/** Something that a call has sent to the outside world, such as a mail or a charge. */
+export interface OutgoingEffect {
+  /** Its name in reports, such as `POST /charges`. */
+  readonly name: string
+  readonly payload: unknown
+  /** Effects with the same name and key count once. */
+  readonly idempotencyKey?: string | undefined
+}
+
 /** One line of a run's report. */
 export interface RaceLogEntry {
   /** The name of the call. */
@@ -68,4 +85,6 @@ export interface RaceLogEntry {
   readonly replyTo?: RaceLogEntry
   /** The application's source location, such as `src/stock.ts:12`. */
   readonly location?: string
+  /** What the operation reads and writes, if it is a request to a server. */
+  footprint?: Footprint
 }
