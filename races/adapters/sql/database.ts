@@ -5,8 +5,6 @@ import type { IdGenerator, SqlCatalog, SqlRelation } from './catalog.ts'
 export interface SqlSessionSettings {
   /** The server's ID of the connection. */
   readonly id: number
-  /** The ID from the handshake. A pooler makes up its own. */
-  readonly announcedId: number
   /** Tells servers behind one address apart. */
   readonly server: string
   readonly searchPath: readonly string[]
@@ -14,25 +12,51 @@ export interface SqlSessionSettings {
   readonly isolation: string
 }
 
-/** One of the application's connections. Its methods bypass the scheduler. */
+/**
+ * Runs a text with the simple or text protocol, and resolves to the rows of each statement, by column name. It settles only when the
+ * server is ready for the next request. An error has the server's `message`, and `code` (PostgreSQL) or `errno` (MySQL).
+ *
+ * PostgreSQL's values are those of `findPostgresParser`. MySQL's are numbers if that is exact, buffers if they are binary, and otherwise
+ * strings. A text for MySQL has one statement.
+ */
+export type SqlQuery = (text: string) => Promise<object[][]>
+
+/** A connection for the adapter's own queries. */
+export interface SideConnection {
+  readonly query: SqlQuery
+  /** Whether each query runs on some idle connection of the application, on which it must leave no setting and no transaction. */
+  readonly isBorrowed: boolean
+  close(): Promise<void>
+}
+
+/** One of the application's connections, as a client library or a protocol provides it. Its methods bypass the scheduler. */
 export interface SqlClient {
   /** Equal for connections to the same database. */
   readonly databaseKey: string
-  /** Opens a further connection with the same parameters. */
-  openMonitor(): Promise<SqlMonitor>
-  /** Also brings `isInTransaction` up to date. */
-  readSettings(): Promise<SqlSessionSettings>
+  /** The connection's ID from the handshake. */
+  readonly announcedId: number
+  /** The application must not see the exchange. */
+  readonly query: SqlQuery
+  /** Whether the latest reply, to the application or to `query`, reported an open or failed transaction. */
   isInTransaction(): boolean
+  /** Whether a statement outside a transaction commits by itself. */
+  isAutocommit(): boolean
   isClosed(): boolean
-  /** Whether an autocommit write can run in an explicit transaction without a visible difference. */
-  canDeferCommit(): boolean
+  /** Opens a further connection with the same parameters. */
+  openSideConnection(): Promise<SideConnection>
+  /** Removes what the adapter has attached to the connection. */
+  dispose?(): void
+}
+
+/** The adapter's own queries on one of the application's connections. */
+export interface SqlSession {
+  /** Also brings `SqlClient.isInTransaction` up to date. */
+  readSettings(): Promise<SqlSessionSettings>
   control(action: 'begin' | 'commit' | 'rollback'): Promise<unknown>
   /** Finds out which session locks the connection already holds. Call it before a statement that can take one. */
   noteLocks(text: string): Promise<void>
   /** Releases the session locks that those statements have provably added. */
   releaseLocks(): Promise<void>
-  /** Removes what the adapter has attached to the connection. */
-  dispose?(): void
 }
 
 /** A statement that the server has not answered yet. */
@@ -81,9 +105,9 @@ export class SqlDatabase {
   #monitor: Promise<SqlMonitor> | undefined
   #queue: Promise<unknown> = Promise.resolve()
 
-  constructor(client: SqlClient) {
-    this.key = client.databaseKey
-    this.#open = () => client.openMonitor()
+  constructor(key: string, open: () => Promise<SqlMonitor>) {
+    this.key = key
+    this.#open = open
   }
 
   /** Calls `body` with the monitor, which it opens if necessary, after all earlier uses have finished. */

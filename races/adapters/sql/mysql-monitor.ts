@@ -1,6 +1,6 @@
 /** The adapter's own queries to MariaDB and MySQL. */
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
-import type { RunningStatement, SqlMonitor } from './database.ts'
+import type { RunningStatement, SideConnection, SqlMonitor } from './database.ts'
 
 type Row = Readonly<Record<string, string | number | null>>
 
@@ -38,9 +38,9 @@ export class MysqlMonitor implements SqlMonitor {
   readonly #query: (sql: string) => Promise<Row[]>
   #hasLockWaitsTable: boolean | undefined
 
-  constructor(query: (sql: string) => Promise<unknown>, close: () => Promise<void>) {
-    this.#query = query as (sql: string) => Promise<Row[]>
-    this.close = close
+  constructor(connection: SideConnection) {
+    this.#query = async (sql) => (await connection.query(sql)).flat() as Row[]
+    this.close = () => connection.close()
   }
 
   async identifyServer(): Promise<string> {

@@ -10,9 +10,7 @@ import type { Patches } from '../../scheduler/patches.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient } from './database.ts'
-import { listLockRequests, MysqlMonitor, mysqlIdentity } from './mysql-monitor.ts'
 import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
-import { parseSql } from './statement.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -206,24 +204,12 @@ function patchPool(pool: MysqlPool, patches: Patches, scheduler: SqlScheduler): 
 }
 
 const statusFlags = { inTransaction: 1, autocommit: 2 }
-/** The suffix overrides `completion_type`. */
-const controlStatements = {
-  begin: 'start transaction',
-  commit: 'commit and no chain no release',
-  rollback: 'rollback and no chain no release',
-}
 /** Overrides the options with which the application may have changed the form of rows. */
 const plainRows = { rowsAsArray: false, nestTables: false, typeCast: (_: unknown, next: () => unknown) => next() }
-/** MariaDB before 11.1 has only the first variable, and MySQL 8 only the second. */
-const settingsQuery = `select connection_id() as id, database() as name, /*M! @@tx_isolation as old, */ /*!80003 @@transaction_isolation as new, */
-  ${mysqlIdentity} as server`
 
 function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Connection']): MysqlClient {
   const { host, port, socketPath } = connection.config
   let status = statusFlags.autocommit
-  /** By the name of a lock, in hexadecimal, whether the connection held it before a call asked for it. */
-  const locks = new Map<string, boolean>()
-  let hasLockedTables = false
   const noteResult = (result: unknown): void => {
     const header = [result].flat().findLast((one) => one?.constructor?.name === 'ResultSetHeader') as { serverStatus: number } | undefined
     // A result set has no status. Without autocommit, its statement has begun a transaction.
@@ -234,43 +220,16 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
     noteResult,
     isInTransaction: () => (status & statusFlags.inTransaction) !== 0,
     isClosed: () => Boolean(connection._closing || connection._fatalError || connection._protocolError),
-    canDeferCommit: () => (status & (statusFlags.inTransaction | statusFlags.autocommit)) === statusFlags.autocommit,
-    async control(action) {
-      noteResult(await ask(connection, controlStatements[action]))
+    isAutocommit: () => (status & statusFlags.autocommit) !== 0,
+    get announcedId() {
+      return connection.threadId
     },
-    async noteLocks(text) {
-      hasLockedTables ||= parseSql(text, 'mysql').verbs.includes('lock')
-      for (const { name } of listLockRequests(text)) {
-        const sql = `select hex(convert(${name} using utf8mb4)) as name, is_used_lock(${name}) = connection_id() as held`
-        const [lock] = (await ask(connection, sql)) as [{ name: string | null; held: unknown }]
-        if (lock.name) getOrMake(locks, lock.name, () => Number(lock.held) === 1)
-      }
+    async query(sql) {
+      const result = await ask(connection, sql)
+      noteResult(result)
+      return listRows(result)
     },
-    async releaseLocks() {
-      const added = [...locks].filter(([, wasHeld]) => !wasHeld)
-      locks.clear()
-      for (const [name] of added) {
-        // A lock that was taken several times must be released as often.
-        const sql = `select 1 from dual where release_lock(_utf8mb4 x'${name}')`
-        for (let isHeld = true; isHeld; ) isHeld = ((await ask(connection, sql)) as unknown[]).length > 0
-      }
-      if (hasLockedTables) noteResult(await ask(connection, 'unlock tables'))
-      hasLockedTables = false
-    },
-    async readSettings() {
-      noteResult(await ask(connection, 'do 0'))
-      const [row] = (await ask(connection, settingsQuery)) as [
-        { id: unknown; server: string; name: string | null; old?: string; new?: string },
-      ]
-      return {
-        id: Number(row.id),
-        announcedId: connection.threadId,
-        server: String(row.server),
-        searchPath: row.name === null ? [] : [row.name],
-        isolation: String(row.old ?? row.new),
-      }
-    },
-    async openMonitor() {
+    async openSideConnection() {
       // The application may drop its default database.
       const overrides = { pool: undefined, database: undefined, queryFormat: undefined, namedPlaceholders: false, typeCast: true }
       const values = { supportBigNumbers: true, dateStrings: true }
@@ -280,11 +239,11 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
       own.on('error', () => {})
       const close = (): Promise<void> =>
         new Promise<void>((resolve) => bypassPatch(() => own.end(() => resolve()))).then(() => void own.stream.end())
-      await ask(own, 'set autocommit = 1, lock_wait_timeout = 2').catch((error: unknown) => {
+      await ask(own, 'do 0').catch((error: unknown) => {
         own.stream.destroy()
         throw error
       })
-      return new MysqlMonitor((sql) => ask(own, sql), close)
+      return { query: (sql) => ask(own, sql).then(listRows), isBorrowed: false, close }
     },
   }
 }
@@ -306,6 +265,10 @@ function ask(connection: MysqlConnection, sql: string): Promise<unknown> {
   return new Promise((resolve, reject) =>
     bypassPatch(() => connection.query(options, (error, result) => (error ? reject(error) : resolve(result)))),
   )
+}
+
+function listRows(result: unknown): object[][] {
+  return [Array.isArray(result) ? result : []]
 }
 
 function describe([result]: unknown[]): string {

@@ -7,8 +7,8 @@ import { runOutside } from '../../scheduler/context.ts'
 import type { Patches } from '../../scheduler/patches.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
-import type { SqlClient, SqlSessionSettings } from './database.ts'
-import { PostgresMonitor, postgresIdentity } from './postgres-monitor.ts'
+import type { SqlClient } from './database.ts'
+import { findPostgresParser } from './postgres-values.ts'
 import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
@@ -121,14 +121,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
         const result = query.call(this, copy) as Promise<unknown>
         return deliver(result.finally(scheduler.trackDirect(sql)), done)
       }
-      const send = async (): Promise<PgResult | PgResult[]> => {
-        try {
-          return (await query.call(this, copy)) as PgResult
-        } catch (error) {
-          await awaitReady(this, query)
-          throw error
-        }
-      }
+      const send = (): Promise<PgResult | PgResult[]> => sendQuery(this, query, copy)
       return deliver(scheduler.submit(call, client, { sql, text: () => fillParameters(sql, copy.values), send, describe }), done)
     }
   })
@@ -204,28 +197,14 @@ function deliver(result: Promise<unknown>, callback: Callback | undefined): Prom
   return undefined
 }
 
-/** The server sends an error before it releases the transaction's locks, and answers an empty statement only afterwards. */
-async function awaitReady(client: PgClient, query: PgClient['query']): Promise<void> {
-  await (query.call(client, ';') as Promise<unknown>).catch(() => {})
-}
-
-/** Returns, for each advisory lock of the session, the expression that releases it once. */
-const unlocksQuery = `select format('pg_advisory_unlock%s(%s)', case mode when 'ShareLock' then '_shared' end,
-    case objsubid when 1 then (classid::int8 << 32 | objid::int8)::text else classid::int4 || ', ' || objid::int4 end) as value
-  from pg_locks where locktype = 'advisory' and pid = pg_backend_pid()`
-const settingsQuery = `select json_build_object('id', pg_backend_pid(), 'searchPath', current_schemas(false),
-  'server', ${postgresIdentity}, 'isolation', current_setting('default_transaction_isolation'))::text as value`
-
-/** The application may have replaced the parsers of `pg`. These cover booleans, integers and JSON, and arrays of simple values. */
-const monitorTypes = {
-  getTypeParser(type: number): (text: string) => unknown {
-    if (type === 16) return (text) => text === 't'
-    if ([21, 23, 700, 701].includes(type)) return Number
-    if (type === 114 || type === 3802) return JSON.parse
-    if (type !== 1007 && type !== 1009) return String
-    const parseElement = (text: string): unknown => (type === 1007 ? Number(text) : text.replace(/^"|"$/g, '').replace(/\\(.)/g, '$1'))
-    return (text) => (text.match(/"(?:[^"\\]|\\.)*"|[^{},]+/g) ?? []).map(parseElement)
-  },
+async function sendQuery(client: PgClient, query: PgClient['query'], config: PgQueryConfig): Promise<PgResult | PgResult[]> {
+  try {
+    return (await query.call(client, config)) as PgResult
+  } catch (error) {
+    // The server sends an error before it releases the transaction's locks, and answers an empty statement only afterwards.
+    await (query.call(client, ';') as Promise<unknown>).catch(() => {})
+    throw error
+  }
 }
 
 function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick<PgClient, 'query' | 'connect' | 'end'>): SqlClient {
@@ -237,62 +216,39 @@ function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick
     status = message.status
   }
   let isListening = false
-  /** The result of `unlocksQuery` before the calls took their first lock. */
-  let earlierLocks: readonly string[] | undefined
-  const readValues = async (text: string): Promise<string[]> => {
-    const { rows } = (await query.call(client, { text, types: monitorTypes } as PgQueryConfig)) as PgResult
-    return (rows as { value: string }[]).map(({ value }) => value)
+  const ask = async (target: PgClient, text: string): Promise<object[][]> => {
+    // The application may have replaced the parsers of `pg`.
+    const config = { text, types: { getTypeParser: findPostgresParser } }
+    return [await sendQuery(target, query, config)].flat().map(({ rows }) => rows)
   }
   return {
     databaseKey: `${parameters.host === 'localhost' ? '127.0.0.1' : parameters.host}:${parameters.port}/${parameters.database}`,
-    isInTransaction: () => status !== 'I',
-    isClosed: () => client._ending || !client._queryable,
-    canDeferCommit: () => status === 'I',
-    async control(action) {
-      try {
-        return await query.call(client, action)
-      } catch (error) {
-        await awaitReady(client, query)
-        throw error
-      }
+    get announcedId() {
+      return client.processID
     },
-    async noteLocks() {
-      earlierLocks ??= await readValues(unlocksQuery)
-    },
-    async releaseLocks() {
-      const kept = earlierLocks
-      earlierLocks = undefined
-      // A lock that was taken several times must be released as often.
-      for (let hasReleased = kept !== undefined; hasReleased; ) {
-        const unlocks = (await readValues(unlocksQuery)).filter((unlock) => !kept?.includes(unlock))
-        hasReleased = unlocks.length > 0 && (await readValues(`select unnest(array[${unlocks}])::text as value`)).includes('true')
-      }
-    },
-    async readSettings() {
+    query(text) {
       if (!isListening) client.connection.prependListener('readyForQuery', onReady)
       isListening = true
-      const [settings = ''] = await readValues(settingsQuery)
-      return { ...(JSON.parse(settings) as SqlSessionSettings), announcedId: client.processID }
+      return ask(client, text)
     },
+    isInTransaction: () => status !== 'I',
+    isAutocommit: () => true,
+    isClosed: () => client._ending || !client._queryable,
     dispose: () => client.connection.removeListener('readyForQuery', onReady),
-    async openMonitor() {
+    async openSideConnection() {
       // The password is not enumerable.
       const password = client.password ?? parameters.password
       const limits = { statement_timeout: false, query_timeout: false, lock_timeout: false, binary: false }
-      const own = new Client({ ...parameters, ...limits, password, types: monitorTypes })
+      const own = new Client({ ...parameters, ...limits, password })
       // The next query reports a lost connection.
       own.on('error', () => {})
       try {
         await connect.call(own)
-        await query.call(own, "set lock_timeout = '10s'")
       } catch (error) {
         own.connection.stream.destroy()
         throw error
       }
-      return new PostgresMonitor(
-        async (text) => [(await query.call(own, text)) as PgResult | PgResult[]].flat().map(({ rows }) => rows),
-        async () => void (await end.call(own)),
-      )
+      return { query: (text) => ask(own, text), isBorrowed: false, close: async () => void (await end.call(own)) }
     },
   }
 }

@@ -1,9 +1,6 @@
 /** The adapter's own queries to PostgreSQL. */
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
-import type { RunningStatement, SqlMonitor } from './database.ts'
-
-/** Resolves to the rows of each statement in the text. */
-type QueryFunction = (text: string) => Promise<object[][]>
+import type { RunningStatement, SideConnection, SqlMonitor, SqlQuery } from './database.ts'
 
 interface PostgresSequence extends IdGenerator {
   readonly start: number
@@ -65,11 +62,11 @@ const hardWaitsQuery = `with locks as (select * from pg_locks)
 
 export class PostgresMonitor implements SqlMonitor {
   readonly close: () => Promise<void>
-  readonly #query: QueryFunction
+  readonly #query: SqlQuery
 
-  constructor(query: QueryFunction, close: () => Promise<void>) {
-    this.#query = query
-    this.close = close
+  constructor(connection: SideConnection) {
+    this.#query = connection.query
+    this.close = () => connection.close()
   }
 
   async identifyServer(): Promise<string> {

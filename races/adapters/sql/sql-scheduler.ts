@@ -11,7 +11,8 @@ import { elapsedMs, nextTurn } from '../../scheduler/real-time.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { AdapterSession, IdTracking } from '../adapter.ts'
 import type { SqlAccess } from './catalog.ts'
-import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSessionSettings } from './database.ts'
+import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSession, type SqlSessionSettings } from './database.ts'
+import { createSession, openMonitor } from './dialects.ts'
 import { GeneratedIds } from './generated-ids.ts'
 import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
 import { StoredTables } from './stored-tables.ts'
@@ -29,6 +30,7 @@ export interface ScheduledSql<T> {
 
 interface ConnectionState {
   readonly client: SqlClient
+  readonly session: SqlSession
   readonly database: SqlDatabase
   /** `undefined` if the settings must be read before the next statement. */
   settings: SqlSessionSettings | undefined
@@ -186,7 +188,10 @@ export class SqlScheduler implements AdapterSession {
 
   async close(): Promise<void> {
     if (this.cancellation.signal.aborted)
-      await settlesWithin(Promise.allSettled([...this.#hookTransactions].map((client) => client.control('rollback'))), cleanupTimeoutMs)
+      await settlesWithin(
+        Promise.allSettled([...this.#hookTransactions].map((client) => createSession(this.#dialect, client).control('rollback'))),
+        cleanupTimeoutMs,
+      )
     for (const database of this.#databases.values()) database.isDisposed = true
     for (const client of this.#connections.keys()) client.dispose?.()
     await Promise.all([...this.#databases.values()].map((database) => database.close()))
@@ -195,7 +200,12 @@ export class SqlScheduler implements AdapterSession {
   #findConnection(client: SqlClient): ConnectionState {
     return getOrMake(this.#connections, client, () => ({
       client,
-      database: getOrMake(this.#databases, client.databaseKey, () => new SqlDatabase(client)),
+      session: createSession(this.#dialect, client),
+      database: getOrMake(
+        this.#databases,
+        client.databaseKey,
+        () => new SqlDatabase(client.databaseKey, () => openMonitor(this.#dialect, client)),
+      ),
       settings: undefined,
       isPathStale: false,
       tail: Promise.resolve(),
@@ -211,9 +221,9 @@ export class SqlScheduler implements AdapterSession {
   /** Reads what footprints depend on. If the application's connection is broken, its own statement reports that. */
   async #inspect(run: Run, connection: ConnectionState, isIdle: boolean): Promise<void> {
     if (isIdle && connection.settings === undefined) {
-      const settings = await connection.client.readSettings().catch(() => undefined)
+      const settings = await connection.session.readSettings().catch(() => undefined)
       if (settings === undefined) return
-      if (!(await this.#isDirect(connection.database, settings))) {
+      if (!(await this.#isDirect(connection, settings))) {
         this.#failure ??= new Error(
           `checkRaces: ${connection.database.key} is a connection pooler or proxy, such as PgBouncer, behind which the sessions of the calls cannot be told from those of other clients; connect this test directly to the database server`,
         )
@@ -227,8 +237,8 @@ export class SqlScheduler implements AdapterSession {
   }
 
   /** Whether a session's ID names that connection and no other, also for the monitor. Only then is it safe to cancel its statements. */
-  async #isDirect(database: SqlDatabase, { id, announcedId, server }: SqlSessionSettings): Promise<boolean> {
-    return id === announcedId && server === (await this.#guard(database.use((monitor) => monitor.identifyServer())))
+  async #isDirect({ client, database }: ConnectionState, { id, server }: SqlSessionSettings): Promise<boolean> {
+    return id === client.announcedId && server === (await this.#guard(database.use((monitor) => monitor.identifyServer())))
   }
 
   #noteIsolation(text: string, condition: RegExp): void {
@@ -243,11 +253,11 @@ export class SqlScheduler implements AdapterSession {
   }
 
   async #prepareTables(run: Run, connection: ConnectionState, sql: ParsedSql | null, text: () => string): Promise<SqlAccess | undefined> {
-    const { client, database } = connection
+    const { client, session, database } = connection
     if (sql === null || connection.settings === undefined) return undefined
     // A query fixes the snapshot and the isolation level of a transaction, so ours may only precede one that does so too.
     if (connection.isPathStale && !sql.isControl && sql.verbs[0] !== 'set') {
-      connection.settings = await client.readSettings().catch(() => connection.settings)
+      connection.settings = await session.readSettings().catch(() => connection.settings)
       connection.isPathStale = this.#dialect === 'postgres' && client.isInTransaction()
     }
     const assignments = sql.changesSearchPath && !sql.isControl ? text().match(/\b(search_path|use|schema)\b[^;)]*/gi) : null
@@ -261,7 +271,7 @@ export class SqlScheduler implements AdapterSession {
   }
 
   #schedule<T>(call: RunCall, connection: ConnectionState, request: ScheduledSql<T>, sql: ParsedSql | null): Promise<T> {
-    const { client, database, held } = connection
+    const { client, session, database, held } = connection
     const all = `${this.#dialect}/`
     let cached: { readonly catalog: unknown; readonly own: Footprint } | undefined
     const findOwnFootprint = (): Footprint => {
@@ -287,20 +297,25 @@ export class SqlScheduler implements AdapterSession {
       const execute = <R>(body: () => Promise<R>): Promise<R> => this.#execute(control.operation, connection, request.text, body)
       const wasInTransaction = client.isInTransaction()
       const defersCommit =
-        access?.isCheckThenWrite && !request.isStream && !connection.hasSessionLocks && !this.#readsDiagnostics && client.canDeferCommit()
+        access?.isCheckThenWrite &&
+        !request.isStream &&
+        !connection.hasSessionLocks &&
+        !this.#readsDiagnostics &&
+        !wasInTransaction &&
+        client.isAutocommit()
       for (const name of findOwnFootprint().writes) held.add(name)
       connection.ownsTransaction ||= !wasInTransaction
       connection.hasSessionLocks ||= sql?.takesSessionLock ?? false
       connection.mayHaveSessionLocks ||= findOwnFootprint().writes.includes(all)
       connection.hasUncommittedSchema ||= sql?.changesSchema ?? false
-      if (sql?.takesSessionLock && connection.settings !== undefined) await client.noteLocks(request.text()).catch(() => {})
+      if (sql?.takesSessionLock && connection.settings !== undefined) await session.noteLocks(request.text()).catch(() => {})
       try {
         if (!defersCommit) return await execute(request.send)
         // Other statements can run between a statement's snapshot and its commit. An explicit transaction holds that window open.
         const result = await execute(async () => {
-          await client.control('begin')
+          await session.control('begin')
           return request.send().catch(async (error: unknown) => {
-            await client.control('rollback').catch(() => {})
+            await session.control('rollback').catch(() => {})
             throw error
           })
         })
@@ -308,7 +323,7 @@ export class SqlScheduler implements AdapterSession {
         control.operation.entry.result = request.describe(result)
         isDescribed = true
         await resumed
-        await execute(() => client.control('commit'))
+        await execute(() => session.control('commit'))
         return result
       } finally {
         if (!client.isInTransaction()) await this.#endTransaction(connection)
@@ -399,13 +414,13 @@ export class SqlScheduler implements AdapterSession {
 
   /** Ends the transaction and releases the locks that calls left on a connection. */
   async #reset(connection: ConnectionState, run: Run): Promise<void> {
-    const { client } = connection
+    const { client, session } = connection
     if (client.isClosed()) return void this.#connections.delete(client)
     if (connection.ownsTransaction && client.isInTransaction()) {
       run.notes.add('A call left a transaction open, which was rolled back.')
-      await client.control('rollback').catch(() => {})
+      await session.control('rollback').catch(() => {})
     }
-    if (connection.hasSessionLocks) await client.releaseLocks().catch(() => {})
+    if (connection.hasSessionLocks) await session.releaseLocks().catch(() => {})
     connection.hasSessionLocks = connection.mayHaveSessionLocks = false
     await this.#endTransaction(connection)
   }
