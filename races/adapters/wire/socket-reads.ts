@@ -1,0 +1,31 @@
+/** Diverts the bytes that a socket receives, however its owner reads them. */
+import type { Socket } from 'node:net'
+import type { Patches } from '../../scheduler/patches.ts'
+
+type ReadCallback = (length: number, buffer: Uint8Array) => unknown
+
+/**
+ * @param receive gets each chunk, which is only valid during the call, and `null` at the end of the stream
+ * @returns a function that gives a chunk, or the end, to the socket's owner
+ */
+export function divertReads(socket: Socket, patches: Patches, receive: (chunk: Uint8Array | null) => void): (chunk: Buffer | null) => void {
+  const { push } = socket
+  patches.replace(socket, 'push', () => (chunk: Uint8Array | null) => {
+    receive(chunk)
+    return true
+  })
+  // With the option `onread`, Node bypasses the stream. It keeps the option under private symbols.
+  const fields = socket as unknown as Record<symbol, unknown>
+  const [callbackKey, bufferKey] = ['kBufferCb', 'kBuffer'].map((name) =>
+    Object.getOwnPropertySymbols(socket).find(({ description }) => description === name),
+  )
+  const onRead = callbackKey && (fields[callbackKey] as ReadCallback | null)
+  if (!onRead || bufferKey === undefined) return (chunk) => void push.call(socket, chunk)
+  patches.replace(fields, callbackKey, (): ReadCallback => (length, buffer) => receive(buffer.subarray(0, length)))
+  return (chunk) => {
+    if (chunk === null) return void push.call(socket, null)
+    // The owner may ignore the callback's second argument, and read the buffer that it has supplied.
+    const buffer = fields[bufferKey] as Uint8Array
+    for (let at = 0; at < chunk.length; at += buffer.length) onRead.call(socket, chunk.copy(buffer, 0, at), buffer)
+  }
+}
