@@ -137,14 +137,14 @@ export class ScheduledRedisConnection {
   #computeFootprint(keyspace: RunKeyspace, step: readonly RedisRequest[]): Footprint {
     const { resource, serverResource, waiters } = this.#findDatabase()
     const requests = this.#expand(step)
+    const keys = [...this.#listKeys(keyspace, requests)]
+    // An early expiry advances the clock, which any step may read.
+    if (keys.some(([key]) => keyspace.canExpireEarly(key))) return everything
     // A write can wake a blocked command, which then accesses its own keys within the same step.
     if (waiters.size > 0 || requests.some((request) => canAccessAnyKey(request) || findTimeout(request) !== null))
       return { reads: [], writes: [serverResource] }
     const [reads, writes]: [string[], string[]] = [[], []]
-    for (const [key, isWritten] of this.#listKeys(keyspace, requests)) {
-      const names = isWritten || keyspace.canExpireEarly(key) ? writes : reads
-      names.push(`${resource}${key.name}/`)
-    }
+    for (const [{ name }, isWritten] of keys) (isWritten ? writes : reads).push(`${resource}${name}/`)
     return { reads, writes }
   }
 

@@ -88,6 +88,43 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     expect(await checkRaces({ ...options, maxPause: 0 })).toMatchObject({ exhausted: true })
   })
 
+  it('passes a lease that is compared with the clock, unless it outlasts its key', async () => {
+    const search = (leaseMs: number) => {
+      async function lead(leases: number[]): Promise<void> {
+        const deadline = Date.now() + leaseMs
+        if ((await redis.set('lock:1', 1, 'PX', 5000, 'NX')) === null) return
+        leases.push(deadline)
+        assert(leases.filter((lease) => Date.now() <= lease).length <= 1, 'two leaders')
+      }
+      const setup = () => flush().then((): number[] => [])
+      return checkRaces({ setup, calls: { a: lead, b: lead }, check: (_, { a, b }) => !a && !b })
+    }
+    expect(await search(5000)).toMatchObject({ exhausted: true, notes: [] })
+    expect((await search(6000)).notes.join()).toContain('check fails if one expires between calls')
+  })
+
+  it('expires earlier keys along with a key, but not those of the calls along with an old key from setup', async () => {
+    const seen = new Set<string>()
+    async function look(): Promise<void> {
+      const start = Date.now()
+      await redis.set('lock:1', 1, 'EX', 60)
+      if (await redis.exists('session')) return
+      seen.add(String([Date.now() - start, await redis.exists('k'), await redis.pttl('lock:1')]))
+    }
+    const setup = () => redis.multi().setex('session', 3600, 1).setex('k', 1800, 1).exec()
+    await checkRaces({ setup, calls: { look }, check: () => true })
+    expect([...seen]).toEqual(['3600001,0,60000'])
+  })
+
+  it('passes a rate limiter that names its window after the clock', async () => {
+    const setup = () => flush().then(() => Date.now())
+    async function allow(start: number): Promise<boolean> {
+      const key = `rate:${Math.floor((Date.now() - start) / 30_000)}`
+      return (await redis.multi().incr(key).expire(key, 30, 'NX').exec())?.[0]?.[1] === 1
+    }
+    expect(await checkRaces({ setup, calls: { a: allow, b: allow, c: allow }, separate: true })).toMatchObject({ exhausted: true })
+  })
+
   it('expires keys by virtual time, in commands and in scripts', async () => {
     const script = "redis.call('set', 'made', 1) redis.call('pexpire', 'made', 1) return redis.call('pttl', 'made')"
     async function watchKeys(): Promise<unknown[]> {

@@ -43,9 +43,14 @@ export class RunKeyspace {
   readonly #expectedDeadlines: Iterable<number>
   /** The virtual time up to which due keys have been deleted. */
   #sweptMs = 0
+  /** Whether the search compares keys with those of serial runs, as it has shown by taking a snapshot. */
+  #isCompared: boolean
+  /** Whether early expiries leave the clock alone; `undefined` before the first. */
+  #keepsClock: boolean | undefined
 
   constructor(run: Run, maxPauseMs: number, previous: RunKeyspace | undefined) {
     this.#expectedDeadlines = previous === undefined ? [] : previous.#deadlines
+    this.#isCompared = previous !== undefined && previous.#isCompared
     this.run = run
     this.#maxPauseMs = maxPauseMs
   }
@@ -123,14 +128,20 @@ export class RunKeyspace {
     const isWithinCall = key.users.has(call)
     if (key.users.size === 0 && key.ttl === undefined) await this.#noteRealTtl(key)
     key.users.add(call)
-    if (key.ttl === undefined || this.#maxPauseMs === 0 || (await this.#readDeadline(key)) === null) return null
+    const deadlineMs = key.ttl === undefined || this.#maxPauseMs === 0 ? null : await this.#readDeadline(key)
+    if (key.ttl === undefined || deadlineMs === null) return null
     if (!this.canExpireEarly(key)) {
       const limit = formatTtl(this.#maxPauseMs)
       this.run.notes.add(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
       return null
     }
-    if (!this.run.decide({ ttlMs: key.ttl.ms, isWithinCall })) return null
-    await this.#expire(key)
+    const question = { ttlMs: key.ttl.ms, isWithinCall }
+    if (!this.run.decide(question)) return null
+    // Overlapping calls can all read the clock before the expiry, for example to name a window. The serial runs must cover that too.
+    const hasLaterCall = this.run.hasPendingSteps(({ kind }) => kind === 'start')
+    this.#keepsClock ??= this.run.settings.isSerial === true && this.#isCompared && hasLaterCall && this.run.decide(question)
+    if (this.#keepsClock) await this.#expire(key)
+    else await this.#advancePast(deadlineMs)
     return `key ${keyBytes(key.name)}${key.database.suffix} expires early (its time to live is ${formatTtl(key.ttl.ms)})`
   }
 
@@ -151,9 +162,7 @@ export class RunKeyspace {
       const ttlMs = Math.ceil(Number(await database.send('pttl', name)) / adoptedTtlStepMs) * adoptedTtlStepMs
       if (ttlMs <= 0 || (!hasChanged && deadlineMs === null)) continue
       if (hasChanged) key.ttl = { ms: ttlMs, isFromSetup: false }
-      const dueMs = hasChanged ? nowMs + ttlMs : (deadlineMs as number)
-      this.#deadlines.add(dueMs)
-      await database.send('pexpireat', name, String(this.#parkedEpochMs + dueMs))
+      await this.#park(key, hasChanged ? nowMs + ttlMs : (deadlineMs as number))
     }
     return result
   }
@@ -163,6 +172,7 @@ export class RunKeyspace {
    * leaving out the unchanged ones makes their snapshots comparable.
    */
   async snapshot(): Promise<Record<string, unknown>> {
+    this.#isCompared = true
     const keys = this.#listKeys().filter(({ initial }) => initial !== undefined)
     const contents = await Promise.all(keys.map(({ database, name }) => database.readKey(name)))
     const changed = keys.flatMap(({ database, name, initial, hasExpired }, i) => {
@@ -176,6 +186,26 @@ export class RunKeyspace {
   async release(): Promise<void> {
     const mayBeParked = ({ ttl, parkingCommands }: TrackedKey): boolean => ttl !== undefined || parkingCommands !== undefined
     await Promise.all([...this.#keys].map(([database, keys]) => this.#unpark(database, [...keys.values()].filter(mayBeParked))))
+  }
+
+  /**
+   * Advances the clock to the first millisecond at which Redis would treat a key with this deadline as expired, and expires all keys that
+   * are then due. A leap beyond `maxPause` stands for the age of the keys from `setup`, so the keys of the calls keep their time to live.
+   */
+  async #advancePast(deadlineMs: number): Promise<void> {
+    const leapMs = deadlineMs + 1 - this.run.nowMs
+    const youngKeys = leapMs > this.#maxPauseMs + 1 ? this.#listKeys().filter(({ ttl }) => ttl?.isFromSetup === false) : []
+    for (const key of youngKeys) {
+      const dueMs = await this.#readDeadline(key)
+      if (dueMs !== null && !this.run.isFenced) await this.#park(key, dueMs + leapMs)
+    }
+    this.run.nowMs += leapMs
+    await this.expireDueKeys()
+  }
+
+  async #park({ database, name }: TrackedKey, deadlineMs: number): Promise<void> {
+    this.#deadlines.add(deadlineMs)
+    await database.send('pexpireat', keyBytes(name), String(this.#parkedEpochMs + deadlineMs))
   }
 
   async #unpark(database: RedisDatabase, keys: readonly TrackedKey[]): Promise<void> {
