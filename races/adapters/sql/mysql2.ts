@@ -10,7 +10,7 @@ import type { Patches } from '../../scheduler/patches.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient } from './database.ts'
-import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
+import { bindToCaller, findSqlScheduler, reportUncontrolled, type SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -54,7 +54,7 @@ interface MysqlClient extends SqlClient {
 }
 
 export function adaptMysql2({ patches, onModule, cancellation }: AdapterEnvironment): AdapterSession {
-  const scheduler = new SqlScheduler('mysql', cancellation)
+  const scheduler = findSqlScheduler('mysql', cancellation)
   onModule<MysqlModule>('mysql2', (mysql) => {
     patchConnection(mysql, patches, scheduler)
     patchPool(findOwner(mysql.Pool.prototype, 'getConnection'), patches, scheduler)
@@ -110,8 +110,7 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
       // Listeners are added after the command has been queued.
       isStream = command.onResult === undefined && command.listenerCount('result') > 0
       if (isStream) {
-        call.run.uncontrolled.add('a MySQL result stream')
-        call.run.mayAwaitUnknownIo = true
+        reportUncontrolled(call.run, 'a MySQL result stream')
         command.emit = emitInCaller
         addCommand.call(connection, command)
         return []

@@ -5,11 +5,10 @@ import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { Patches } from '../../scheduler/patches.ts'
-import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient } from './database.ts'
-import { findPostgresParser } from './postgres-values.ts'
-import { bindToCaller, SqlScheduler } from './sql-scheduler.ts'
+import { fillParameters, findPostgresParser } from './postgres-values.ts'
+import { bindToCaller, findSqlScheduler, reportUncontrolled, type SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -53,36 +52,19 @@ interface PgModule {
 }
 
 export function adaptPg({ patches, onModule, cancellation }: AdapterEnvironment): AdapterSession {
-  const scheduler = new SqlScheduler('postgres', cancellation)
-  const listeners = new Set<SqlClient>()
+  const scheduler = findSqlScheduler('postgres', cancellation)
   const patched = new Set<object>()
   onModule<PgModule>('pg', (pg) => {
-    patchClient(pg, patches, scheduler, listeners)
+    patchClient(pg, patches, scheduler)
     // Copies of `pg` can share one `pg-pool`, whose class they extend.
     const pool = Object.getPrototypeOf(pg.Pool.prototype) as PgPool
     if (!patched.has(pool)) patchPool(pool, patches, scheduler)
     patched.add(pool)
   })
-  return {
-    beginRun(run, ids) {
-      if ([...listeners].some((client) => !client.isClosed())) reportUncontrolled(run, notifications)
-      return scheduler.beginRun(run, ids)
-    },
-    endRun: (run) => scheduler.endRun(run),
-    snapshot: () => scheduler.snapshot(),
-    close: () => scheduler.close(),
-  }
+  return scheduler
 }
 
-const notifications = 'PostgreSQL notifications (LISTEN)'
-
-function reportUncontrolled(run: Run, what: string): void {
-  run.uncontrolled.add(what)
-  run.mayAwaitUnknownIo = true
-}
-
-/** @param listeners receives the connections that have run `LISTEN` */
-function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlScheduler, listeners: Set<SqlClient>): void {
+function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlScheduler): void {
   const { query, connect, end } = Client.prototype
   const wrappers = new WeakMap<PgClient, SqlClient>()
   const wrap = (client: PgClient): SqlClient => getOrMake(wrappers, client, () => wrapClient(client, Client, { query, connect, end }))
@@ -98,8 +80,6 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
       const client = wrap(this)
       const call = scheduler.findCaller()
       const { barrier } = scheduler.cancellation
-      if (/(^|;)\s*listen\b/i.test(sql)) listeners.add(client)
-      if (call !== undefined && /(^|;)\s*(listen|notify)\b|\bpg_notify\b/i.test(sql)) reportUncontrolled(call.run, notifications)
 
       if (typeof options.submit === 'function') {
         const send = async (): Promise<void> => void query.call(this, config, values, callback)
@@ -122,7 +102,15 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
         return deliver(result.finally(scheduler.trackDirect(sql)), done)
       }
       const send = (): Promise<PgResult | PgResult[]> => sendQuery(this, query, copy)
-      return deliver(scheduler.submit(call, client, { sql, text: () => fillParameters(sql, copy.values), send, describe }), done)
+      const sendUncommitted = async (head: string): Promise<PgResult[]> => {
+        const results = [await sendQuery(this, query, Object.assign(copy, { text: head }))].flat()
+        const commit = { command: 'COMMIT', rowCount: null, oid: null, rows: [], fields: [] }
+        return [...results, Object.setPrototypeOf(commit, Object.getPrototypeOf(results[0]))]
+      }
+      const request = { sql, text: () => fillParameters(sql, copy.values), send, describe }
+      // The server refuses to prepare a text with several statements.
+      const isSimple = !copy.name && !copy.values?.length
+      return deliver(scheduler.submit(call, client, isSimple ? { ...request, sendUncommitted } : request), done)
     }
   })
 
@@ -251,11 +239,6 @@ function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick
       return { query: (text) => ask(own, text), isBorrowed: false, close: async () => void (await end.call(own)) }
     },
   }
-}
-
-function fillParameters(sql: string, values: unknown): string {
-  if (!Array.isArray(values)) return sql
-  return sql.replace(/\$(\d+)/g, (placeholder, n) => (n <= values.length ? formatValue(values[n - 1]) : placeholder))
 }
 
 function describe(results: PgResult | PgResult[]): string {

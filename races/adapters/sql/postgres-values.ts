@@ -1,3 +1,6 @@
+/** Converts between the values and the texts of PostgreSQL. */
+import { formatValue } from '../../format-value.ts'
+
 /** Returns the parser for the text of a PostgreSQL type, by its OID. It covers booleans, numbers and JSON, and arrays of simple values. */
 export function findPostgresParser(type: number): (text: string) => unknown {
   if (type === 16) return (text) => text === 't'
@@ -6,4 +9,10 @@ export function findPostgresParser(type: number): (text: string) => unknown {
   if (type !== 1007 && type !== 1009) return String
   const parseElement = (text: string): unknown => (type === 1007 ? Number(text) : text.replace(/^"|"$/g, '').replace(/\\(.)/g, '$1'))
   return (text) => (text.match(/"(?:[^"\\]|\\.)*"|[^{},]+/g) ?? []).map(parseElement)
+}
+
+/** Returns a statement as reports show it. */
+export function fillParameters(sql: string, values: unknown): string {
+  if (!Array.isArray(values)) return sql
+  return sql.replace(/\$(\d+)/g, (placeholder, n) => (n <= values.length ? formatValue(values[n - 1]) : placeholder))
 }

@@ -23,6 +23,8 @@ export interface ScheduledSql<T> {
   /** Returns the request with its parameters filled in. */
   readonly text: () => string
   readonly send: () => Promise<T>
+  /** Sends `head`, which is the text without its final `COMMIT`, and resolves to the result that the whole text would have. */
+  readonly sendUncommitted?: (head: string) => Promise<T>
   readonly describe: (result: T) => string
   /** Whether `send` only starts the request, whose further exchanges are not controlled. */
   readonly isStream?: boolean
@@ -50,6 +52,21 @@ interface ConnectionState {
   hasUncommittedSchema: boolean
 }
 
+const notifications = 'PostgreSQL notifications (LISTEN)'
+const schedulers = new WeakMap<SearchCancellation, Map<SqlDialectName, SqlScheduler>>()
+
+/** Returns the scheduler that all clients of a dialect share in one search, since they can use the same database. */
+export function findSqlScheduler(dialect: SqlDialectName, cancellation: SearchCancellation): SqlScheduler {
+  const byDialect = getOrMake(schedulers, cancellation, () => new Map<SqlDialectName, SqlScheduler>())
+  return getOrMake(byDialect, dialect, () => new SqlScheduler(dialect, cancellation))
+}
+
+/** Records I/O that the run neither orders nor sees the end of. */
+export function reportUncontrolled(run: Run, what: string): void {
+  run.uncontrolled.add(what)
+  run.mayAwaitUnknownIo = true
+}
+
 export class SqlScheduler implements AdapterSession {
   readonly cancellation: SearchCancellation
   readonly #dialect: SqlDialectName
@@ -65,6 +82,8 @@ export class SqlScheduler implements AdapterSession {
   readonly #checkouts: Map<object, () => void> = new Map()
   /** The connections on which `setup`, `check`, `observe` or `teardown` has an open transaction. */
   readonly #hookTransactions: Set<SqlClient> = new Set()
+  /** The connections that have run `LISTEN`. */
+  readonly #listeners: Set<SqlClient> = new Set()
   /** Whether any connection has used an isolation level at which a plain read affects other transactions. */
   #isStrict = false
   /** Whether any statement has asked about the previous one, which an added `COMMIT` would replace. */
@@ -120,6 +139,7 @@ export class SqlScheduler implements AdapterSession {
       if (/^(begin|start)$/.test(verb) && rawContext() !== undefined) this.#hookTransactions.add(client)
       if (/^(commit|end|rollback|abort)$/.test(verb) && !parsed?.tokens.includes('to')) this.#hookTransactions.delete(client)
     }
+    if (parsed?.verbs.includes('listen')) this.#listeners.add(client)
     const connection = this.#connections.get(client)
     if (connection !== undefined && (parsed?.changesSession ?? true)) connection.settings = undefined
     if (connection !== undefined && this.#dialect === 'postgres') connection.isPathStale = true
@@ -141,6 +161,9 @@ export class SqlScheduler implements AdapterSession {
       connection.tail = result.catch(() => {})
       return run.holdUntil(result, request.sql ?? request.text())
     }
+    if (sql?.verbs.includes('listen')) this.#listeners.add(client)
+    if (sql?.verbs.some((verb) => /^(listen|notify)$/.test(verb)) || sql?.tokens.includes('pg_notify'))
+      reportUncontrolled(run, notifications)
     this.#noteIsolation(request.sql ?? '', /isolation/i)
     this.#readsDiagnostics ||= this.#dialect === 'mysql' && /row_count|warning/i.test(request.sql ?? '')
 
@@ -164,6 +187,7 @@ export class SqlScheduler implements AdapterSession {
   async beginRun(run: Run, ids: IdTracking | undefined): Promise<void> {
     this.#run = run
     this.#lateRequests = []
+    if ([...this.#listeners].some((client) => !client.isClosed())) reportUncontrolled(run, notifications)
     this.#tables.beginRun()
     this.#ids.beginRun(ids)
   }
@@ -291,8 +315,15 @@ export class SqlScheduler implements AdapterSession {
       return { reads: takesSnapshot ? [all] : reads, writes: [...writes, ...held] }
     }
     let isDescribed = false
+    const formatText = (): string =>
+      request
+        .text()
+        .replace(/["`](\w+)["`]/g, '$1')
+        .replace(/\s+/g, ' ')
+        .trim()
 
     const send = async (control: OperationControl): Promise<T> => {
+      const { entry } = control.operation
       const access = await this.#prepareTables(call.run, connection, sql, request.text)
       const execute = <R>(body: () => Promise<R>): Promise<R> => this.#execute(control.operation, connection, request.text, body)
       const wasInTransaction = client.isInTransaction()
@@ -326,21 +357,21 @@ export class SqlScheduler implements AdapterSession {
         await execute(() => session.control('commit'))
         return result
       } finally {
+        // A client may send its parameters only after the server has described the statement.
+        Object.assign(entry, { text: formatText() })
         if (!client.isInTransaction()) await this.#endTransaction(connection)
       }
     }
 
     connection.outstanding++
     const result = scheduleOperation(call, {
-      text: () =>
-        request
-          .text()
-          .replace(/["`](\w+)["`]/g, '$1')
-          .replace(/\s+/g, ' ')
-          .trim(),
+      text: formatText,
       describe: (value) => (isDescribed ? '' : request.describe(value)),
       locks: getOrMake(this.#lockMonitors, database, () => ({ areAllBlocked: (operations) => this.#areAllBlocked(database, operations) })),
       connection: client,
+      isRelease: sql?.onlyReleases ?? true,
+      // A connection that breaks loses its transaction and its locks.
+      canLoseReply: () => !client.isInTransaction() && !connection.hasSessionLocks,
       footprint,
       send,
     })
