@@ -1,12 +1,19 @@
 import type { RaceAdapter } from './adapter.ts'
+import { filesAdapter } from './files/files-adapter.ts'
 import { httpAdapter } from './http/http-adapter.ts'
+import { adaptMongodb } from './mongodb/mongodb.ts'
 import { ioredisAdapter } from './redis/ioredis.ts'
 import { adaptMysql2 } from './sql/mysql2.ts'
 import { adaptPg } from './sql/pg.ts'
+import { adaptMysql } from './wire/mysql.ts'
+import { adaptPostgres } from './wire/postgres.ts'
 import type { WireAdapter } from './wire/protocol.ts'
 import { adaptProtocols } from './wire/socket-layer.ts'
 
-const wireAdapters: readonly WireAdapter[] = []
+const wireAdapters: readonly WireAdapter[] = [adaptPostgres, adaptMysql, adaptMongodb]
 
 /** The socket layer must precede the HTTP adapter, whose patch of `connect` then hides HTTP connections from it. */
-export const raceAdapters: readonly RaceAdapter[] = [...adaptProtocols(wireAdapters), ioredisAdapter, httpAdapter, adaptPg, adaptMysql2]
+export const lowLevelAdapters: readonly RaceAdapter[] = [...adaptProtocols(wireAdapters), filesAdapter]
+
+/** The adapters whose steps are in every replay string; see replay-string.ts. */
+export const clientAdapters: readonly RaceAdapter[] = [ioredisAdapter, httpAdapter, adaptPg, adaptMysql2]

@@ -3,7 +3,7 @@
  * that do not are then reported as uncontrolled.
  */
 import type { Socket } from 'node:net'
-import { type CallContext, runInContext } from '../../scheduler/context.ts'
+import { type CallContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { startTimer } from '../../scheduler/real-time.ts'
 
 /** The real time for which a run waits for the first write to a socket. */
@@ -60,7 +60,7 @@ export class Openings {
 
   #watch(socket: Socket, timeoutMs: number, report: () => void): void {
     const giveUp = (): void => finish(false)
-    const stopTimer = startTimer(timeoutMs, giveUp)
+    const stopTimer = runOutside(() => startTimer(timeoutMs, giveUp))
     const finish = (isRecognized: boolean): void => {
       stopTimer()
       socket.off('close', giveUp)

@@ -36,6 +36,8 @@ export interface WireHandler {
    * a reply. Without it, only the bytes that arrive while no reply is due are delivered at once.
    */
   measurePush?(bytes: Buffer): number | undefined
+  /** Whether `answer` settles even if the run ends first. Otherwise the request then gets an error. */
+  readonly answersAfterRun?: boolean
 }
 
 export interface WireRequest {
@@ -62,6 +64,8 @@ export type WireAddress = { readonly host: string; readonly port: number } | { r
 
 /** A connection to a server. */
 export interface Wire {
+  /** Identifies the connection across searches. */
+  readonly socket: object
   /** `undefined` for a Unix socket that is older than the search. */
   readonly address: WireAddress | undefined
   readonly isEncrypted: boolean
@@ -77,5 +81,9 @@ export interface Wire {
   expectTls(): void
   /** Opens a further connection to the same address, with TLS if this one has it, for `exchange` only. */
   openSibling(): Wire
+  /** Like `openSibling`, for a protocol that asks for TLS in plaintext. `requestTls` is called only if this connection has TLS. */
+  negotiateSibling(requestTls: (plain: Wire) => Promise<unknown>): Promise<Wire>
+  /** Lets the client believe that the connection has ended, and keeps it for `exchange`, until `close` or the end of the search. */
+  detach(): void
   close(): void
 }

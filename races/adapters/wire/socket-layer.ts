@@ -1,14 +1,14 @@
 /** Finds the connections of database clients among all sockets of the process, and hands each to its protocol. */
-import { connect, Socket } from 'node:net'
-import { connect as connectTls } from 'node:tls'
+import { Socket } from 'node:net'
 import { listCallerFiles } from '../../scheduler/call-sites.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
-import { currentCall, currentContext, runOutside } from '../../scheduler/context.ts'
+import { currentCall, currentContext } from '../../scheduler/context.ts'
+import type { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession, RaceAdapter } from '../adapter.ts'
 import { Openings } from './openings.ts'
-import type { Wire, WireAdapter, WireAddress, WireProtocol } from './protocol.ts'
+import type { WireAdapter, WireAddress, WireProtocol } from './protocol.ts'
 import { type TapHost, TappedSocket } from './tapped-socket.ts'
 
 /** The clients that have adapters of their own. */
@@ -33,6 +33,7 @@ export function adaptProtocols(adapters: readonly WireAdapter[]): RaceAdapter[] 
 class SocketLayer implements AdapterSession, TapHost {
   readonly cancellation: SearchCancellation
   run: Run | undefined
+  readonly #patches: Patches
   readonly #protocols: readonly WireProtocol[]
   readonly #taps: Map<Socket, TappedSocket> = new Map()
   readonly #ignored: WeakSet<Socket> = new WeakSet()
@@ -41,6 +42,7 @@ class SocketLayer implements AdapterSession, TapHost {
 
   constructor({ patches, cancellation }: AdapterEnvironment, protocols: readonly WireProtocol[]) {
     this.cancellation = cancellation
+    this.#patches = patches
     this.#protocols = protocols
     const layer = this
     patches.onRestore(() => {
@@ -95,15 +97,10 @@ class SocketLayer implements AdapterSession, TapHost {
     this.#openings.expect(socket)
   }
 
-  open(address: WireAddress, isEncrypted: boolean): Wire {
-    return runOutside(() => {
-      // The application has verified this server, with certificates that only it knows.
-      const socket = isEncrypted ? connectTls({ ...address, rejectUnauthorized: false }) : connect(address)
-      // The next exchange reports a lost connection.
-      socket.on('error', () => {})
-      this.#openings.settle(socket, true)
-      return this.#tap(socket.setNoDelay().resume())
-    })
+  adopt(socket: Socket): TappedSocket {
+    // The next exchange reports a lost connection.
+    socket.on('error', () => {})
+    return this.#tap(socket.setNoDelay().resume())
   }
 
   #recognize(socket: Socket, toBytes: () => Buffer, write: (...args: never[]) => unknown): TappedSocket | undefined {
@@ -128,9 +125,10 @@ class SocketLayer implements AdapterSession, TapHost {
     const target = targets.get(socket) ?? targets.get(Reflect.get(socket, '_parent'))
     const tap = new TappedSocket(socket, host === undefined || port === undefined ? target : { host, port }, this)
     this.#taps.set(socket, tap)
-    // A client may connect the same socket again.
-    socket.prependOnceListener('close', () => {
-      if (socket.destroyed && this.#taps.delete(socket)) tap.release()
+    // A client may remove all listeners of a socket, or connect it again.
+    this.#patches.replace(socket, 'emit', (emit) => (event: string | symbol, ...args: unknown[]) => {
+      if (event === 'close' && socket.destroyed && this.#taps.delete(socket)) tap.release()
+      return Reflect.apply(emit, socket, [event, ...args])
     })
     return tap
   }

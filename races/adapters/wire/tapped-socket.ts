@@ -1,13 +1,13 @@
 /** Stands between a client and its socket: it splits both directions into messages, and keeps replies in the order of their requests. */
 import { AsyncResource } from 'node:async_hooks'
-import type { Socket } from 'node:net'
-import type { TLSSocket } from 'node:tls'
+import { connect, Socket } from 'node:net'
+import { connect as connectTls, type TLSSocket } from 'node:tls'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { type CallContext, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
-import { startTimer } from '../../scheduler/real-time.ts'
+import { nextTurn, startTimer } from '../../scheduler/real-time.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { ByteQueue } from './byte-queue.ts'
 import type { Measure, Wire, WireAddress, WireHandler, WireRequest } from './protocol.ts'
@@ -21,7 +21,8 @@ export interface TapHost {
   /** Writes to a socket without interception. */
   write(socket: Socket, bytes: Buffer): void
   expectTls(socket: Socket): void
-  open(address: WireAddress, isEncrypted: boolean): Wire
+  /** Takes over a socket of the adapter's own. */
+  adopt(socket: Socket): TappedSocket
 }
 
 /** A request whose reply the client has not received. */
@@ -29,7 +30,9 @@ interface OpenRequest extends WireRequest {
   readonly context: CallContext | undefined
   /** Carries the source location of the request to those that its reply triggers. */
   readonly resource: AsyncResource | undefined
-  isDispatched: boolean
+  /** `passing` means that it is not a step. */
+  state: 'new' | 'dispatched' | 'passing'
+  isSent: boolean
   /** Sends a request that is waiting for its turn. */
   start?: (() => void) | undefined
   reply?: Buffer
@@ -42,12 +45,14 @@ interface DueReply {
 }
 
 const noBytes = Buffer.alloc(0)
+/** The application has verified the server, with certificates that only it knows. */
+const tlsOptions = { rejectUnauthorized: false }
 const maxTimerMs = 2 ** 31 - 1
 
 export class TappedSocket implements Wire {
   readonly address: WireAddress | undefined
   readonly isEncrypted: boolean
-  readonly #socket: Socket
+  readonly socket: Socket
   readonly #host: TapHost
   readonly #patches: Patches = new Patches()
   readonly #giveToClient: (chunk: Buffer | null) => void
@@ -60,18 +65,18 @@ export class TappedSocket implements Wire {
   readonly #holds: Set<object> = new Set()
   /** Absent on a connection of the adapter's own. */
   #handler: WireHandler | undefined
-  #hasServerEnded = false
+  /** Whether the server has ended the connection, or the socket is the client's again. */
+  #isOver = false
+  #isDetached = false
 
   constructor(socket: Socket, address: WireAddress | undefined, host: TapHost) {
     this.address = address
     this.isEncrypted = (socket as TLSSocket).encrypted === true
-    this.#socket = socket
+    this.socket = socket
     this.#host = host
     this.#giveToClient = divertReads(socket, this.#patches, (chunk) => this.#receive(chunk))
-    const onClose = (): void => this.#failDueReplies()
-    socket.on('close', onClose)
     controlledSockets.add(socket)
-    this.#patches.onRestore(() => controlledSockets.delete(socket.off('close', onClose)))
+    this.#patches.onRestore(() => controlledSockets.delete(socket))
     this.#patches.replace(socket, 'end', (end) => (...args: unknown[]) => {
       const [chunk, encoding] = args
       if (chunk && typeof chunk !== 'function') socket.write(chunk as string, (typeof encoding === 'string' ? encoding : 'utf8') as 'utf8')
@@ -88,12 +93,12 @@ export class TappedSocket implements Wire {
   }
 
   get isClosed(): boolean {
-    return this.#hasServerEnded || this.#socket.destroyed || this.#socket.writableEnded
+    return this.#isOver || this.socket.destroyed || this.socket.writableEnded
   }
 
-  /** Whether runs must wait for this connection. */
+  /** Whether runs must wait for this connection. A client may be waiting for the `close` event of one that is ending. */
   get isBusy(): boolean {
-    return this.#holds.size > 0 && !this.#socket.destroyed
+    return this.#holds.size > 0 || this.socket.destroyed || this.socket.writableEnded
   }
 
   attach(handler: WireHandler): void {
@@ -102,6 +107,7 @@ export class TappedSocket implements Wire {
 
   /** Takes the bytes that the client writes. */
   write(chunk: Uint8Array): void {
+    if (this.#isDetached) return
     this.#written.append(chunk)
     while (this.#written.bytes.length > 0) {
       const length = (this.#handler as WireHandler).measureRequest(this.#written.bytes)
@@ -115,10 +121,10 @@ export class TappedSocket implements Wire {
   exchange(bytes: Buffer, measure: Measure | null): Promise<Buffer> {
     if (this.isClosed) return Promise.reject(createClosedError())
     return runOutside(() => {
-      this.#host.write(this.#socket, bytes)
+      this.#host.write(this.socket, bytes)
       if (measure === null) return Promise.resolve(noBytes)
       // The client may have paused or unreferenced a connection that it considers idle.
-      if (!this.#socket.connecting) this.#socket._read(0)
+      if (!this.socket.connecting) this.socket._read(0)
       const reply = new Promise<Buffer>((resolve, reject) => this.#dueReplies.push({ measure, resolve, reject }))
       const stopTimer = startTimer(maxTimerMs, () => {})
       reply.then(stopTimer, stopTimer)
@@ -140,22 +146,44 @@ export class TappedSocket implements Wire {
   }
 
   expectTls(): void {
-    this.#host.expectTls(this.#socket)
+    this.#host.expectTls(this.socket)
   }
 
-  openSibling(): Wire {
-    if (this.address === undefined) throw new Error('the address of the connection is unknown')
-    return this.#host.open(this.address, this.isEncrypted)
+  openSibling(isEncrypted: boolean = this.isEncrypted): TappedSocket {
+    const { address } = this
+    if (address === undefined) throw new Error('the address of the connection is unknown')
+    return runOutside(() => this.#host.adopt(isEncrypted ? connectTls({ ...address, ...tlsOptions }) : connect(address)))
+  }
+
+  async negotiateSibling(requestTls: (plain: Wire) => Promise<unknown>): Promise<Wire> {
+    const plain = this.openSibling(false)
+    if (!this.isEncrypted) return plain
+    await requestTls(plain)
+    return runOutside(() => this.#host.adopt(connectTls({ socket: plain.socket, ...tlsOptions })))
+  }
+
+  detach(): void {
+    const { socket } = this
+    this.#isDetached = true
+    for (const name of ['end', 'destroy'] as const) this.#patches.replace(socket, name, () => () => socket)
+    const release = this.hold()
+    void nextTurn().then(() => {
+      socket.emit('close', false)
+      for (const name of ['data', 'error', 'end', 'timeout']) socket.removeAllListeners(name)
+      socket.on('error', () => {})
+      release()
+    })
   }
 
   close(): void {
-    this.#socket.destroy()
+    Socket.prototype.destroy.call(this.socket)
   }
 
   /** Fails the requests whose steps a run has discarded, which would block all later replies. */
   endRun(run: Run): void {
+    if (this.#handler?.answersAfterRun) return
     for (const request of this.#requests)
-      if (request.call?.run === run && request.isDispatched && !passed.has(request))
+      if (request.call?.run === run && request.state === 'dispatched')
         request.reply ??= this.#handler?.encodeError(createEndedError(), request) ?? noBytes
     this.#flush()
   }
@@ -163,13 +191,15 @@ export class TappedSocket implements Wire {
   /** Gives the socket back to the client, with whatever is still under way. */
   release(): void {
     this.#patches.restore()
+    if (this.#isDetached) this.close()
     for (const request of this.#requests.splice(0)) {
       if (request.reply !== undefined) this.#deliver(request.reply, request)
-      else if (!request.isDispatched || request.start !== undefined) this.#host.write(this.#socket, request.bytes)
+      else if (!request.isSent) this.#host.write(this.socket, request.bytes)
     }
-    if (this.#written.bytes.length > 0) this.#host.write(this.#socket, this.#written.take())
+    if (this.#written.bytes.length > 0) this.#host.write(this.socket, this.#written.take())
     this.deliver(this.#received.take())
-    for (const { resolve } of this.#dueReplies.splice(0)) resolve(noBytes)
+    this.#isOver = true
+    this.#failDueReplies()
     this.#flush()
   }
 
@@ -182,16 +212,19 @@ export class TappedSocket implements Wire {
       context,
       call: isScheduled ? context?.call : undefined,
       resource: run?.settings.locate && new AsyncResource('WireRequest'),
-      isDispatched: false,
+      state: 'new',
+      isSent: false,
       forward: (measure, replacement = bytes) => {
         for (const earlier of this.#requests.slice(0, Math.max(0, this.#requests.indexOf(request)))) earlier.start?.()
+        request.isSent = true
         return this.exchange(replacement, measure)
       },
       pass: (measure, mayBlock = false) =>
         new Promise((resolve) => {
-          passed.add(request)
+          request.state = 'passing'
           request.start = () => {
             request.start = undefined
+            request.isSent = true
             const reply = this.exchange(bytes, measure)
             const release = mayBlock ? undefined : this.hold()
             reply.then(release, release)
@@ -218,7 +251,8 @@ export class TappedSocket implements Wire {
       request.reply ??= reply
       this.#flush()
     }
-    request.isDispatched = true
+    request.state = 'dispatched'
+    if (request.call !== undefined) request.call.run.hasLowLevelSteps = true
     enter(request.context, async () => handler.answer(request)).then(settle, (error: unknown) =>
       settle(this.isClosed || request.reply !== undefined ? noBytes : handler.encodeError(error, request)),
     )
@@ -227,7 +261,7 @@ export class TappedSocket implements Wire {
   /** Sends the requests that are not steps, up to the first that is. */
   #startPasses(): void {
     for (const request of this.#requests) {
-      if (!passed.has(request) && request.reply === undefined) return
+      if (request.state !== 'passing' && request.reply === undefined) return
       request.start?.()
     }
   }
@@ -242,7 +276,7 @@ export class TappedSocket implements Wire {
   }
 
   #deliver(bytes: Buffer, request: OpenRequest | undefined): void {
-    if (bytes.length === 0 || this.#socket.destroyed) return
+    if (bytes.length === 0 || this.socket.destroyed || this.#isDetached) return
     const give = (): void => enter(this.#findContext(request?.context), () => this.#giveToClient(bytes))
     if (request?.resource === undefined) give()
     else request.resource.runInAsyncScope(give)
@@ -250,12 +284,12 @@ export class TappedSocket implements Wire {
 
   #receive(chunk: Uint8Array | null): void {
     if (chunk === null) {
-      this.#hasServerEnded = true
+      this.#isOver = true
       this.#failDueReplies()
       this.#endings.push(() => {
         this.deliver(this.#received.take())
         this.#giveToClient(null)
-        this.#socket.read(0)
+        this.socket.read(0)
       })
       this.#flush()
       return
@@ -277,9 +311,6 @@ export class TappedSocket implements Wire {
     this.#host.run?.wake()
   }
 }
-
-/** The requests that are not steps. */
-const passed = new WeakSet<WireRequest>()
 
 function enter<T>(context: CallContext | undefined, body: () => T): T {
   return context === undefined ? runOutside(body) : runInContext(context, body)

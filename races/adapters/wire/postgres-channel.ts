@@ -1,0 +1,151 @@
+/** The adapter's own exchanges with a PostgreSQL server. */
+import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto'
+import type { DatabaseError } from 'pg-protocol'
+import {
+  decodeMessage,
+  decodeResults,
+  joinMessages,
+  loadSerializer,
+  measureUntil,
+  type PostgresMessage,
+  splitMessages,
+} from './postgres-messages.ts'
+import type { Measure } from './protocol.ts'
+import { identityMarker, SqlChannel, type SqlIdentity } from './sql-channel.ts'
+
+export class PostgresError extends Error {
+  code: string | undefined
+  /** The server's message, with the code that it had. */
+  readonly original: PostgresMessage & { readonly code: string | undefined }
+
+  constructor(original: PostgresMessage) {
+    const { message, code } = decodeMessage<DatabaseError>(original)
+    super(message)
+    this.code = code
+    this.original = { ...original, code }
+  }
+}
+
+const authentication = { ok: 0, sasl: 10, saslFinal: 12 }
+
+const identityQuery = `select pg_backend_pid() as ${identityMarker}, session_user::text as user, current_database()::text as database,
+  (select json_object_agg(name, statement) from pg_prepared_statements where not from_sql) as statements`
+
+export class PostgresChannel extends SqlChannel {
+  /** `I` if idle, `T` in a transaction, and `E` in a failed one. */
+  status = 'I'
+  /** Whether a query of ours has destroyed the client's unnamed statement. */
+  hasLostUnnamed = false
+  /** The parameters with which the client has connected, if they are known. */
+  startupParameters: Readonly<Record<string, string>> = {}
+
+  get isInTransaction(): boolean {
+    return this.status !== 'I' || this.isMidExchange
+  }
+
+  get isAutocommit(): boolean {
+    return true
+  }
+
+  query(text: string): Promise<object[][]> {
+    this.hasLostUnnamed = true
+    return this.track(this.wire.exchange(loadSerializer().query(text), measureReady()).then((reply) => this.#decodeRows(reply)))
+  }
+
+  queryInTransaction(text: string): Promise<object[][]> | undefined {
+    if (this.status === 'E') return undefined
+    // Both are sent at once, so that no request of the client comes between them.
+    const rows = this.query(`savepoint counterpoint; ${text}`)
+    const undone = this.query('rollback to counterpoint; release counterpoint')
+    return Promise.allSettled([rows, undone]).then(async () => (await rows).slice(1))
+  }
+
+  /** Returns who an established connection is, and the texts of its named statements. */
+  async identify(): Promise<SqlIdentity & { readonly statements: Readonly<Record<string, string>> | null }> {
+    const measure: Measure = (bytes) => measureReady()(bytes)
+    const isError = (reply: Buffer): boolean => splitMessages(reply).some(({ type }) => type === 'E')
+    const [[row]] = this.#decodeRows(await this.track(this.exchangeFirst(loadSerializer().query(identityQuery), measure, isError))) as [
+      [never],
+    ]
+    return { ...(row as SqlIdentity & { statements: null }), id: row[identityMarker] }
+  }
+
+  /** Takes note of the transaction status in a reply, and returns its messages. */
+  receive(reply: Buffer): PostgresMessage[] {
+    const messages = splitMessages(reply)
+    this.isMidExchange = messages.at(-1)?.type !== 'Z'
+    if (!this.isMidExchange) this.status = String.fromCharCode(reply.at(-1) as number)
+    return messages
+  }
+
+  async openSibling({ user, database = user }: SqlIdentity): Promise<SqlChannel> {
+    const serialize = loadSerializer()
+    const wire = await this.wire.negotiateSibling((plain) => plain.exchange(serialize.requestSsl(), () => 1))
+    const sibling = new PostgresChannel(wire)
+    const limits = { statement_timeout: '0', idle_in_transaction_session_timeout: '0' }
+    try {
+      await sibling.#logIn(serialize.startup({ ...this.startupParameters, ...limits, user, database }))
+    } catch (error) {
+      wire.close()
+      throw error
+    }
+    return sibling
+  }
+
+  reset(): Promise<unknown> {
+    return this.query('discard all')
+  }
+
+  close(): void {
+    this.wire.exchange(loadSerializer().end(), null).catch(() => {})
+    this.wire.close()
+  }
+
+  /** Of the methods with a password, only SCRAM is used, since the others would give it away to a server that was not verified. */
+  async #logIn(startup: Buffer): Promise<void> {
+    const serialize = loadSerializer()
+    const ask = async (request: Buffer): Promise<Buffer | undefined> => {
+      const last = throwIfFailed(splitMessages(await this.wire.exchange(request, measureHandshake()))).at(-1)
+      return last?.type === 'R' ? last.bytes.subarray(5) : undefined
+    }
+    const offer = await ask(startup)
+    if (offer === undefined) return
+    const password = process.env.PGPASSWORD
+    if (password === undefined || offer.readUInt32BE() !== authentication.sasl) throw new Error('the server requires a password')
+    const first = `n=,r=${randomBytes(18).toString('base64')}`
+    const challenge = String((await ask(serialize.sendSASLInitialResponseMessage('SCRAM-SHA-256', `n,,${first}`)))?.subarray(4))
+    await ask(serialize.sendSCRAMClientFinalMessage(answerScram(password, first, challenge)))
+  }
+
+  #decodeRows(reply: Buffer): object[][] {
+    const messages = this.receive(reply)
+    this.wire.deliver(joinMessages(messages.filter(({ type }) => type === 'A')))
+    return decodeResults(throwIfFailed(messages)).map(({ rows }) => rows ?? [])
+  }
+}
+
+export function throwIfFailed(messages: PostgresMessage[]): PostgresMessage[] {
+  const error = messages.find(({ type }) => type === 'E')
+  if (error !== undefined) throw new PostgresError(error)
+  return messages
+}
+
+function measureReady(): Measure {
+  return measureUntil((type) => type === 'Z')
+}
+
+/** Measures what the server sends until it needs an answer to a challenge, or the handshake has ended. */
+export function measureHandshake(): Measure {
+  const isChallenge = (code: number): boolean => code !== authentication.ok && code !== authentication.saslFinal
+  return measureUntil((type, body) => type === 'Z' || type === 'E' || (type === 'R' && isChallenge(body.readUInt32BE())))
+}
+
+/** Returns the client's final message of RFC 5802. */
+function answerScram(password: string, first: string, challenge: string): string {
+  const { r, s = '', i } = Object.fromEntries(challenge.split(',').map((part) => [part.charAt(0), part.slice(2)]))
+  const sign = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest()
+  const key = sign(pbkdf2Sync(password.normalize('NFKC'), Buffer.from(s, 'base64'), Number(i), 32, 'sha256'), 'Client Key')
+  const final = `c=biws,r=${r}`
+  const signature = sign(createHash('sha256').update(key).digest(), `${first},${challenge},${final}`)
+  return `${final},p=${Buffer.from(key.map((byte, at) => byte ^ (signature[at] as number))).toString('base64')}`
+}

@@ -1,0 +1,268 @@
+/** Turns the requests of any PostgreSQL client into statements for the SQL scheduler. */
+import { plural } from '../../../core/text/quantities.ts'
+import { formatValue } from '../../format-value.ts'
+import type { AdapterEnvironment } from '../adapter.ts'
+import { fillParameters } from '../sql/postgres-values.ts'
+import { findSqlScheduler, reportUncontrolled } from '../sql/sql-scheduler.ts'
+import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
+import {
+  decodeParameters,
+  decodeResults,
+  encodeMessage,
+  joinMessages,
+  loadSerializer,
+  measureUntil,
+  type PostgresMessage,
+  readStrings,
+  requestCodes,
+  splitMessages,
+} from './postgres-messages.ts'
+import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
+import { SideConnections } from './side-connections.ts'
+import { SqlConnection } from './sql-connection.ts'
+
+export function adaptPostgres({ cancellation }: AdapterEnvironment): WireProtocol {
+  const sides = new SideConnections('PGPASSWORD')
+  return {
+    recognize: (bytes) => isFirstMessage(bytes) || isStatementStart(bytes),
+    accept: (wire) => new PostgresConnection(new PostgresChannel(wire), findSqlScheduler('postgres', cancellation), sides),
+    beginRun: (run) => sides.beginRun(run),
+  }
+}
+
+function isFirstMessage(bytes: Buffer): boolean {
+  if (bytes.length < 8 || bytes.readUInt32BE(0) !== bytes.length) return false
+  return bytes.readUInt16BE(4) === 3 ? bytes.includes('user\0') : Object.values<number>(requestCodes).includes(bytes.readUInt32BE(4))
+}
+
+function isStatementStart(bytes: Buffer): boolean {
+  if (!'QPBCX'.includes(bytes.toString('latin1', 0, 1))) return false
+  const messages = splitMessages(bytes)
+  const isValid = ({ type, bytes: message }: PostgresMessage): boolean =>
+    'SHX'.includes(type) ? message.length === 5 : 'QPBCDE'.includes(type) && message.includes(0, 5)
+  return messages.every(isValid) && joinMessages(messages).length === bytes.length
+}
+
+interface BoundStatement {
+  readonly sql: string
+  readonly bind?: Buffer
+}
+
+/** The types of the messages after which a client may wait for the server. */
+const requestEnds = 'QSHXFpdcf'
+/** The types of the messages that acknowledge a preparation. A client remembers them even if the statement then fails. */
+const acknowledgements = '123tTn'
+const connectionFailure = '08006'
+const noBytes = Buffer.alloc(0)
+
+class PostgresConnection extends SqlConnection<PostgresChannel> {
+  /** By name, the texts of the prepared statements. */
+  readonly #statements: Map<string, string> = new Map()
+  #unnamedParse: PostgresMessage | undefined
+  /** The server's reply to each request of a statement. */
+  readonly #replies: WeakMap<WireRequest, PostgresMessage[]> = new WeakMap()
+  /** Present during the handshake. */
+  #releaseHandshake: (() => void) | undefined
+  /** Whether the client has an error that the server has not sent. Like the server, we then discard its messages up to a `Sync`. */
+  #isDiscarding = false
+  /** Whether the server itself discards messages up to a `Sync`. */
+  #isAborted = false
+  #isCopying = false
+
+  measureRequest(bytes: Buffer): number {
+    if (bytes[0] !== 0) return measureUntil((type) => requestEnds.includes(type))(bytes)
+    return bytes.length >= 4 && bytes.readUInt32BE(0) <= bytes.length ? bytes.readUInt32BE(0) : 0
+  }
+
+  measurePush(bytes: Buffer): number | undefined {
+    return bytes[0] === 'A'.charCodeAt(0) && !this.#isCopying ? measureUntil(() => true)(bytes) : undefined
+  }
+
+  answer(request: WireRequest): Promise<Buffer> {
+    const type = request.bytes.toString('latin1', 0, 1)
+    if (type === '\0') return this.#start(request)
+    if (type === 'p') return this.#authenticate(request)
+    if (type === 'X') return this.disconnect(request)
+    return new Promise((resolve, reject) => void this.enqueue(request, () => this.#handle(request, resolve)).then(resolve, reject))
+  }
+
+  encodeError(error: unknown, request: WireRequest): Buffer {
+    const reply = this.#replies.get(request) ?? []
+    const isFlush = splitMessages(request.bytes).at(-1)?.type === 'H'
+    const ready = isFlush ? [] : [this.#encodeReady()]
+    this.#isDiscarding = isFlush && !this.#replies.has(request)
+    // The client already has the error of a failed preparation.
+    if (reply[0]?.type === 'Z') return joinMessages(ready)
+    const failure = reply.findIndex(({ type }) => type === 'E')
+    const before = failure < 0 ? reply.filter(({ type }) => acknowledgements.includes(type)) : reply.slice(0, failure)
+    return joinMessages([...before, encodeFailure(error), ...ready])
+  }
+
+  /** The status in the server's reply is outdated if the scheduler has wrapped the statement in a transaction. */
+  #encodeReady(): PostgresMessage {
+    return encodeMessage('Z', this.channel.status)
+  }
+
+  async #start(request: WireRequest): Promise<Buffer> {
+    const code = request.bytes.readUInt32BE(4)
+    if (code === requestCodes.cancel) return request.pass(null)
+    if (code === requestCodes.tls || code === requestCodes.gss) {
+      const reply = await request.pass(() => 1)
+      if (String(reply) === 'S') this.wire.expectTls()
+      return reply
+    }
+    const [strings] = readStrings(request.bytes.subarray(0, -1), Number.POSITIVE_INFINITY, 8)
+    this.channel.startupParameters = Object.fromEntries(strings.flatMap((name, i) => (i % 2 === 0 ? [[name, strings[i + 1] ?? '']] : [])))
+    this.channel.isMidExchange = true
+    this.#releaseHandshake = this.wire.hold()
+    return this.#authenticate(request)
+  }
+
+  async #authenticate(request: WireRequest): Promise<Buffer> {
+    const reply = await request.pass(measureHandshake())
+    const messages = this.channel.receive(reply)
+    const { user = '', database = user } = this.channel.startupParameters
+    const id = messages.find(({ type }) => type === 'K')?.bytes.readInt32BE(5)
+    if (id !== undefined) this.identity = { id, user, database }
+    if (messages.at(-1)?.type !== 'R') this.#releaseHandshake?.()
+    return reply
+  }
+
+  /** @param answerEarly answers the request before the statement that it begins has ended */
+  async #handle(first: WireRequest, answerEarly: (reply: Buffer) => void): Promise<Buffer> {
+    const messages = splitMessages(first.bytes)
+    const types = messages.map(({ type }) => type).join('')
+    const wasCopying = this.#isCopying
+    this.#isCopying &&= /^[dcfHS]+$/.test(types)
+    if (this.#isCopying) return first.forward(null)
+    // The client has received the end of a copy, which ends its exchange.
+    if (wasCopying) this.channel.isMidExchange = false
+    if (this.#isDiscarding) {
+      this.#isDiscarding = !/[SQ]$/.test(types)
+      return this.#isDiscarding ? noBytes : this.#encodeReady().bytes
+    }
+    // Our query would destroy an unnamed statement that was prepared before the search.
+    if (this.identity === undefined && !usesUnnamed(messages)) await this.hold(this.#identify())
+    const statements = this.#listStatements(messages)
+    const parse = /^[PDC]+H$/.test(types) ? messages.findLast(({ type }) => type === 'P') : undefined
+    if (this.identity !== undefined && !this.channel.isMidExchange) {
+      if (parse !== undefined) return this.#execute(first, [{ sql: readStrings(parse.bytes, 2)[0][1] ?? '' }], answerEarly)
+      if (statements.length > 0) return this.#execute(first, statements)
+    }
+    if (first.call !== undefined && /[QBF]/.test(types)) reportUncontrolled(first.call.run, 'a PostgreSQL statement')
+    await this.hold(this.#send(first))
+    return this.#encodeReply(first)
+  }
+
+  /**
+   * A client that needs the types of the parameters asks for them first, unless it has cached them. Either way the statement is one step.
+   * @param answerPreparation present if `first` only asks for the types
+   */
+  #execute(first: WireRequest, known: readonly BoundStatement[], answerPreparation?: (reply: Buffer) => void): Promise<Buffer> {
+    let [request, statements] = [first, known]
+    const send = async (): Promise<PostgresMessage[]> => {
+      const reply = await this.#send(first, true)
+      if (answerPreparation === undefined) return throwIfFailed(reply)
+      const sequel = this.awaitSequel(() => result)
+      answerPreparation(joinMessages(reply))
+      request = (await sequel) ?? first
+      if (request === first) return reply
+      const bound = this.#listStatements(splitMessages(request.bytes))
+      if (bound.length > 0) statements = bound
+      return throwIfFailed([...reply, ...(await this.#send(request, true))])
+    }
+    const text = (): string => statements.map(({ sql, bind }) => fillParameters(sql, bind && decodeParameters(bind))).join('; ')
+    const sql = known.map((statement) => statement.sql).join('\n;')
+    const result: Promise<Buffer> = this.perform(first.call, { sql, text, send, describe }).then(() => this.#encodeReply(request))
+    return result
+  }
+
+  #encodeReply(request: WireRequest): Buffer {
+    return joinMessages((this.#replies.get(request) ?? []).map((message) => (message.type === 'Z' ? this.#encodeReady() : message)))
+  }
+
+  async #identify(): Promise<void> {
+    // In a failed transaction this fails too, and is repeated before the next statement.
+    const { statements, ...identity } = (await this.channel.identify().catch(() => undefined)) ?? {}
+    if ('id' in identity) this.identity = identity
+    for (const [name, sql] of Object.entries(statements ?? {})) this.#statements.set(name, sql)
+  }
+
+  /** Returns the statements that the messages execute. Fetching more rows of a portal is not one. */
+  #listStatements(messages: readonly PostgresMessage[]): BoundStatement[] {
+    const parsed = new Map<string, string>()
+    return messages.flatMap(({ type, bytes }) => {
+      const [[first = '', second = '']] = 'QPB'.includes(type) ? readStrings(bytes, 2) : [[]]
+      if (type === 'P') parsed.set(first, second)
+      if (type === 'B') return { sql: parsed.get(second) ?? this.#statements.get(second) ?? 'execute', bind: bytes }
+      return type === 'Q' ? { sql: first } : []
+    })
+  }
+
+  /**
+   * Sends a request, and resolves to the reply. `#replies` gets what the client should see of it.
+   * @param needsColumns whether to ask for the columns of the result if the client does not
+   */
+  async #send(request: WireRequest, needsColumns = false): Promise<PostgresMessage[]> {
+    const { channel } = this
+    const messages = splitMessages(request.bytes)
+    const hidden: string[] = []
+    if (channel.hasLostUnnamed && this.#unnamedParse !== undefined && usesUnnamed(messages)) {
+      messages.unshift(this.#unnamedParse)
+      hidden.push('1')
+    }
+    const execute = messages.findLast(({ type }) => type === 'E')
+    if (needsColumns && execute !== undefined && !messages.some(({ type }) => type === 'D')) {
+      const bytes = loadSerializer().describe({ type: 'P', name: readStrings(execute.bytes, 1)[0][0] ?? '' })
+      messages.splice(messages.indexOf(execute), 0, { type: 'D', bytes })
+      hidden.push('Tn')
+    }
+    for (const message of messages.filter(({ type }) => type === 'P')) {
+      const [[name = '', sql = '']] = readStrings(message.bytes, 2)
+      this.#statements.set(name, sql)
+      if (name !== '') continue
+      this.#unnamedParse = message
+      channel.hasLostUnnamed = false
+    }
+    const forwarded = request.forward(measureReply(messages, this.#isAborted), joinMessages(messages))
+    const reply = await channel.track(forwarded.then((bytes) => channel.receive(bytes)))
+    const last = reply.at(-1)?.type
+    if (last !== undefined) this.#isAborted = last === 'E'
+    this.#isCopying = last === 'G' || last === 'W'
+    const stream = this.#isCopying ? 'COPY stream' : reply.some(({ type }) => type === 's') ? 'cursor or stream' : undefined
+    if (stream !== undefined && request.call !== undefined) reportUncontrolled(request.call.run, `a PostgreSQL ${stream}`)
+    const ours = hidden.map((types) => reply.find(({ type }) => types.includes(type)))
+    this.#replies.set(
+      request,
+      reply.filter((message) => !ours.includes(message)),
+    )
+    return reply
+  }
+}
+
+/** Returns whether the messages refer to an unnamed statement that they have not prepared. */
+function usesUnnamed(messages: readonly PostgresMessage[]): boolean {
+  const first = messages.find(({ type, bytes }) => (type === 'P' && bytes[5] === 0) || (type === 'B' && readStrings(bytes, 2)[0][1] === ''))
+  return first?.type === 'B'
+}
+
+/** @param isAborted whether the server discards everything up to a `Sync` */
+function measureReply(request: readonly PostgresMessage[], isAborted: boolean): Measure | null {
+  const last = request.at(-1)?.type ?? ''
+  if ('QSF'.includes(last)) return measureUntil((type) => 'ZGW'.includes(type))
+  // After a `Flush`, the reply ends with the last acknowledgement or an error.
+  let due = request.filter(({ type }) => 'PBCDE'.includes(type)).length
+  return due === 0 || isAborted ? null : measureUntil((type) => 'EGW'.includes(type) || ('123TnCsI'.includes(type) && --due === 0))
+}
+
+function describe(reply: readonly PostgresMessage[]): string {
+  const { rows, tag = '' } = decodeResults(reply).at(-1) ?? {}
+  const count = / (\d+)$/.exec(tag)?.[1]
+  return rows !== undefined ? formatValue(rows) : count === undefined ? '' : plural(Number(count), 'row')
+}
+
+function encodeFailure(error: unknown): PostgresMessage {
+  if (error instanceof PostgresError && error.code === error.original.code) return error.original
+  const { code = connectionFailure, message } = error as Error & { code?: string }
+  return encodeMessage('E', `SERROR\0VERROR\0C${code}\0M${message}\0\0`)
+}
