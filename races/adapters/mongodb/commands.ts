@@ -1,0 +1,135 @@
+/** Classifies and formats MongoDB commands. */
+import { formatValue } from '../../format-value.ts'
+import { type MongoDocument, pick, pickAll } from './messages.ts'
+
+export interface Namespace {
+  readonly database: string
+  readonly collection: string
+}
+
+/** A part of a command that can change documents. */
+export interface MongoWrite extends Namespace {
+  /** The fields of a `find` for all existing documents that it can change. */
+  readonly query: MongoDocument
+  /** The IDs of the documents that it inserts, other than by upserts. `null` if neither the command nor its reply names all new ones. */
+  readonly insertedIds: readonly unknown[] | null
+}
+
+export interface MongoCommand {
+  readonly name: string
+  readonly body: MongoDocument
+  /** A `schema` command takes an exclusive lock. The effects of an `unknown` one cannot be told. */
+  readonly kind: 'session' | 'read' | 'write' | 'schema' | 'end' | 'unknown'
+  readonly database: string
+  /** `undefined` if the command can read other collections too. */
+  readonly collection: string | undefined
+  readonly writes: readonly MongoWrite[]
+}
+
+const kinds: readonly (readonly [MongoCommand['kind'], RegExp])[] = [
+  ['session', /^(hello|ismaster|ping|buildinfo|saslstart|saslcontinue|authenticate|logout|(start|end|refresh)sessions?|killcursors)$/i],
+  ['read', /^(find|getMore|aggregate|count|distinct|explain|list[A-Z]\w+|\w+Stats|\w+Status|getParameter)$/],
+  ['write', /^(insert|update|delete|findAndModify|bulkWrite)$/i],
+  ['schema', /^(create|createIndexes|drop|dropIndexes|collMod)$/],
+  ['end', /^(commit|abort)Transaction$/],
+]
+
+/** The fields that a driver adds to the application's command. */
+const driverFields = /^(\$.*|lsid|txnNumber|autocommit|startTransaction|(read|write)Concern|api[A-Z].*|recoveryToken|maxTimeMS)$/
+/** The fields that would lengthen most lines of a report without explaining a race. */
+const minorFields = /^(ordered|cursor|singleBatch|batchSize)$/
+
+export function parseCommand(body: MongoDocument): MongoCommand {
+  const [name = ''] = Object.keys(body)
+  const database = String(body['$db'])
+  const target = body[name === 'getMore' ? 'collection' : name]
+  const writes = listWrites(name, body, { database, collection: String(target) })
+  const kind = name === 'aggregate' && writes.length > 0 ? 'write' : (kinds.find(([, names]) => names.test(name))?.[0] ?? 'unknown')
+  const isJoin = pickAll(body, 'pipeline').some((stage) => /^\$(lookup|graphLookup|unionWith|facet)$/.test(Object.keys(stage)[0] ?? ''))
+  return { name, body, kind, database, collection: typeof target === 'string' && !isJoin ? target : undefined, writes }
+}
+
+function listWrites(name: string, body: MongoDocument, namespace: Namespace): MongoWrite[] {
+  const select = (filter: unknown, { collation }: MongoDocument, target = namespace): MongoWrite => ({
+    ...target,
+    query: { filter, collation, let: body['let'] },
+    insertedIds: [],
+  })
+  const replaceAll = (target: Namespace): MongoWrite => ({ ...target, query: {}, insertedIds: null })
+  const insert = (documents: readonly unknown[], target = namespace): MongoWrite => {
+    const ids = documents.map((document) => pick(document, '_id'))
+    return ids.includes(undefined) ? replaceAll(target) : { ...target, query: { filter: { _id: { $in: ids } } }, insertedIds: ids }
+  }
+  switch (name.toLowerCase()) {
+    case 'insert':
+      return [insert(pickAll(body, 'documents'))]
+    case 'update':
+    case 'delete':
+      return pickAll(body, `${name}s`).map((statement) => select(statement['q'], statement))
+    case 'findandmodify':
+      return [select(body['query'], body)]
+    case 'bulkwrite':
+      return pickAll(body, 'ops').map((operation) => {
+        const [database = '', ...rest] = String(pick(body, 'nsInfo', String(Object.values(operation)[0]), 'ns')).split('.')
+        const target = { database, collection: rest.join('.') }
+        if ('insert' in operation) return insert([operation['document']], target)
+        return operation['upsert'] ? replaceAll(target) : select(operation['filter'], operation, target)
+      })
+    case 'drop':
+      return [replaceAll(namespace)]
+    case 'aggregate': {
+      const last = pickAll(body, 'pipeline').at(-1)
+      const output = pick(last, '$out') ?? pick(last, '$merge', 'into') ?? pick(last, '$merge')
+      const database = String(pick(output, 'db') ?? namespace.database)
+      return output === undefined ? [] : [replaceAll({ database, collection: String(pick(output, 'coll') ?? output) })]
+    }
+    default:
+      return []
+  }
+}
+
+/** Returns whether a command opens a cursor that waits for later writes. */
+export function isTailing({ body }: MongoCommand): boolean {
+  return body['tailable'] === true || pick(body, 'pipeline', '0', '$changeStream') !== undefined
+}
+
+/** Returns the fields of a command that do not belong to its session. */
+export function omitDriverFields(body: MongoDocument): MongoDocument {
+  return Object.fromEntries(Object.entries(body).filter(([field]) => !driverFields.test(field)))
+}
+
+/** Returns the fields that a command of the adapter's own needs in order to be accepted like this one. */
+export function copyEnvelope({ body, database }: MongoCommand): MongoDocument {
+  return { $db: database, apiVersion: body['apiVersion'] }
+}
+
+/** Formats a command for reports. An unknown one may contain a password, so only its name is shown. */
+export function formatCommand({ name, body, kind }: MongoCommand): string {
+  if (kind === 'unknown' || kind === 'end') return name
+  if (name === 'getMore') return `${body['collection']}.getMore()`
+  const fields = Object.entries(omitDriverFields(body)).filter(([field, value]) => field !== name && !minorFields.test(field) && value)
+  const prefix = typeof body[name] === 'string' ? `${body[name]}.` : ''
+  const text = `${prefix}${name}(${fields.length === 0 ? '' : formatDocuments(Object.fromEntries(fields))})`
+  return body['startTransaction'] ? `startTransaction; ${text}` : text
+}
+
+export function formatReply(reply: MongoDocument): string {
+  const error = findError(reply)
+  if (error !== undefined) return `error: ${error['errmsg']}`
+  if ('nModified' in reply) return `${reply['n']} matched, ${reply['nModified']} modified`
+  const results = [pick(reply, 'cursor', 'firstBatch'), pick(reply, 'cursor', 'nextBatch'), reply['value'], reply['values'], reply['n']]
+  const result = results.find((value) => value !== undefined)
+  return result === undefined ? '' : formatDocuments(result)
+}
+
+/** Returns the first error of a reply, with its `code` and `errmsg`. */
+export function findError(reply: MongoDocument): MongoDocument | undefined {
+  return reply['ok'] === 0 ? reply : pickAll(reply, 'writeErrors')[0]
+}
+
+/** Formats the members one by one, since filters and updates lie deeper than `formatValue` looks. */
+function formatDocuments(value: unknown): string {
+  const isPlain = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+  const members = isPlain ? Object.entries(value).map(([name, member]) => `${name}: ${formatValue(member)}`) : []
+  return (members.length > 0 ? `{ ${members.join(', ')} }` : formatValue(value)).replaceAll('new ObjectId(', 'ObjectId(')
+}

@@ -1,0 +1,186 @@
+/** Turns the commands of MongoDB's wire protocol into operations of a run. */
+import { thrownText } from '../../../core/errors.ts'
+import type { SearchCancellation } from '../../scheduler/cancellation.ts'
+import { runOutside } from '../../scheduler/context.ts'
+import { InjectedFault } from '../../scheduler/faults.ts'
+import { countRefusal, createEndedError } from '../../scheduler/fence.ts'
+import type { Footprint } from '../../scheduler/footprint.ts'
+import { scheduleOperation } from '../../scheduler/operation.ts'
+import type { Run, RunCall } from '../../scheduler/run.ts'
+import type { AdapterEnvironment, IdTracking } from '../adapter.ts'
+import type { Wire, WireHandler, WireProtocol, WireRequest } from '../wire/protocol.ts'
+import { ChangedDocuments } from './changed-documents.ts'
+import { copyEnvelope, findError, formatCommand, formatReply, isTailing, type MongoCommand, parseCommand } from './commands.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  expectsReply,
+  isRequest,
+  type MongoDocument,
+  measureMessage,
+  opCodes,
+  pick,
+  readOpCode,
+  runCommand,
+} from './messages.ts'
+import { type MongoRequest, MongoTransactions } from './transactions.ts'
+
+const allResources = 'mongodb/'
+const tailingIo = 'a MongoDB change stream or tailable cursor'
+/** Drivers retry after the first as they do after a network error, and never after the second. */
+const errorCodes = { hostUnreachable: 6, unknown: 8 }
+
+export function adaptMongodb({ cancellation }: AdapterEnvironment): WireProtocol {
+  return new MongoProtocol(cancellation)
+}
+
+class MongoProtocol implements WireProtocol {
+  readonly recognize: (bytes: Buffer) => boolean = isRequest
+  readonly #cancellation: SearchCancellation
+  /** By footprint name, whether a collection may be a view. */
+  readonly #views: Map<string, boolean> = new Map()
+  /** The IDs of the cursors that the run's operations have opened. None of them waits for writes. */
+  readonly #cursors: Set<unknown> = new Set()
+  /** The commands that the run is performing. */
+  readonly #running: Set<Promise<unknown>> = new Set()
+  #transactions: MongoTransactions = new MongoTransactions()
+  /** The number of unanswered requests that may be waiting for a write. */
+  #tailingCount = 0
+  /** `undefined` if the search takes no snapshots. */
+  #changes: ChangedDocuments | undefined
+
+  constructor(cancellation: SearchCancellation) {
+    this.#cancellation = cancellation
+  }
+
+  accept(wire: Wire): WireHandler {
+    return { measureRequest: measureMessage, answer: (request) => this.#answer(wire, request), encodeError }
+  }
+
+  async beginRun(run: Run, ids: IdTracking | undefined): Promise<void> {
+    this.#changes = ids && new ChangedDocuments()
+    this.#transactions = new MongoTransactions()
+    this.#cursors.clear()
+    run.on('end', () => this.#tailingCount > 0 && run.uncontrolled.add(tailingIo))
+  }
+
+  endAttempt(call: RunCall): Promise<void> {
+    return this.#transactions.abort((owner) => owner === call)
+  }
+
+  async endRun(run: Run): Promise<void> {
+    if (this.#transactions.listOpen().some(({ call }) => call !== undefined) && run.phase === 'finished')
+      run.notes.add('A call left a transaction open, which was rolled back.')
+    await Promise.allSettled(this.#running)
+    await this.#transactions.abort(() => true)
+  }
+
+  async snapshot(run: Run): Promise<Record<string, unknown>> {
+    if (this.#transactions.listOpen().some(({ written }) => written.size > 0))
+      run.unseen.add('the writes in a MongoDB transaction that began before the calls')
+    return (await this.#changes?.snapshot(run.unseen)) ?? {}
+  }
+
+  async #answer(wire: Wire, request: WireRequest): Promise<Buffer> {
+    const { bytes, call } = request
+    const measure = expectsReply(bytes) ? measureMessage : null
+    // Only a handshake still uses `OP_QUERY`.
+    if (readOpCode(bytes) === opCodes.query) return request.pass(measure)
+    const command = readOpCode(bytes) === opCodes.message ? parseCommand(decodeMessage(bytes)) : undefined
+    if (command?.kind === 'session') return request.pass(measure, 'maxAwaitTimeMS' in command.body)
+    if (call !== undefined && call.run.phase !== 'running' && command?.name !== 'abortTransaction')
+      return countRefusal(call.run) ? Promise.reject(createEndedError()) : new Promise(() => {})
+    if (command === undefined) {
+      reportUncontrolled(call, 'compressed MongoDB messages')
+      // Whether there will be a reply is unknown. One that is not due is delivered at once.
+      return request.pass(null)
+    }
+    if (isTailing(command) || (command.name === 'getMore' && !this.#cursors.has(command.body['getMore']))) {
+      reportUncontrolled(call, tailingIo)
+      this.#tailingCount++
+      return request.pass(measure, true).finally(() => this.#tailingCount--)
+    }
+    // Mongoose creates collections and indexes in the background, and how far it gets during `setup` depends on real time.
+    if (call?.run.phase !== 'running' || (call.index < 0 && command.name.startsWith('create')))
+      return this.#cancellation.track(request.pass(measure))
+    return this.#schedule(call, request, { wire, bytes, command, access: listAccesses(command) })
+  }
+
+  #schedule(call: RunCall, { forward }: WireRequest, request: MongoRequest): Promise<Buffer> {
+    const { run } = call
+    const { wire, bytes, command } = request
+    let replyBytes: Buffer = Buffer.alloc(0)
+    let reply: MongoDocument = {}
+    const exchange = async (): Promise<MongoDocument> => {
+      if (run.phase !== 'running') throw createEndedError()
+      replyBytes = await forward(expectsReply(bytes) ? measureMessage : null)
+      // The server performs a connection's commands in order, so a ping shows that an unacknowledged write has ended.
+      reply = expectsReply(bytes) ? decodeMessage(replyBytes) : await runCommand(wire, { ping: 1, ...copyEnvelope(command) })
+      return reply
+    }
+    const perform = async (): Promise<Buffer> => {
+      await (this.#changes?.track(wire, command, exchange) ?? exchange())
+      this.#cursors.add(pick(reply, 'cursor', 'id'))
+      const error = findError(reply)
+      if (error !== undefined) run.serverErrors.push(String(error['errmsg']))
+      await this.#transactions.record(call, request, reply)
+      return replyBytes
+    }
+    const track = (): Promise<Buffer> => {
+      const result = this.#cancellation.track(perform()).finally(() => this.#running.delete(result))
+      this.#running.add(result)
+      return result
+    }
+    this.#checkForView(run, request)
+    // A driver has one request per connection, so naming the connection would only order the calls that happen to reuse it.
+    return scheduleOperation(call, {
+      text: () => formatCommand(command),
+      footprint: () => this.#computeFootprint(request),
+      send: ({ operation }) => this.#transactions.sendWhenFree(operation, request, track),
+      describe: () => formatReply(reply),
+      locks: this.#transactions,
+      isRelease: command.name === 'abortTransaction',
+      canLoseReply: () => expectsReply(bytes) && this.#transactions.find(command) === undefined,
+    })
+  }
+
+  #computeFootprint({ command, access: { used, written } }: MongoRequest): Footprint {
+    // The end of a transaction lets waiting commands run within the same step.
+    if (this.#transactions.hasWaiters || command.kind === 'unknown') return { reads: [], writes: [allResources] }
+    // A transaction's first command fixes its view of all collections, and any of its commands can fail and so end it.
+    const readsAll = command.body['startTransaction'] === true || used.some((name) => this.#views.get(name))
+    return { reads: readsAll ? [allResources] : used, writes: [...written, ...(this.#transactions.find(command)?.written ?? [])] }
+  }
+
+  /** Finds out, before the next step, whether a command reads other collections through a view. */
+  #checkForView(run: Run, { wire, command, access }: MongoRequest): void {
+    const [name = ''] = access.used
+    if (command.collection === undefined || command.kind !== 'read' || this.#views.has(name)) return
+    const options = { filter: { name: command.collection }, nameOnly: true, authorizedCollections: true }
+    const check = async (): Promise<void> => {
+      const reply = await runCommand(wire, { listCollections: 1, ...options, ...copyEnvelope(command) })
+      this.#views.set(name, reply['ok'] === 0 || pick(reply, 'cursor', 'firstBatch', '0', 'type') === 'view')
+    }
+    void run.holdUntil(runOutside(check), 'a request to MongoDB')
+  }
+}
+
+function listAccesses({ kind, database, collection, writes }: MongoCommand): MongoRequest['access'] {
+  const own = collection === undefined ? allResources : `${allResources}${database}/${collection}/`
+  const written = writes.map((write) => `${allResources}${write.database}/${write.collection}/`)
+  return { used: kind === 'end' ? [] : [own], written: kind === 'schema' ? [own] : written }
+}
+
+function encodeError(error: unknown, { bytes }: WireRequest): Buffer {
+  if (!expectsReply(bytes)) return Buffer.alloc(0)
+  const isLost = error instanceof InjectedFault && error.code !== undefined
+  // With a transaction number, the server recognizes the retry of a write.
+  const errorLabels = isLost && 'txnNumber' in decodeMessage(bytes) ? ['RetryableWriteError'] : []
+  return encodeMessage({ ok: 0, errmsg: thrownText(error), code: errorCodes[isLost ? 'hostUnreachable' : 'unknown'], errorLabels }, bytes)
+}
+
+function reportUncontrolled(call: RunCall | undefined, what: string): void {
+  if (call === undefined) return
+  call.run.uncontrolled.add(what)
+  call.run.mayAwaitUnknownIo = true
+}
