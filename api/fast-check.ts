@@ -146,6 +146,8 @@ const minRunsPerOperationStep = 2
 const maxReportedSteps = 200
 /** The property fails if no operation completes, no read succeeds, or some command never completes, in this many programs. */
 const maxProgramsWithoutResult = 20
+/** The property warns if this many programs reach no scheduling point. */
+const maxProgramsWithoutSchedulingPoint = 10
 
 /**
  * Creates the property that every history of concurrent clients is linearizable. Each program runs in many interleavings. A failure shrinks
@@ -181,7 +183,7 @@ export function consistent<S extends Value, C extends Commands>(
     )
   const passed = new Set<string>()
   const tried = { programs: 0, whole: 0, interleavings: 0 }
-  let hasAnswered = false
+  let [hasAnswered, hasScheduled] = [false, false]
   const tally: CallTally = { reads: { hasSucceeded: false, failure: null }, updates: { hasSucceeded: false, failure: null } }
   /** By command, the number of programs that have invoked it, or null once it has completed. */
   const incomplete = new Map<string, number | null>()
@@ -199,6 +201,7 @@ export function consistent<S extends Value, C extends Commands>(
       const run = await attemptProgram(program, createRoundRobinStrategy(recordChoice), system, options)
       if (runs++ === 0) minRuns = minRunsPerOperationStep * measureLongestOperation(run.history)
       steps += run.steps.length
+      hasScheduled ||= run.hasSchedulingPoint
       for (const { type, f } of run.history) {
         hasAnswered ||= type !== 'invoke'
         if (type === 'invoke') invoked.add(f)
@@ -214,6 +217,10 @@ export function consistent<S extends Value, C extends Commands>(
     tried.interleavings += runs
     if (failure === null && runs < interleavings && !isBudgetSpent()) tried.whole++
     if (failure !== null) throw failure
+    if (tried.programs === maxProgramsWithoutSchedulingPoint && !hasScheduled)
+      console.warn(
+        `${level}: warning: no race was found, but one may remain. In ${tried.programs} programs, no operation reached a scheduling point; wrap the system's asynchronous dependencies in schedule().`,
+      )
     if (!hasAnswered && tried.programs >= maxProgramsWithoutResult)
       throw new Error(`nothing was checked: no operation completed in ${tried.programs} programs; check that the system responds`)
     for (const { failure: reason, hasSucceeded } of [tally.reads, tally.updates])

@@ -1,8 +1,10 @@
-import { readFile } from 'node:fs/promises'
+import { execFile } from 'node:child_process'
+import { open } from 'node:fs/promises'
 import { createServer, Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
-import { checkRaces, controlled, RaceError } from '../api/races.ts'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { checkRaces, controlled } from '../api/races.ts'
+import { raceOf } from './testing/outcomes.ts'
 
 function createCounter() {
   const store = { count: 0 }
@@ -18,11 +20,6 @@ function createCounter() {
 }
 type Counter = ReturnType<typeof createCounter>
 const twice = (call: (counter: Counter) => unknown) => ({ setup: createCounter, calls: { first: call, second: call } })
-const raceOf = async (search: Promise<unknown>) => {
-  const error = await search.catch((thrown) => thrown)
-  expect(error).toBeInstanceOf(RaceError)
-  return error as RaceError
-}
 
 describe('checkRaces', () => {
   it('reports a lost update with its schedule, source lines and serial outcomes', async () => {
@@ -192,9 +189,23 @@ describe('virtual time', () => {
 })
 
 describe('I/O that is not controlled', () => {
-  it('is named if it reads a file, and makes the search inexhaustive', async () => {
-    const result = await checkRaces(twice(async ({ atomic }) => (await readFile(import.meta.filename)) && atomic()))
+  it('is named in one warning if it reads a file that was opened earlier, and makes the search inexhaustive', async () => {
+    const file = await open(import.meta.filename)
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+    onTestFinished(() => file.close().finally(() => warn.mockRestore()))
+    const result = await checkRaces(twice(async ({ atomic }) => (await file.read({ position: 0 })) && atomic()))
     expect(result).toMatchObject({ exhausted: false, uncontrolled: ['file system calls'] })
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('was not controlled: file system calls')]])
+  })
+
+  it('does not let serial runs overlap', async () => {
+    const increment = async ({ store, get }: Counter) => {
+      const next = (await get()) + 1
+      await new Promise((resolve) => execFile('true', resolve))
+      store.count = next
+      return next
+    }
+    expect((await raceOf(checkRaces(twice(increment)))).message).toContain('first, then second: first = 1, second = 2')
   })
 
   it('is named if it uses a socket, unless the function is marked', async () => {

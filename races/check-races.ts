@@ -1,7 +1,8 @@
 /** Searches the schedules of concurrent calls for a race. */
 import { join } from 'node:path'
 import { badOption, thrownText } from '../core/errors.ts'
-import { plural } from '../core/text/quantities.ts'
+import { formatCount, plural } from '../core/text/quantities.ts'
+import { SearchCoverage } from './coverage.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from './executor.ts'
 import { type AnyRaceOptions, type RaceSearchResult, validateRaceOptions } from './options.ts'
 import { chooseSerially, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
@@ -11,13 +12,18 @@ import { elapsedMs } from './scheduler/real-time.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { createRandomStrategy } from './search/random-strategy.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
-import { searchSchedules } from './search/search.ts'
+import { CostMeter, scheduleCosts, searchSchedules } from './search/search.ts'
+import { searchServerOrders } from './search/server-orders.ts'
 import { withExecutor } from './search-queue.ts'
 
 /** The budget for finding a schedule with fewer preemptions than the first failing one. */
 const maxSimplifyingSchedules = 100
 /** The budget for random schedules, if runs do not repeat. */
 const maxRandomSchedules = 100
+/** The budget for finding damaged data, once a schedule has shown a wrong result. */
+const maxSchedulesAfterMinor = 200
+/** The default budget after the orders at the servers. It is exceeded to try every single preemption and every single late reply. */
+const lateReplySchedules = 200
 
 /**
  * @param callerFiles the files of the calling frames, from which the project's packages are resolved
@@ -47,16 +53,21 @@ export async function searchForRaces(
 interface FailedExecution {
   readonly execution: RaceExecution
   readonly problem: RaceProblem
+  /** See `scheduleCosts`. */
+  readonly cost: number
 }
 
 class RaceSearch {
   readonly #options: AnyRaceOptions
   readonly #executor: RaceExecutor
   readonly #oracle: SerialOracle
-  readonly #notes: Set<string> = new Set()
-  readonly #uncontrolled: Set<string> = new Set()
-  #hasSchedulingPoint = false
-  #hasSkippedTimer = false
+  readonly #coverage: SearchCoverage
+  /** The number of concurrent schedules so far, and the number at which the search ends. */
+  #schedules = 0
+  #maxSchedules: number
+  #deadlineMs: number = Number.POSITIVE_INFINITY
+  /** The worst failure so far. */
+  #found: (FailedExecution & { readonly schedules: number }) | undefined
   /** The latest execution of a concurrent schedule. */
   #last: RaceExecution | undefined
 
@@ -64,83 +75,97 @@ class RaceSearch {
     this.#options = options
     this.#executor = executor
     this.#oracle = new SerialOracle(options, executor)
+    this.#coverage = new SearchCoverage(options)
+    this.#maxSchedules = options.schedules ?? raceDefaults.schedules
   }
 
   async run(): Promise<RaceSearchResult | RaceReport> {
-    const { calls, replay, schedules: maxSchedules = raceDefaults.schedules, seconds = Number.POSITIVE_INFINITY, separate } = this.#options
+    const { calls, replay, seconds = Number.POSITIVE_INFINITY, separate, schedules: budget, requireExhaustive } = this.#options
     // The first run opens connections and loads modules, which later runs do not.
     const positions = Object.keys(calls).map((_, i) => i)
-    await this.#executor.execute({ choose: (steps) => chooseSerially(steps, positions) }, { isSerial: true })
+    const { run: first } = await this.#executor.execute({ choose: (steps) => chooseSerially(steps, positions) }, { isSerial: true })
     await this.#oracle.runSerialOrders()
     if (replay !== undefined) return this.#runReplay(replay)
+    this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? 1000 * seconds)
 
-    const deadline = elapsedMs() + (this.#options.timeMs ?? 1000 * seconds)
-    const isOutOfTime = (): boolean => elapsedMs() > deadline
-    const attempt = (strategy: SchedulingStrategy): Promise<FailedExecution | null> => this.#attempt(strategy)
-    const searched = await searchSchedules(attempt, { isReduced: true, maxSchedules, isOutOfTime })
-    const { diverged, isExhausted, failure } = searched
-    let { schedules } = searched
-    if (failure !== null) {
-      // The reduction keeps one of several equivalent schedules, which need not be the simplest.
-      const options = { isReduced: false, maxSchedules: maxSimplifyingSchedules, maxCost: Math.min(failure.cost, 100) - 1, isOutOfTime }
-      const simpler = failure.cost > 2 && failure.value.problem.kind !== 'stuck' ? (await searchSchedules(attempt, options)).failure : null
-      return this.#explain((simpler ?? failure).value, schedules)
-    }
+    // Functions of this process are so quick that one complete search is affordable.
+    const usesServers = (first.reached.has('server') || first.reached.has('handler')) && !separate
+    const maxOrders = usesServers ? this.#maxSchedules - Math.min(lateReplySchedules, Math.ceil(this.#maxSchedules / 2)) : 0
+    const attempt = (strategy: SchedulingStrategy): Promise<null> => this.#try(strategy)
+    const settings = { isReduced: true, maxSchedules: maxOrders, shouldStop: () => this.#isOver() }
+    const ordered = maxOrders > 0 ? await searchServerOrders(attempt, settings) : undefined
+    const isBrief = usesServers && budget === undefined && !requireExhaustive
+    const shouldStop = (count: number, cost: number): boolean =>
+      this.#isOver() || (isBrief && count >= lateReplySchedules && cost > scheduleCosts.lateReply)
+    const all = this.#isOver() ? undefined : await searchSchedules(attempt, { ...settings, maxSchedules: this.#maxSchedules, shouldStop })
+    const diverged = (ordered?.diverged ?? 0) + (all?.diverged ?? 0)
     // A run that does not repeat its prefix loses all schedules below it, which can end the search after a few runs.
-    for (let seed = 0; diverged > 0 && seed < maxRandomSchedules && schedules < maxSchedules && !isOutOfTime(); seed++) {
-      const found = await attempt(createRandomStrategy(seed))
-      schedules++
-      if (found !== null) return this.#explain(found, schedules)
-    }
+    for (let seed = 0; diverged > 0 && seed < maxRandomSchedules && !this.#isOver(); seed++) await this.#try(createRandomStrategy(seed))
+    const schedules = this.#schedules
     // Calls that start in one tick, as with `Promise.all`, also interleave at plain awaits.
-    const together = separate ? null : await this.#attempt(new ReplayStrategy(''), { startsTogether: true })
-    if (together !== null) return this.#explain(together, schedules + 1)
+    if (!separate && this.#found === undefined) await this.#try(new ReplayStrategy(''), { startsTogether: true })
+    if (this.#found !== undefined) return this.#explain(await this.#simplify(this.#found), this.#found.schedules)
+
+    const { notes } = this.#coverage
+    const isExhausted = all?.isExhausted === true
     if (diverged > 0)
-      this.#notes.add(
+      notes.add(
         `${plural(diverged, 'schedule')} did not repeat, so something is not reset by setup or is nondeterministic, such as a random delay or a timer that started before setup.`,
       )
     else if (!isExhausted) {
       const timeOption = this.#options.seconds === undefined ? 'timeMs' : 'seconds'
-      const limit = schedules < maxSchedules ? timeOption : 'schedules'
-      this.#notes.add(`The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`)
+      const limit = elapsedMs() > this.#deadlineMs && schedules < this.#maxSchedules ? timeOption : 'schedules'
+      notes.add(
+        ordered?.isExhausted
+          ? `The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more. If the calls share memory, raise ${limit} to cover the rest.`
+          : `The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`,
+      )
     }
-    return this.#conclude(schedules, isExhausted)
+    const serverOrders = ordered && { schedules: ordered.schedules, exhausted: ordered.isExhausted || isExhausted }
+    return this.#coverage.conclude({ schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }, this.#oracle.notes)
   }
 
   async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
     if (failure !== null) return this.#explain(failure, 1)
-    if (this.#last?.replay !== replay) this.#notes.add('The replay string does not fit this code, so a similar schedule was run.')
-    return this.#conclude(1, false)
+    if (this.#last?.replay !== replay) this.#coverage.notes.add('The replay string does not fit this code, so a similar schedule was run.')
+    return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle.notes)
   }
 
-  #conclude(schedules: number, isExhausted: boolean): RaceSearchResult {
-    const uncontrolled = [...this.#uncontrolled]
-    const ignored = uncontrolled.length === 0 ? [] : [`The order of this I/O was not controlled: ${uncontrolled.join(', ')}.`]
-    if (!this.#hasSchedulingPoint)
-      throw new Error(
-        [
-          'checkRaces: nothing was explored, because the calls reached no query, command, fetch or timer; wrap what they await in controlled().',
-          ...ignored,
-        ].join(' '),
-      )
-    const notes = [...this.#notes, ...ignored, ...this.#oracle.notes]
-    const exhausted = isExhausted && uncontrolled.length === 0 && !this.#hasSkippedTimer
-    if (this.#options.requireExhaustive && !exhausted)
-      throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
-    return { schedules, exhausted, uncontrolled, notes }
+  #isOver(): boolean {
+    return this.#schedules >= this.#maxSchedules || (this.#schedules > 0 && elapsedMs() > this.#deadlineMs)
   }
 
-  async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<FailedExecution | null> {
-    const execution = await this.#executor.execute(strategy, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
-    const { notes, uncontrolled, trace } = execution.run
-    for (const note of notes) this.#notes.add(note)
-    for (const io of uncontrolled) this.#uncontrolled.add(io)
-    this.#hasSchedulingPoint ||= trace.some(({ kind, call }) => kind !== 'start' && call >= 0)
-    this.#hasSkippedTimer ||= execution.run.hasSkippedTimer
+  /** Runs a schedule of the search. A failure ends the search, but after a minor one it looks a little further for damaged data. */
+  async #try(strategy: SchedulingStrategy, settings?: ExecutionSettings): Promise<null> {
+    const failure = await this.#attempt(strategy, settings, this.#found !== undefined)
+    const schedules = ++this.#schedules
+    if (failure === null) return null
+    this.#found = { ...failure, schedules }
+    this.#maxSchedules = Math.min(this.#maxSchedules, schedules + (failure.problem.isMinor ? maxSchedulesAfterMinor : 0))
+    return null
+  }
+
+  /** Looks for a failure that is as bad and has fewer preemptions. The reduction keeps any one of several equivalent schedules. */
+  async #simplify(found: FailedExecution): Promise<FailedExecution> {
+    const { cost, problem } = found
+    if (cost <= scheduleCosts.preemption || problem.kind === 'stuck') return found
+    const { failure } = await searchSchedules((strategy) => this.#attempt(strategy, {}, !problem.isMinor), {
+      isReduced: false,
+      maxSchedules: maxSimplifyingSchedules,
+      maxCost: Math.min(cost, 100) - 1,
+      shouldStop: () => elapsedMs() > this.#deadlineMs,
+    })
+    return failure ?? found
+  }
+
+  async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}, ignoresMinor = false): Promise<FailedExecution | null> {
+    const meter = new CostMeter(strategy)
+    const execution = await this.#executor.execute(meter, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
+    const problem = await this.#oracle.findProblem(execution, ignoresMinor)
+    this.#coverage.add(execution.run)
     this.#last = execution
-    const problem = await this.#oracle.findProblem(execution)
-    return problem === null ? null : { execution, problem }
+    return problem === null ? null : { execution, problem, cost: settings.startsTogether ? 0 : meter.cost }
   }
 
   /** Replays a failure to record its source locations, and builds the report. */
@@ -148,17 +173,19 @@ class RaceSearch {
     const { replay } = found.execution
     const again = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+'), locates: true })
     const { execution, problem } = again ?? found
+    const { run, outcome } = execution
+    const hasEarlyExpiry = run.log.some(({ text }) => / expires early\b/.test(text))
     const notes = [
       ...(again === null ? ['The failure did not occur again on replay, so something is nondeterministic or not controlled.'] : []),
-      ...(replay.includes('!')
+      ...(hasEarlyExpiry
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),
-      ...(problem.kind === 'outcome' && execution.run.trace.some(({ kind, call }) => kind === 'timer' && call < 0)
+      ...(problem.kind === 'outcome' && run.trace.some(({ kind, call }) => kind === 'timer' && call < 0)
         ? ['A background timer fires here, and the serial orders may lack its effect. If it is unrelated to the calls, stop it in setup.']
         : []),
       ...this.#oracle.notes,
     ]
-    const { run, outcome } = execution
-    return { problem, log: run.log, outcome, serial: this.#oracle.serialOutcomes, replay, schedules, notes }
+    const serial = this.#oracle.serialOutcomes
+    return { problem, fault: run.fault?.kind, log: run.log, outcome: this.#oracle.restrict(outcome), serial, replay, schedules, notes }
   }
 }

@@ -1,16 +1,18 @@
 /** Runs the user's `setup`, calls and `check` under one schedule, with the adapters installed. */
 import { thrownText } from '../core/errors.ts'
 import type { AdapterSession } from './adapters/adapter.ts'
-import { raceAdapters } from './adapters/adapters.ts'
+import { clientAdapters, lowLevelAdapters } from './adapters/adapters.ts'
 import { ProjectModules } from './adapters/project-modules.ts'
-import type { AnyRaceOptions } from './options.ts'
+import { ignoreRejectionsAfterFaults, runAttempts } from './attempts.ts'
+import { type AnyRaceOptions, recoveryName } from './options.ts'
+import { groupEffects } from './oracle/effects.ts'
 import { captureOutcome, type RaceOutcome } from './oracle/outcome.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
 import { SearchCancellation, settlesWithin } from './scheduler/cancellation.ts'
 import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
 import { Patches } from './scheduler/patches.ts'
 import { realDateNow } from './scheduler/real-time.ts'
-import { Run } from './scheduler/run.ts'
+import { Run, type RunCall } from './scheduler/run.ts'
 import { executeRun } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { recordChoices } from './search/replay-string.ts'
@@ -19,6 +21,8 @@ export interface ExecutionSettings {
   readonly startsTogether?: boolean
   /** See `RunSettings`. */
   readonly isSerial?: boolean
+  /** The name of a call that does nothing in this run. */
+  readonly omitted?: string | undefined
   /** See `IdTracking`. */
   readonly avoidedIds?: readonly number[] | undefined
   /** Whether to record source locations, which is slow. */
@@ -33,7 +37,7 @@ export interface RaceExecution {
   readonly replay: string
   /** The names of the calls that never finished. If there are any, nothing was checked or observed. */
   readonly stuck: readonly string[]
-  /** Its state is the stored data, or the value of `observe` under the name `observed`. With `check`, it has no state. */
+  /** Its state is the effects, and the stored data or the value of `observe` under the name `observed`. With `check`, it has no state. */
   readonly outcome: RaceOutcome
   /** Why `check` failed, or `null`. */
   readonly checkFailure: { readonly message: string; readonly cause: unknown } | null
@@ -57,6 +61,9 @@ export class RaceExecutor {
   readonly #modules: ProjectModules
   readonly #sessions: AdapterSession[] = []
   readonly #cancellation: SearchCancellation
+  readonly #knownWaits: Set<string> = new Set()
+  /** They must fail the search, and not the call that is retried. */
+  readonly #restartErrors: unknown[] = []
   /** The latest execution and its calls. */
   #userCode: Promise<unknown>[] = []
   /** The latest call of a method of the sessions. */
@@ -78,7 +85,10 @@ export class RaceExecutor {
       onModule: this.#modules.add.bind(this.#modules),
       maxPauseMs: this.#options.maxPause ?? raceDefaults.maxPause,
     }
-    for (const adapter of raceAdapters) this.#sessions.push(adapter(environment))
+    const { replay, faults } = this.#options
+    const adapters = replay === undefined || replay.endsWith('~') ? [...lowLevelAdapters, ...clientAdapters] : clientAdapters
+    for (const adapter of adapters) this.#sessions.push(adapter(environment))
+    if (faults !== undefined) ignoreRejectionsAfterFaults(this.#patches)
     this.#modules.refresh()
   }
 
@@ -99,7 +109,7 @@ export class RaceExecutor {
   }
 
   /**
-   * @throws whatever `setup`, `observe` or `teardown` throws; Error if the calls or a server do not come to an end; the signal's reason as
+   * @throws whatever `setup`, `restart`, `observe` or `teardown` throws; Error if the calls or a server do not come to an end; the signal's reason as
    * soon as it is aborted
    */
   async execute(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<RaceExecution> {
@@ -127,13 +137,15 @@ export class RaceExecutor {
   /** @param runs receives the runs in whose contexts the user's code executes */
   async #execute(strategy: SchedulingStrategy, settings: ExecutionSettings, runs: Run[]): Promise<RaceExecution> {
     const { signal } = this.#cancellation
-    const { setup, calls, teardown, latency = raceDefaults.latency, separate = false } = this.#options
+    const { setup, teardown, faults, latency = raceDefaults.latency, separate = false } = this.#options
     const { isSerial = false, startsTogether = false, avoidedIds, locates = false, expiryLimitMs = Number.POSITIVE_INFINITY } = settings
     const locator = locates ? new SourceLocator() : null
     const run = new Run({
       latencyMs: latency,
       areCallsSeparate: separate,
       isSerial,
+      knownWaits: this.#knownWaits,
+      faults: isSerial ? undefined : faults,
       maxSteps,
       idleTimeoutMs,
       ...(locator && { locate: () => locator.locate() }),
@@ -158,16 +170,16 @@ export class RaceExecutor {
           await this.#forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
           signal.throwIfAborted()
           setAdoptingRun(run)
-          const bodies = Object.entries(calls).map(([name, call]) => [name, () => this.#watch(call(app))] as const)
-          await executeRun(run, bodies, limited, startsTogether)
+          await executeRun(run, this.#prepareCalls(run, app, settings.omitted), limited, startsTogether)
         } finally {
           setAdoptingRun(null)
           run.end()
           await this.#forEachSession((session) => session.endRun?.(run))
         }
         signal.throwIfAborted()
+        if (this.#restartErrors.length > 0) throw this.#restartErrors[0]
         const evaluation = await runInContext({ call: epilogue.background }, () => this.#evaluate(run, app, firstMs))
-        return { run, replay: tokens.join(''), ...evaluation }
+        return { run, replay: tokens.join('') + (run.hasLowLevelSteps ? '~' : ''), ...evaluation }
       } finally {
         await runInContext({ call: epilogue.background }, async () => teardown?.(app))
       }
@@ -175,6 +187,26 @@ export class RaceExecutor {
       run.end()
       locator?.close()
     }
+  }
+
+  /** Returns the bodies of the calls, and gives the run `recover` as its final call. */
+  #prepareCalls(run: Run, initialApp: unknown, omitted: string | undefined): (readonly [string, () => unknown])[] {
+    const { calls, restart, recover, retry: retries = true, maxPause } = this.#options
+    let app = initialApp
+    if (recover !== undefined)
+      run.finalCall = [recoveryName, (call) => runInContext({ call }, async () => void (await this.#watch(recover(app))))]
+    const plan = {
+      retries,
+      backoffMs: (maxPause || raceDefaults.maxPause) + 1,
+      endAttempt: (call: RunCall) => this.#forEachSession((session) => session.endAttempt?.(call)),
+      restart: async (): Promise<void> => {
+        app = (await (async () => restart?.(app))().catch((error: unknown) => void this.#restartErrors.push(error))) ?? app
+      },
+    }
+    return Object.entries(calls).map(([name, call]) => {
+      const body = (): unknown => (name === omitted ? undefined : this.#watch(call(app)))
+      return [name, run.settings.faults === undefined ? body : () => runAttempts({ ...plan, body })]
+    })
   }
 
   /** Converts the result to a promise once, since a query builder sends its query whenever it is awaited. */
@@ -185,7 +217,7 @@ export class RaceExecutor {
   }
 
   async #evaluate(run: Run, app: unknown, firstMs: number): Promise<Omit<RaceExecution, 'run' | 'replay'>> {
-    const { check, observe } = this.#options
+    const { check, observe, harmless } = this.#options
     const stuck = run.calls.flatMap(({ name, outcome }) => (outcome === undefined ? [name] : []))
     const inspected = new Set<string>()
     const captureErrors = (): Promise<RaceOutcome> => captureOutcome(run, null, firstMs)
@@ -194,9 +226,10 @@ export class RaceExecutor {
     if (check === undefined) {
       const state: Record<string, unknown> = observe === undefined ? {} : { observed: await observe(app) }
       if (observe === undefined) await this.#forEachSession(async (session) => Object.assign(state, await session.snapshot?.(run)))
+      Object.assign(state, await groupEffects(run.effects, harmless))
       return { ...unchecked, outcome: await captureOutcome(run, state, firstMs) }
     }
-    const values = Object.fromEntries(run.calls.map(({ name, outcome }) => [name, outcome?.value]))
+    const values = Object.fromEntries(Object.keys(this.#options.calls).map((name, i) => [name, run.calls[i]?.outcome?.value]))
     const results = new Proxy(values, { get: (target, name) => inspected.add(String(name)) && Reflect.get(target, name) })
     let checkFailure: RaceExecution['checkFailure'] = null
     try {

@@ -1,22 +1,79 @@
 /** Formats the steps of a run as text. */
+import { sortBy } from '../core/collections.ts'
+import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
+import { conflicts } from './scheduler/footprint.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
 
-const maxTextWidth = 300
+const maxWidths = { whole: { text: 300, result: 300 }, brief: { text: 160, result: 80 } }
+/** The size of a schedule that fits on a screen beside the outcomes. */
+const maxBrief = { lines: 20, characters: 3000 }
 
 /** Returns one numbered line per step, with its call, result and source location. */
 export function formatSchedule(log: readonly RaceLogEntry[]): string[] {
-  // A start is worth a line only if something else happens before the call's first operation.
-  const shown = log.filter(({ text, call }, i) => text !== 'starts' || log[i + 1]?.call !== call)
-  const width = Math.max(...shown.map(({ call }) => call.length))
-  return shown.map(({ call, text, result, isBlocked, location, replyTo }, i) => {
-    const parts = [
-      clip(text, maxTextWidth),
-      ...(replyTo === undefined ? [] : [`to step ${shown.indexOf(replyTo) + 1}`]),
-      ...(isBlocked ? ['(waits for a lock)'] : []),
-      ...(result === undefined ? [] : [`→ ${clip(result, maxTextWidth)}`]),
-      ...(location === undefined ? [] : [` at ${location}`]),
-    ]
-    return visible(`${String(i + 1).padStart(4)}  ${call.padEnd(width)}  ${parts.join(' ')}`)
-  })
+  const steps = listSteps(log)
+  return steps.map((entry) => formatStep(entry, steps, maxWidths.whole))
+}
+
+/**
+ * Like `formatSchedule`, but reduces a long schedule to the steps that are most likely to explain the race.
+ * @param differing the names of the data that differs from the serial orders, such as `table users`
+ */
+export function formatBriefSchedule(log: readonly RaceLogEntry[], differing: readonly string[]): string[] {
+  const whole = formatSchedule(log)
+  if (whole.length <= maxBrief.lines && whole.join().length <= maxBrief.characters) return whole
+  const steps = listSteps(log)
+  const subjects = differing.map((name) => name.replace(/^\S+ (\w+\.)?/, '').toLowerCase())
+  const scores = new Map(steps.map((entry) => [entry, scoreStep(entry, steps, subjects)]))
+  const ranked = sortBy(steps, (entry) => -(scores.get(entry) as number))
+  const relevant = steps.length <= maxBrief.lines ? steps : ranked.filter((entry) => (scores.get(entry) as number) > 0)
+  const shown = new Set((relevant.length > 0 ? relevant : steps).slice(0, maxBrief.lines))
+  const lines = steps.flatMap((entry) =>
+    shown.has(entry) ? [formatStep({ ...entry, text: omitColumns(entry.text) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
+  )
+  const omitted = steps.length - shown.size
+  return omitted === 0 ? lines : [...lines, `      and ${plural(omitted, 'other step')}; the option html saves all of them`]
+}
+
+/** A start is worth a line only if something else happens before the call's first operation. */
+function listSteps(log: readonly RaceLogEntry[]): RaceLogEntry[] {
+  return log.filter(({ text, call }, i) => text !== 'starts' || log[i + 1]?.call !== call)
+}
+
+function formatStep(
+  entry: RaceLogEntry,
+  steps: readonly RaceLogEntry[],
+  widths: Readonly<Record<'text' | 'result', number>>,
+  index: number = steps.indexOf(entry),
+): string {
+  const { call, text, result, isBlocked, location, replyTo } = entry
+  const parts = [
+    clip(text, widths.text),
+    ...(replyTo === undefined ? [] : [`to step ${steps.indexOf(replyTo) + 1}`]),
+    ...(isBlocked ? ['(waits for a lock)'] : []),
+    ...(result === undefined ? [] : [`→ ${clip(result, widths.result)}`]),
+    ...(location === undefined ? [] : [` at ${location}`]),
+  ]
+  const width = Math.max(...steps.map((step) => step.call.length))
+  return visible(`${String(index + 1).padStart(4)}  ${call.padEnd(width)}  ${parts.join(' ')}`)
+}
+
+/** Ranks faults, errors and waits first, then writes and reads of the differing data, and then other conflicts between calls. */
+function scoreStep(entry: RaceLogEntry, steps: readonly RaceLogEntry[], subjects: readonly string[]): number {
+  const { call, footprint, result = '', isBlocked, replyTo } = entry
+  const text = omitColumns(entry.text).toLowerCase()
+  const isFault = /^(crashes|loses)\b| expires early\b/.test(text) || steps.some((one) => one.replyTo === entry && /^loses/.test(one.text))
+  if (isFault || isBlocked || result.startsWith('error: ')) return 10
+  if (text === 'starts' || replyTo !== undefined) return 0
+  const words = new Set(text.split(/[^\w$]+/))
+  const isOnSubject = subjects.some((subject) => (/^\w+$/.test(subject) ? words.has(subject) : text.includes(subject)))
+  const isConflict = steps.some((other) => other.call !== call && footprint && other.footprint && conflicts(footprint, other.footprint))
+  const isRepeated = steps.find((other) => other.call === call && other.text === entry.text && other.result === entry.result) !== entry
+  const isWrite = !/^(select|find|get|begin|start)\b/.test(text)
+  return isOnSubject || isConflict ? (isOnSubject ? 5 : 1) + Number(isWrite) * 2 + Number(isConflict) - Number(isRepeated) : 0
+}
+
+/** The columns that an ORM lists would push the table and the condition off the line. */
+function omitColumns(text: string): string {
+  return text.replace(/\b(select(?: distinct)?) (?:(?!\bfrom\b).){60,}(?= from\b)/gi, '$1 …').replace(/ returning .{60,}$/i, ' returning …')
 }

@@ -1,6 +1,8 @@
 /** The options and the result of `checkRaces`. */
+import { isRegExp } from 'node:util/types'
 import { badOption } from '../core/errors.ts'
 import { type OptionNames, requireLimit, requireOptions } from '../core/options.ts'
+import { faultKinds, type RaceFaults } from './scheduler/faults.ts'
 import { replayPattern } from './search/replay-string.ts'
 
 export type RaceCalls<App> = Readonly<Record<string, (app: App) => unknown>>
@@ -14,12 +16,22 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
   /** The calls that run concurrently, by name. */
   readonly calls: Calls & RaceCalls<App>
   /**
-   * Throws, or returns `false`, if the outcome of a schedule is wrong. By default, the results and the stored data must equal those of
-   * some serial order. An error that no serial order throws is a race, unless `check` reads that call's result.
+   * Throws, or returns `false`, if the outcome of a schedule is wrong. By default, the results, the stored data and the outgoing effects
+   * must equal those of some serial order. An error that no serial order throws is a race, unless `check` reads that call's result.
    */
   readonly check?: (app: App, results: RaceResults<Calls>) => unknown
   /** Returns the data to compare with the serial orders, in place of all tables and keys. */
   readonly observe?: (app: App) => unknown
+  /** Matches the outgoing requests that may be repeated or left out, by method and path, as in `/^POST \/search/`. */
+  readonly harmless?: RegExp
+  /** The faults to inject. After the retry and `recover`, the data and effects must equal those of a serial order without faults. */
+  readonly faults?: RaceFaults
+  /** With `false`, a call that a fault has broken is not retried, and must have happened entirely or not at all. */
+  readonly retry?: boolean
+  /** Runs after a crash, to discard the state in memory. If it returns an application, the retry and `recover` get that one. */
+  readonly restart?: (app: App) => unknown
+  /** Runs after the calls of every schedule, without faults, to finish pending work as an outbox relay does. */
+  readonly recover?: (app: App) => unknown
   /** Releases what `setup` created. It runs after every schedule. */
   readonly teardown?: (app: App) => unknown
   /**
@@ -29,7 +41,7 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
   readonly signal?: AbortSignal | undefined
   /** Runs only the schedule that this string, the `replay` of a `RaceError`, describes. */
   readonly replay?: string
-  /** The maximum number of schedules; 1,000 by default. */
+  /** The maximum number of schedules. By default 1,000, of which late replies from servers get about 200. */
   readonly schedules?: number
   /** Also stops the search after this many milliseconds of real time. The result then depends on the machine's speed. */
   readonly timeMs?: number
@@ -50,8 +62,13 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
 export interface RaceSearchResult {
   /** The number of concurrent schedules that were run. */
   readonly schedules: number
-  /** Whether they cover every schedule within `latency` and `maxPause`. It is false if I/O was uncontrolled or a timeout never fired. */
+  /** Whether they cover every schedule within `latency` and `maxPause`. It is false if anything was uncontrolled, unseen or never ran. */
   readonly exhausted: boolean
+  /**
+   * The first part of a search whose calls use servers: the orders of their operations, with prompt replies. If these are exhausted, a race
+   * can remain only through memory that the calls share. The other schedules also delay replies.
+   */
+  readonly serverOrders?: { readonly schedules: number; readonly exhausted: boolean }
   /** The I/O whose order was not varied, such as `a socket to 127.0.0.1:27017`. */
   readonly uncontrolled: readonly string[]
   /** The assumptions and omissions of the search, as sentences. */
@@ -59,6 +76,9 @@ export interface RaceSearchResult {
 }
 
 export type AnyRaceOptions = RaceOptions<unknown, RaceCalls<unknown>>
+
+/** The name under which `recover` runs as a call. */
+export const recoveryName = 'recover'
 
 /** The serial oracle runs every order of the calls, and a replay string has one letter per call. */
 const maxCalls = { withoutCheck: 5, withCheck: 26 }
@@ -68,6 +88,11 @@ const optionNames: OptionNames<AnyRaceOptions> = {
   calls: true,
   check: true,
   observe: true,
+  harmless: true,
+  faults: true,
+  retry: true,
+  restart: true,
+  recover: true,
   teardown: true,
   signal: true,
   replay: true,
@@ -89,20 +114,25 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
   requireOptions('checkRaces', options ?? {}, optionNames, badOption)
   const { setup, calls, check, observe, replay, schedules = 1 } = options ?? {}
   if (typeof setup !== 'function') fail('setup must be a function that resets all state and returns the application')
-  for (const name of ['check', 'observe', 'teardown'] as const)
+  for (const name of ['check', 'observe', 'restart', 'recover', 'teardown'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function') fail(`${name} must be a function`)
   if (options.signal !== undefined && typeof options.signal?.throwIfAborted !== 'function')
     fail("signal must be an AbortSignal, as in test('name', ({ signal }) => checkRaces({ signal, ... }))")
   const entries = Object.entries(calls ?? {})
   if (entries.length === 0) fail('calls is empty; name the functions that run concurrently, as in { a: (app) => app.sell(), b: ... }')
   for (const [name, call] of entries) if (typeof call !== 'function') fail(`calls.${name} must be a function, as in (app) => app.sell()`)
-  const limit = check === undefined ? maxCalls.withoutCheck : maxCalls.withCheck
+  const limit = check === undefined ? maxCalls.withoutCheck : maxCalls.withCheck - Number(options.recover !== undefined)
   if (entries.length > limit)
     fail(
       `${entries.length} calls are more than the ${limit} that are supported ${check ? 'with' : 'without'} check; most races need two or three`,
     )
   if (check !== undefined && observe !== undefined)
     fail('observe is for the comparison with serial orders, which check replaces; remove one')
+  if (options.harmless !== undefined && (!isRegExp(options.harmless) || check !== undefined))
+    fail('harmless must be a regular expression, as in /^POST \\/search/, and is for the comparison that check replaces')
+  if (options.recover !== undefined && Object.hasOwn(calls, recoveryName))
+    fail(`calls.${recoveryName} has the name of an option; rename it`)
+  validateFaults(options, fail)
   if (replay !== undefined && (typeof replay !== 'string' || replay === '' || !replayPattern.test(replay)))
     fail(`${JSON.stringify(replay)} is not a replay string; copy it from the report, as in replay: 'aabba'`)
   if (replay !== undefined && options.requireExhaustive)
@@ -116,6 +146,16 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
   requireLimit('timeMs', options.timeMs, { name: 'seconds', value: options.seconds, unit: 1000 }, fail)
   if (options.html !== undefined && (typeof options.html !== 'string' || options.html === ''))
     fail("html must be the path of a file, as in html: 'race.html'")
-  for (const name of ['requireExhaustive', 'separate'] as const)
+  for (const name of ['requireExhaustive', 'separate', 'retry'] as const)
     if (typeof (options[name] ?? false) !== 'boolean') fail(`${name} must be true or false`)
+}
+
+function validateFaults({ faults = {}, restart, retry }: AnyRaceOptions, fail: (problem: string) => never): void {
+  if (typeof faults !== 'object' || faults === null || Array.isArray(faults)) fail('faults must be an object, as in { crash: true }')
+  requireOptions('checkRaces: faults', faults, { crash: true, lostReply: true, duplicate: true, replicaLag: true }, badOption)
+  for (const kind of faultKinds)
+    if (typeof (faults[kind] ?? false) !== 'boolean' && !isRegExp(faults[kind]))
+      fail(`faults.${kind} must be true, false or a regular expression`)
+  if (restart !== undefined && !faults.crash) fail('restart runs after a crash; add faults: { crash: true }')
+  if (retry !== undefined && !faults.crash && !faults.lostReply) fail('retry applies after a crash or a lost reply; add one to faults')
 }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import { checkRaces, controlled } from '../api/races.ts'
+import { raceOf } from './testing/outcomes.ts'
 
 function createApp() {
   let stock = 10
@@ -53,6 +54,25 @@ describe('the report of a race', () => {
       await expect(failOnOverlap(text)).rejects.toThrow(/^Race: a database deadlock aborts (first|second)/)
     },
   )
+})
+
+describe('the report of a large application', () => {
+  it('fits on a screen, with the differing column and the steps on its table', async () => {
+    const columns = Array.from({ length: 40 }, (_, i) => `column_${i}`)
+    const setup = () => new Set([1, 2].map((id) => ({ id, ...Object.fromEntries(columns.map((name) => [name, name])), stock: 10 })))
+    const query = controlled(async (_sql: string) => {}, 'query')
+    const sell = async ([row]: ReturnType<typeof setup>) => {
+      for (let i = 0; i < 15; i++) await query(`select ${columns.slice(0, 15)} from settings_${i}`)
+      const { stock } = row as { stock: number }
+      await query('update observed')
+      Object.assign(row as object, { stock: stock - 1 })
+    }
+    const { message } = await raceOf(checkRaces({ setup, calls: { first: sell, second: sell }, observe: (rows) => rows }))
+    expect(message).toContain('this schedule: observed = [ { id: 1, stock: 9 } ] and 1 equal row')
+    expect(message.match(/update observed/g)).toHaveLength(2)
+    expect(message).toMatch(/select … from settings.*other steps; the option html/s)
+    expect(message.length).toBeLessThan(4000)
+  })
 })
 
 describe('the option html', () => {

@@ -1,15 +1,21 @@
 /** The error for a race, and its text. */
 import { match } from 'ts-pattern'
+import { sortBy } from '../core/collections.ts'
 import { thrownText } from '../core/errors.ts'
-import { visible } from '../core/text/text.ts'
-import { formatSchedule } from './format-schedule.ts'
+import { plural } from '../core/text/quantities.ts'
+import { clip, visible } from '../core/text/text.ts'
+import { formatBriefSchedule } from './format-schedule.ts'
+import { isEffectName } from './oracle/effects.ts'
 import { formatDifference } from './oracle/format-outcome.ts'
 import { errorOf, type RaceOutcome } from './oracle/outcome.ts'
+import type { OutcomeDifference } from './oracle/outcome-pattern.ts'
 import type { RaceProblem, SerialOutcome } from './oracle/serial-oracle.ts'
+import type { FaultKind } from './scheduler/faults.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
 
 export interface RaceReport {
   readonly problem: RaceProblem
+  readonly fault: FaultKind | undefined
   readonly log: readonly RaceLogEntry[]
   readonly outcome: RaceOutcome
   readonly serial: readonly SerialOutcome[]
@@ -42,6 +48,15 @@ export interface RaceSummary {
 }
 
 const maxSerialLines = 6
+/** Outcomes with more characters are compared with one serial order, in this many parts of this width. */
+const maxBrief = { characters: 1200, parts: 6, width: 240 }
+
+const faultPhrases: Readonly<Record<FaultKind, string>> = {
+  crash: 'after a crash',
+  lostReply: 'after a lost reply',
+  duplicate: 'after a duplicate call',
+  replicaLag: 'with a lagging replica',
+}
 
 export function summarizeRace(report: RaceReport): RaceSummary {
   const { problem, log } = report
@@ -55,6 +70,7 @@ export function summarizeRace(report: RaceReport): RaceSummary {
     .with({ kind: 'check' }, ({ message }) => `check failed: ${message}`)
     .with({ kind: 'outcome' }, () => 'no serial order has this outcome')
     .exhaustive()
+  const outcomes = problem.kind === 'stuck' ? [] : formatOutcomes(report)
   const remedies = [
     ...(victim === undefined
       ? []
@@ -62,35 +78,53 @@ export function summarizeRace(report: RaceReport): RaceSummary {
     ...(problem.kind === 'outcome'
       ? ['If this outcome is acceptable, give check to state what must hold, or observe to compare less.']
       : []),
+    ...(problem.kind === 'outcome' && outcomes.some((line) => /[:,] effect /.test(line))
+      ? ['If a request may be repeated, send an Idempotency-Key header, or match it with the option harmless.']
+      : []),
     ...(problem.kind === 'threw' && victim === undefined
       ? [`If this error is acceptable, give a check that reads the result of ${problem.call}.`]
       : []),
   ]
-  return {
-    headline: victim === undefined ? headline : `a database deadlock aborts ${victim}, and ${headline}`,
-    outcomes: problem.kind === 'stuck' ? [] : formatOutcomes(report),
-    notes: [...remedies, ...report.notes],
-  }
+  const fault = report.fault === undefined ? '' : `${faultPhrases[report.fault]}, `
+  const deadlock = victim === undefined ? '' : `a database deadlock aborts ${victim}, and `
+  return { headline: fault + deadlock + headline, outcomes, notes: [...remedies, ...report.notes] }
 }
 
 function formatReport(report: RaceReport): string {
   const { headline, outcomes, notes } = summarizeRace(report)
+  const isLong = outcomes.join().length > maxBrief.characters
+  // The differences from the most similar order are the fewest that explain the race.
+  const closest = sortBy(report.serial, ({ pattern }) => countDifferences(pattern.compare(report.outcome))).slice(0, 1)
+  const patterns = closest.map(({ pattern }) => pattern)
   return [
     `Race: ${headline}`,
-    ...outcomes.map((line) => `  ${line}`),
+    ...(isLong ? formatOutcomes({ ...report, serial: closest }, true) : outcomes).map((line) => `  ${line}`),
     '',
-    ...formatSchedule(report.log),
+    ...formatBriefSchedule(report.log, formatDifference(report.outcome, patterns).names),
     '',
     `replay: '${report.replay}'`,
-    ...notes.map((note) => `note: ${note}`),
+    ...notes.map((note) => `note: ${clip(note, maxBrief.width)}`),
   ].join('\n')
 }
 
-function formatOutcomes({ outcome, serial }: RaceReport): string[] {
+/** Damaged data outweighs any number of results. */
+function countDifferences({ results, actualState, expectedState }: OutcomeDifference): number {
+  return 100 * (actualState.length + expectedState.length) + results.length
+}
+
+/** @param isBrief whether each part gets a line of its own, with data and effects first */
+function formatOutcomes({ outcome, serial }: RaceReport, isBrief = false): string[] {
   const patterns = serial.map(({ pattern }) => pattern)
-  const { actual, expected } = formatDifference(outcome, patterns)
-  if (actual === '') return []
-  const lines = serial.map(({ order }, i) => `${order.join(', then ')}: ${expected[i]}`)
-  const omitted = lines.length > maxSerialLines ? [`and ${lines.length - maxSerialLines} more orders`] : []
-  return [`this schedule: ${actual}`, ...lines.slice(0, maxSerialLines), ...omitted].map(visible)
+  const { actual, expected, names } = formatDifference(outcome, patterns)
+  if (actual.length === 0) return []
+  const format = (title: string, parts: readonly string[]): string[] => {
+    if (!isBrief) return [`${title}: ${parts.join(', ')}`]
+    const rank = (part: string): number => (isEffectName(part) ? 0 : names.some((name) => part.startsWith(name)) ? 1 : 2)
+    const lines = sortBy(parts, rank).map((part) => `  ${clip(part, maxBrief.width)}`)
+    const omitted = lines.length > maxBrief.parts ? [`  and ${plural(lines.length - maxBrief.parts, 'more difference')}`] : []
+    return [`${title}:`, ...lines.slice(0, maxBrief.parts), ...omitted]
+  }
+  const lines = serial.slice(0, maxSerialLines).flatMap(({ order }, i) => format(order.join(', then '), expected[i] ?? []))
+  const omitted = serial.length > maxSerialLines ? [`and ${serial.length - maxSerialLines} more orders`] : []
+  return [...format('this schedule', actual), ...lines, ...omitted].map(visible)
 }

@@ -48,6 +48,8 @@ export interface ProgramAttempt extends ProgramRun {
   /** The errors that ended the run. */
   readonly failures: readonly unknown[]
   readonly log: readonly RaceLogEntry[]
+  /** Whether any step did more than start an operation. */
+  readonly hasSchedulingPoint: boolean
 }
 
 type SystemFactory = (schedule: ClientSchedule) => object
@@ -127,7 +129,14 @@ export async function attemptProgram(
   } finally {
     run.end()
     // Teardown may settle abandoned operations, which must not change the result of the run.
-    attempt = { history: record.history, steps, failures: [...failures], log: run.log.filter(({ text }) => text !== 'starts') }
+    const log = run.log.filter(({ text }) => text !== 'starts')
+    attempt = {
+      history: record.history,
+      steps,
+      failures: [...failures],
+      log,
+      hasSchedulingPoint: run.trace.some(({ kind }) => kind !== 'start'),
+    }
     if (teardown !== undefined) await dependencies.runUnscheduled(teardown)
   }
   return attempt

@@ -1,4 +1,7 @@
+import { badOption } from '../../core/errors.ts'
+import { requireOptions } from '../../core/options.ts'
 import { formatValue } from '../format-value.ts'
+import { copyValue } from '../oracle/outcome.ts'
 import { currentCall } from '../scheduler/context.ts'
 import { refuseIfFenced } from '../scheduler/fence.ts'
 import { everything } from '../scheduler/footprint.ts'
@@ -8,20 +11,38 @@ import { scheduleOperation } from '../scheduler/operation.ts'
  * Makes an asynchronous function a scheduling point: during a search, other calls can run before it starts and before its caller gets
  * the result. Outside a search, it is called directly. Use it for clients that Counterpoint does not know, and for fakes.
  * @param name the function's name in reports
+ * @param options `effect` marks a function that acts on the outside world, such as one that sends a mail. Its successful calls and their
+ * arguments are then part of the outcome. Calls with an equal `idempotencyKey` count once.
  * @example
- * const charge = controlled(async (cents: number) => payments.push(cents), 'charge')
+ * const charge = controlled(async (cents: number) => payments.push(cents), 'charge', { effect: true })
  */
 export function controlled<This, Args extends unknown[], Result>(
   operation: (this: This, ...args: Args) => Result,
   name: string = operation.name || 'operation',
+  options: { readonly effect?: boolean; readonly idempotencyKey?: (...args: NoInfer<Args>) => string | number | undefined } = {},
 ): (this: This, ...args: Args) => Promise<Awaited<Result>> {
   if (typeof operation !== 'function') throw new TypeError('controlled: expected a function; wrap each method of an object separately')
+  requireOptions('controlled', options, { effect: true, idempotencyKey: true }, badOption)
+  if (options.idempotencyKey !== undefined && (typeof options.idempotencyKey !== 'function' || !options.effect))
+    throw badOption('controlled: idempotencyKey must be a function of the arguments, and needs effect: true')
   return function (this: This, ...args: Args): Promise<Awaited<Result>> {
     const send = async (): Promise<Awaited<Result>> => await operation.apply(this, args)
     const call = currentCall()
     if (call === undefined) return refuseIfFenced() ?? send()
     const text = (): string => `${name}(${args.map(formatValue).join(', ')})`
     const describe = (result: unknown): string => (result === undefined ? '' : formatValue(result))
-    return scheduleOperation(call, { text, describe, send, footprint: () => everything, isInProcess: true })
+    const sendEffect = async (): Promise<Awaited<Result>> => {
+      const sent = { payload: copyValue(args), idempotencyKey: options.idempotencyKey?.(...args)?.toString() }
+      const result = await send()
+      call.run.effects.add({ name, text: name, read: async () => sent })
+      return result
+    }
+    return scheduleOperation(call, {
+      text,
+      describe,
+      send: options.effect ? sendEffect : send,
+      footprint: () => everything,
+      isInProcess: true,
+    })
   }
 }

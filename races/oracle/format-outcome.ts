@@ -1,20 +1,32 @@
 /** Formats the parts in which an outcome differs from serial outcomes. */
+import { sortBy } from '../../core/collections.ts'
 import type { Json } from '../../core/json.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { formatValue } from '../format-value.ts'
+import { isEffectName } from './effects.ts'
 import { elementsOf, errorOf, isJsonObject, type RaceOutcome } from './outcome.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 
-/** A table with more rows than this is reduced to the rows that differ. */
-const maxWholeRows = 5
-const maxValueWidth = 1000
+export interface FormattedDifference {
+  /** The parts of the outcome, such as `sell = 9` and `table stock = [ { quantity: 9 } ]`. */
+  readonly actual: readonly string[]
+  /** The same parts for each pattern. */
+  readonly expected: readonly (readonly string[])[]
+  /** The names of the data and effects that differ. */
+  readonly names: readonly string[]
+}
 
-/** Returns one line for the outcome and one for each pattern, such as `sell = 9, table stock = [ { quantity: 9 } ]`. */
-export function formatDifference(
-  outcome: RaceOutcome,
-  patterns: readonly RaceOutcomePattern[],
-): { readonly actual: string; readonly expected: readonly string[] } {
+/** A table with more rows than this is reduced to the rows that differ, and a longer text to the columns that differ. */
+const maxWhole = { rows: 5, width: 160 }
+const maxValueWidth = 1000
+/** The number of columns that identify a row which differs from another only in generated values. */
+const maxSampleColumns = 4
+
+/** Returns whether the value at a path, such as `table users.id`, is generated. */
+type GeneratedTest = (path: string) => boolean
+
+export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOutcomePattern[]): FormattedDifference {
   const differences = patterns.map((pattern) => pattern.compare(outcome))
   // If only the references differ for some order, any part may be the culprit.
   const showsAll = differences.some(
@@ -22,35 +34,113 @@ export function formatDifference(
   )
   const calls = Object.keys(outcome.results).filter((name) => showsAll || differences.some(({ results }) => results.includes(name)))
   const differing = new Set(differences.flatMap(({ expectedState, actualState }) => [...expectedState, ...actualState]))
-  const isGenerated = (name: string): boolean => patterns.some((pattern) => pattern.isGeneratedName(name))
-  const formatLine = ({ results, state }: RaceOutcome, listDifferingRows: (name: string) => readonly number[]): string => {
-    const names = Object.keys(state).filter((name) => showsAll || differing.has(name))
-    const parts = [
-      ...calls.flatMap((name) => formatResult(name, results[name] ?? null, showsAll)),
-      ...names.map((name) => `${name} = ${formatData(state[name] ?? null, () => listDifferingRows(name))}`),
-    ]
+  const hasGeneratedName = (name: string): boolean => patterns.some((pattern) => pattern.isGeneratedName(name))
+  const isGenerated: GeneratedTest = (path) => !showsAll && patterns.some(({ generated }) => generated.has(path))
+
+  const formatParts = ({ results, state }: RaceOutcome, others: readonly RaceOutcome[], listRows: (name: string) => number[]): string[] => {
+    const formatResult = (name: string): string[] => {
+      const [result = null, ...counterparts] = [results, ...others.map((other) => other.results)].map((all) => all[name] ?? null)
+      const error = errorOf(result)
+      if (error !== undefined) return [`${name} throws "${clip(error, maxValueWidth)}"`]
+      const shown = isShort(result) ? result : abridge(result, counterparts, name, isGenerated)
+      return result === null && showsAll ? [] : [`${name} = ${formatJson(shown)}`]
+    }
+    const formatState = (name: string): string => {
+      const [value = null, ...counterparts] = [state, ...others.map((other) => other.state)].map((all) => all[name] ?? null)
+      if (isEffectName(name)) return `${name} ${formatEffects(value, counterparts, name, isGenerated)}`
+      return `${name} = ${formatData(value, counterparts, name, isGenerated, () => listRows(name))}`
+    }
     // A name with a generated ID occurs in one outcome only, so the others say nothing about it.
-    const unchanged = [...differing].filter((name) => !(name in state) && !isGenerated(name))
-    return [...parts, ...unchanged.map((name) => `${name} unchanged`)].join(', ') || (differing.size > 0 ? 'no such data' : '')
+    const absent = [...differing].filter((name) => !(name in state) && !hasGeneratedName(name))
+    const parts = [
+      ...calls.flatMap(formatResult),
+      ...Object.keys(state).flatMap((name) => (showsAll || differing.has(name) ? [formatState(name)] : [])),
+      ...absent.map((name) => `${name} ${isEffectName(name) ? 'sent 0 times' : 'unchanged'}`),
+    ]
+    return parts.length === 0 && differing.size > 0 ? ['no such data'] : parts
   }
+  const serial = patterns.map((pattern) => pattern.outcome)
   return {
-    actual: formatLine(outcome, (name) => patterns.flatMap((pattern) => pattern.compareRows(name, outcome).actual)),
-    expected: patterns.map((pattern) => formatLine(pattern.outcome, (name) => pattern.compareRows(name, outcome).expected)),
+    actual: formatParts(outcome, serial, (name) => patterns.flatMap((pattern) => pattern.compareRows(name, outcome).actual)),
+    expected: patterns.map((pattern) =>
+      formatParts(pattern.outcome, [outcome], (name) => [...pattern.compareRows(name, outcome).expected]),
+    ),
+    names: [...differing],
   }
 }
 
-function formatResult(name: string, result: Json, omitsNull: boolean): string[] {
-  const error = errorOf(result)
-  if (error !== undefined) return [`${name} throws "${clip(error, maxValueWidth)}"`]
-  return result === null && omitsNull ? [] : [`${name} = ${formatJson(result)}`]
+/** Shows only the fields that differ, and none if the numbers do, because a payload may hold credentials. */
+function formatEffects(value: Json, counterparts: readonly Json[], name: string, isGenerated: GeneratedTest): string {
+  const count = elementsOf(value)?.length ?? 0
+  const alike = counterparts.filter((other) => elementsOf(other)?.length === count)
+  const payloads = alike.length === 0 ? [] : (elementsOf(abridge(value, alike, name, isGenerated, false)) ?? [])
+  return `sent ${plural(count, 'time')}${payloads.length === 0 ? '' : ` with ${formatJson(payloads)}`}`
 }
 
-function formatData(value: Json, listDifferingRows: () => readonly number[]): string {
-  const rows = elementsOf(value) ?? []
-  const shown = new Set(rows.length > maxWholeRows ? listDifferingRows() : rows.keys())
+function formatData(
+  value: Json,
+  counterparts: readonly Json[],
+  name: string,
+  isGenerated: GeneratedTest,
+  listRows: () => number[],
+): string {
+  const rows = elementsOf(value)
+  if (rows === undefined) return formatJson(isShort(value) ? value : abridge(value, counterparts, name, isGenerated))
+  const shown = new Set(rows.length > maxWhole.rows || !isShort(value) ? listRows() : rows.keys())
   // An array whose rows all have counterparts differs in their order.
-  if (shown.size === rows.length || (shown.size === 0 && Array.isArray(value))) return formatJson(value)
-  return `${formatJson(rows.filter((_, i) => shown.has(i)))} and ${plural(rows.length - shown.size, 'equal row')}`
+  if (shown.size === 0 && Array.isArray(value) && rows.length > 0) return formatJson(value)
+  const kept = rows.filter((_, i) => shown.has(i))
+  const tables = counterparts.map((other) => elementsOf(other) ?? [])
+  const text = formatJson(isShort(kept) ? kept : kept.map((row) => abridgeRow(row, tables, name, isGenerated, true)))
+  return shown.size === rows.length ? text : `${text} and ${plural(rows.length - shown.size, 'equal row')}`
+}
+
+/**
+ * Reduces a value to the members and rows in which it differs from any of its counterparts.
+ * @param identifies whether to keep some equal members by which the reader can recognize an object
+ */
+function abridge(value: Json, counterparts: readonly Json[], path: string, isGenerated: GeneratedTest, identifies = true): Json {
+  const rows = elementsOf(value)
+  if (rows !== undefined) {
+    const tables = counterparts.map((other) => elementsOf(other) ?? [])
+    const isNew = (row: Json): boolean =>
+      tables.some((table) => table.every((other) => countDifferences(row, other, path, isGenerated) > 0))
+    const differing = rows.some(isNew) || !identifies ? rows.filter(isNew) : rows
+    return differing.map((row) => abridgeRow(row, tables, path, isGenerated, identifies))
+  }
+  if (!isJsonObject(value)) return value
+  const members = Object.entries(value).map(([name, member]) => {
+    const others = counterparts.map((other) => (isJsonObject(other) ? (other[name] ?? null) : null))
+    const differs = others.some((other) => countDifferences(member, other, `${path}.${name}`, isGenerated) > 0)
+    return { name, differs, shown: differs ? abridge(member, others, `${path}.${name}`, isGenerated, identifies) : member }
+  })
+  const samples = members.some(({ differs }) => differs)
+    ? []
+    : members.filter(({ name }) => !isGenerated(`${path}.${name}`)).slice(0, maxSampleColumns)
+  const kept = members.filter((one) => one.differs || (identifies && (/^_?id$/.test(one.name) || samples.includes(one))))
+  return Object.fromEntries(kept.map(({ name, shown }) => [name, shown]))
+}
+
+/** Compares a row with the most similar one of each table. */
+function abridgeRow(row: Json, tables: readonly (readonly Json[])[], path: string, isGenerated: GeneratedTest, identifies: boolean): Json {
+  const closest = tables.flatMap((table) => sortBy(table, (other) => countDifferences(row, other, path, isGenerated)).slice(0, 1))
+  return abridge(row, closest, path, isGenerated, identifies)
+}
+
+/** Generated values differ only from `null`. */
+function countDifferences(a: Json, b: Json, path: string, isGenerated: GeneratedTest): number {
+  const [rows, otherRows] = [elementsOf(a), elementsOf(b)]
+  if (rows !== undefined && otherRows !== undefined) {
+    const unmatched = rows.filter((row) => otherRows.every((other) => countDifferences(row, other, path, isGenerated) > 0))
+    return unmatched.length + Math.abs(rows.length - otherRows.length)
+  }
+  if (!isJsonObject(a) || !isJsonObject(b)) return Number(a !== b && (a === null || b === null || !isGenerated(path)))
+  const names = [...new Set([...Object.keys(a), ...Object.keys(b)])]
+  return names.reduce((sum, name) => sum + countDifferences(a[name] ?? null, b[name] ?? null, `${path}.${name}`, isGenerated), 0)
+}
+
+function isShort(value: Json): boolean {
+  return formatJson(value).length <= maxWhole.width
 }
 
 function formatJson(value: Json): string {

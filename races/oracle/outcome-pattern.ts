@@ -60,11 +60,13 @@ export class RaceOutcomePattern {
     this.#state = Object.entries(outcome.state).map(([name, value]) => ({ name, ...this.#compileEntry(name, value, state) }))
   }
 
-  matches(actual: RaceOutcome): boolean {
+  /** @param ignores returns whether the result of a call may differ */
+  matches(actual: RaceOutcome, ignores: (call: string) => boolean = () => false): boolean {
     const conditions: MatchConditions = { pairs: [], choices: [] }
     const { expected, entries } = this.#listLiveState(actual)
     const patterns = expected.map(({ entry }) => entry)
-    if (![...this.#results].every(([name, { match }]) => match(actual.results[name] ?? null, actual.clock, conditions))) return false
+    if (![...this.#results].every(([name, { match }]) => ignores(name) || match(actual.results[name] ?? null, actual.clock, conditions)))
+      return false
     if (!matchUnordered(patterns, entries, actual.clock, conditions)) return false
     const verdict = isSatisfiable(conditions)
     this.hasGivenUp ||= verdict === undefined

@@ -10,7 +10,7 @@ import type { Run } from '../scheduler/run.ts'
 export interface RaceOutcome {
   /** By call, its return value, or `{ [thrownKey]: message }`. */
   readonly results: Readonly<Record<string, Json>>
-  /** The stored data, by names such as `table users`. Unchanged data has no entry. */
+  /** The stored data and the effects, by names such as `table users`. Unchanged data has no entry. */
   readonly state: Readonly<Record<string, Json>>
   readonly clock: RunClock
 }
@@ -50,6 +50,11 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }
 }
 
+/** Copies a value that the application may change before the run ends. */
+export function copyValue(value: unknown): Json {
+  return new ValueCopier().copy(value)
+}
+
 /** Returns the message if a result stands for an error. */
 export function errorOf(result: Json | undefined): string | undefined {
   return isJsonObject(result) ? (result[thrownKey] as string | undefined) : undefined
@@ -67,7 +72,7 @@ export function elementsOf(value: Json | undefined): readonly Json[] | undefined
 
 function describeError(thrown: unknown): string {
   const isPlain = typeof thrown === 'object' && thrown !== null && !(thrown instanceof Error)
-  return isPlain ? JSON.stringify(new ValueCopier().copy(thrown)) : thrownText(thrown)
+  return isPlain ? JSON.stringify(copyValue(thrown)) : thrownText(thrown)
 }
 
 /** Returns the values of the getters of an object's class, except for those that throw. */

@@ -1,6 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { checkRaces, controlled, RaceError } from '../../api/races.ts'
+import { raceOf } from '../testing/outcomes.ts'
 
 const pause = controlled(async () => {}, 'pause')
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
@@ -180,4 +181,63 @@ describe('the serial oracle', () => {
     await expect(search).rejects.toThrow(/this schedule: observed = \[ \{ id: '.{36}', n: 42, count: 1 \} \] and 49 equal rows\n/)
     await expect(search).rejects.toThrow('If this outcome is acceptable, give check')
   })
+})
+
+describe('refusals', () => {
+  /** Two calls pay one bill. The loser gets `busy` if they overlap, and otherwise `paid`. */
+  const payTwice = (busy: () => unknown, paid: () => unknown = () => fail('already paid')) => {
+    const pay = async (bill: { status: string }) => {
+      if (bill.status !== 'open') return bill.status === 'busy' ? busy() : paid()
+      bill.status = 'busy'
+      await pause()
+      bill.status = 'paid'
+      return 'ok'
+    }
+    return checkRaces({ setup: () => ({ status: 'open' }), calls: { first: pay, second: pay } })
+  }
+
+  it.each<[string, () => unknown]>([
+    ['an error', () => fail('in use')],
+    ['a 4xx response', () => new Response('in use', { status: 409 })],
+    ['an object', () => ({ ok: false })],
+  ])('notes other wording in %s', async (_, busy) => {
+    expect(await payTwice(busy)).toMatchObject({ exhausted: true, notes: expect.arrayContaining([expect.stringContaining('other words')]) })
+  })
+
+  it.each<[string, () => unknown, (() => unknown)?]>([
+    ['a 5xx response', () => new Response('', { status: 500 })],
+    ['an error with a 5xx status', () => Promise.reject(Object.assign(new Error('failed'), { statusCode: 503 }))],
+    ['a TypeError', () => (null as never as () => void)()],
+    ['a success', () => 'ok'],
+    ['a refusal where the serial orders succeed', () => fail('in use'), () => 'ok'],
+  ])('reports %s as a race', async (_, busy, paid) => {
+    expect((await raceOf(payTwice(busy, paid))).message).toContain('Race:')
+  })
+})
+
+it('reports damaged data in preference to an earlier difference in results', async () => {
+  const increment = async (store: { count: number; active: number }) => {
+    const isAlone = ++store.active === 1
+    await pause()
+    const next = store.count + 1
+    await pause()
+    store.count = next
+    store.active--
+    return isAlone
+  }
+  const options = { setup: () => ({ count: 0, active: 0 }), calls: { first: increment, second: increment } }
+  expect((await raceOf(checkRaces({ ...options, observe: ({ count }) => count }))).message).toContain('observed = 1')
+})
+
+it('counts the calls of a function that is marked as an effect, and equal keys once', async () => {
+  const search = (idempotencyKey?: (to: string) => string) => {
+    const mail = controlled(async (_to: string) => {}, 'mail', { effect: true, ...(idempotencyKey && { idempotencyKey }) })
+    const remind = async (store: { isSent: boolean }) => {
+      if (!store.isSent) await mail('ann')
+      store.isSent = true
+    }
+    return checkRaces({ setup: () => ({ isSent: false }), calls: { first: remind, second: remind } })
+  }
+  expect((await raceOf(search())).message).toContain('effect mail sent 2 times')
+  expect((await search((to) => to)).exhausted).toBe(true)
 })

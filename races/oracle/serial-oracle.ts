@@ -10,9 +10,11 @@ import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { realDateNow, realTimers } from '../scheduler/real-time.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import { dropPayloads, isEffectName } from './effects.ts'
 import { formatDifference } from './format-outcome.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
+import { isFailure, isRejection } from './refusal.ts'
 import { containsWholeSeconds, listIntegers } from './text-pattern.ts'
 
 export interface SerialOutcome {
@@ -23,6 +25,7 @@ export interface SerialOutcome {
 
 /** The runs of one serial order with the same expiries. */
 interface SerialSamples {
+  /** It lacks a call if a fault may leave that call undone. */
   readonly order: readonly string[]
   readonly hasExpiry: boolean
   readonly outcomes: RaceOutcome[]
@@ -37,12 +40,13 @@ interface SerialRun {
   readonly ttls: readonly number[]
 }
 
-/** The reason why a schedule is a race. */
-export type RaceProblem =
+/** The reason why a schedule is a race. It is minor if only results differ, while the data is right. */
+export type RaceProblem = { readonly isMinor?: boolean } & (
   | { readonly kind: 'stuck'; readonly calls: readonly string[] }
   | { readonly kind: 'threw'; readonly call: string; readonly cause: unknown }
   | { readonly kind: 'check'; readonly message: string; readonly cause: unknown }
   | { readonly kind: 'outcome' }
+)
 
 /** With `check`, serial runs only show which errors are normal, so a sample of the orders is enough. */
 const maxOrdersWithCheck = 24
@@ -56,6 +60,10 @@ export class SerialOracle {
   readonly #options: AnyRaceOptions
   readonly #executor: RaceExecutor
   readonly #samples: Map<string, SerialSamples> = new Map()
+  /** The effects and files whose contents differ between runs of one serial order, so that only their number can be compared. */
+  readonly #counted: Set<string> = new Set()
+  /** The calls that a schedule has refused in other words than the serial orders do. */
+  readonly #reworded: Set<string> = new Set()
   #hasWaitedForSecond = false
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor) {
@@ -66,7 +74,7 @@ export class SerialOracle {
   /** The latest outcome of each order in which no key expires. */
   get serialOutcomes(): SerialOutcome[] {
     return [...this.#samples.values()].flatMap(({ order, hasExpiry, patterns }) =>
-      hasExpiry ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
+      hasExpiry || this.#findOmitted(order) !== undefined ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
     )
   }
 
@@ -75,6 +83,7 @@ export class SerialOracle {
     const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
     return [
       ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
+      ...[...this.#reworded].map((name) => `Some schedules refuse ${name} in other words than the serial orders do.`),
       ...(patterns.some(({ hasGivenUp }) => hasGivenUp) ? ['Too many rows are alike to compare the references between them.'] : []),
       ...(Number.isFinite(this.expiryLimitMs)
         ? [
@@ -89,39 +98,50 @@ export class SerialOracle {
    * @throws Error if the test fails without concurrency, or checks nothing
    */
   async runSerialOrders(): Promise<void> {
-    const { calls, check } = this.#options
+    const { calls, check, faults, retry } = this.#options
     const names = Object.keys(calls)
+    const countedBefore = this.#counted.size
     let [count, haveAllThrown] = [0, true]
     for (const order of permutations(names)) {
       if (check !== undefined && count++ === maxOrdersWithCheck) break
       const plain = await this.#runInOrder(order, [])
       const { stuck, checkFailure, run } = plain.execution
+      const recovery = run.calls[names.length]?.outcome
+      if (recovery?.isError) throw recovery.value
       const failure = stuck.length > 0 ? `${stuck.join(' and ')} did not finish` : checkFailure?.message
       if (failure !== undefined)
         throw new Error(`checkRaces: the test fails without concurrency (${order.join(', then ')}): ${failure}`, {
           cause: checkFailure?.cause,
         })
-      haveAllThrown &&= run.calls.every(({ outcome }) => outcome?.isError)
+      haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
       await this.#learn(order, [], plain.execution.outcome)
       await this.#runWithExpiries(order, plain.ttls)
+    }
+    for (const omitted of retry === false && check === undefined ? names : [])
+      for (const order of permutations(names.filter((name) => name !== omitted)))
+        await this.#learn(order, [], (await this.#runInOrder(order, [])).execution.outcome)
+    if (this.#counted.size > countedBefore) {
+      this.#samples.clear()
+      return this.runSerialOrders()
     }
     const outcomes = this.#listPatterns().map(({ outcome }) => outcome)
     const [first = ''] = names
     if (haveAllThrown)
       throw new Error(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
-    const isEmpty = ({ results, state }: RaceOutcome): boolean =>
-      Object.values(results).every((value) => value === null) &&
-      Object.keys(state).every((name) => name === 'observed' && state[name] === null)
-    if (check === undefined && outcomes.every(isEmpty))
+    if (check !== undefined || outcomes.some(hasState)) return
+    if (outcomes.every(({ results }) => Object.values(results).every((value) => value === null)))
       throw new Error('checkRaces: nothing was checked, because the calls return and store nothing; give check or observe')
+    if (faults?.crash || faults?.lostReply || faults?.duplicate)
+      throw new Error('checkRaces: the faults were not checked, because the calls have no stored data or effects; give check or observe')
   }
 
   /**
    * Returns why a schedule is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
    * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
    */
-  async findProblem(execution: RaceExecution): Promise<RaceProblem | null> {
+  async findProblem(execution: RaceExecution, ignoresMinor = false): Promise<RaceProblem | null> {
     const problem = this.#compare(execution)
+    if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
     const { results, state, clock } = execution.outcome
     if (!this.#hasWaitedForSecond && clock.virtualMs > 0 && containsWholeSeconds(JSON.stringify([results, state]))) {
@@ -129,26 +149,64 @@ export class SerialOracle {
       await waitForNext(1000)
     }
     await this.runSerialOrders()
-    return this.#compare(execution)
+    const confirmed = this.#compare(execution)
+    return confirmed?.isMinor && ignoresMinor ? null : confirmed
   }
 
-  #compare({ run, stuck, checkFailure, inspected, outcome }: RaceExecution): RaceProblem | null {
+  /** Returns the part of an outcome that is compared. */
+  restrict(outcome: RaceOutcome): RaceOutcome {
+    return dropPayloads(outcome, this.#counted)
+  }
+
+  #compare(execution: RaceExecution): RaceProblem | null {
+    const { run, stuck, checkFailure, inspected } = execution
     if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
+    const outcome = this.restrict(execution.outcome)
+    for (const name of this.#counted) run.unseen.add(`the content of ${name}, which varies between serial runs`)
+    const { results, clock } = outcome
+    const hasCheck = this.#options.check !== undefined
+    // These faults perform part of a call twice, so no order of single calls need explain the results.
+    const broken = run.fault?.kind === 'replicaLag' ? undefined : run.fault?.call.name
+    const undone = this.#options.retry === false && run.fault?.kind !== 'duplicate' ? broken : undefined
     // Otherwise a lost update of a counter would pass for the expiry of its key.
-    const patterns = this.#listPatterns(run.hasExpiredKey)
-    const isSerialResult = (name: string): boolean =>
-      patterns.some((pattern) => pattern.hasResult(outcome.results[name] ?? null, outcome.clock))
-    const unexpected = run.calls.filter(({ name, outcome: result }) => result?.isError && !isSerialResult(name))
+    const patterns = this.#listPatterns(run.hasExpiredKey, undone)
+    const failed = run.calls.flatMap(({ name, index, outcome: result }) =>
+      isFailure(result?.value, results[name], run.serverErrors) || (result?.isError && index === Object.keys(this.#options.calls).length)
+        ? [name]
+        : [],
+    )
+    const mayDiffer = (name: string, { outcome: serial }: RaceOutcomePattern): boolean =>
+      name === undone ||
+      (!failed.includes(name) && (broken !== undefined || (isRejection(results[name]) && isRejection(serial.results[name]))))
+    const noteWording = (name: string): void => {
+      if (broken === undefined && !patterns.some((pattern) => pattern.hasResult(results[name] ?? null, clock))) this.#reworded.add(name)
+    }
+    if (!hasCheck && patterns.some((pattern) => pattern.matches(outcome, (name) => mayDiffer(name, pattern)))) {
+      for (const name of Object.keys(results)) if (isRejection(results[name])) noteWording(name)
+      return null
+    }
+
+    const errors = run.calls.filter(({ outcome: result }) => result?.isError)
+    const unexpected = errors.filter(
+      ({ name }) => !patterns.some((pattern) => mayDiffer(name, pattern) || pattern.hasResult(results[name] ?? null, clock)),
+    )
+    const isMinor = hasCheck
+      ? checkFailure === null
+      : patterns.some((pattern) => hasState(pattern.outcome) && pattern.matches(outcome, () => true))
     // An unexpected error usually explains a failed check too.
     const thrown = checkFailure === null ? unexpected.find(({ name }) => !inspected.has(name)) : unexpected[0]
-    if (thrown !== undefined) return { kind: 'threw', call: thrown.name, cause: thrown.outcome?.value }
+    if (thrown !== undefined) return { kind: 'threw', call: thrown.name, cause: thrown.outcome?.value, isMinor }
     if (checkFailure !== null) return { kind: 'check', ...checkFailure }
-    if (this.#options.check !== undefined) return null
-    return patterns.some((pattern) => pattern.matches(outcome)) ? null : { kind: 'outcome' }
+    if (!hasCheck) return { kind: 'outcome', isMinor }
+    for (const { name } of errors) if (!inspected.has(name)) noteWording(name)
+    return null
   }
 
-  #listPatterns(includesExpiries = true): RaceOutcomePattern[] {
-    return [...this.#samples.values()].flatMap(({ patterns, hasExpiry }) => (hasExpiry && !includesExpiries ? [] : patterns))
+  /** @param undone a call that may also be missing from the order */
+  #listPatterns(includesExpiries = true, undone?: string): RaceOutcomePattern[] {
+    return [...this.#samples.values()].flatMap(({ order, patterns, hasExpiry }) =>
+      (hasExpiry && !includesExpiries) || (this.#findOmitted(order) ?? undone) !== undone ? [] : patterns,
+    )
   }
 
   /**
@@ -184,9 +242,15 @@ export class SerialOracle {
       // A run that skips no IDs shows which numbers are computed from them.
       if (repeated.clock.idRanges?.size && addSample((await this.#runInOrder(order, answers)).execution.outcome).matches(previous)) return
       if (repetition === maxRepetitions) {
+        const { expectedState, actualState } = pattern.compare(previous)
+        const differing = [...expectedState, ...actualState]
+        const candidates = differing.length > 0 ? differing : Object.keys(previous.state)
+        const varying = candidates.filter((name) => (isEffectName(name) || name.startsWith('file ')) && !this.#counted.has(name))
+        for (const name of varying) this.#counted.add(name)
+        if (varying.length > 0) return
         const { actual, expected } = formatDifference(previous, [pattern])
         throw new Error(
-          `checkRaces: two runs of one serial order differ (first ${actual}; then ${expected[0]}); make setup reset all state, or give check or observe`,
+          `checkRaces: two runs of one serial order differ (first ${actual.join(', ')}; then ${expected[0]?.join(', ')}); make setup reset all state, or give check or observe`,
         )
       }
       previous = repeated
@@ -220,7 +284,12 @@ export class SerialOracle {
       choose: (steps) => chooseSerially(steps, positions),
       decide: (question) => question.kind !== 'fault' && !question.isWithinCall && answers[ttls.push(question.ttlMs) - 1] === true,
     }
-    return { execution: await this.#executor.execute(strategy, { avoidedIds, isSerial: true }), ttls }
+    const execution = await this.#executor.execute(strategy, { avoidedIds, isSerial: true, omitted: this.#findOmitted(order) })
+    return { execution: { ...execution, outcome: this.restrict(execution.outcome) }, ttls }
+  }
+
+  #findOmitted(order: readonly string[]): string | undefined {
+    return Object.keys(this.#options.calls).find((name) => !order.includes(name))
   }
 }
 
@@ -231,6 +300,10 @@ export class SerialOracle {
 export function chooseSerially(steps: readonly StepChoice[], positions: readonly number[]): number {
   const ranks = steps.map(({ kind, call }) => (kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0))
   return ranks.indexOf(Math.min(...ranks))
+}
+
+function hasState({ state }: RaceOutcome): boolean {
+  return Object.keys(state).some((name) => name !== 'observed' || state[name] !== null)
 }
 
 /** Waits until the real clock, rounded down to a multiple of `unitMs`, has changed. */

@@ -62,6 +62,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
 
     async function perform(): Promise<void> {
       const text = spec.text()
+      if (call.index >= 0) run.reached.add(isInProcess ? 'other' : 'server')
       if (!spec.isRelease && run.injectFault(call, 'crash', text)) run.record(call, `crashes before ${text}`, location)
       // The operations with which a crashed attempt unwinds are not part of the story.
       const first: RaceLogEntry = call.hasCrashed ? { call: call.name, text } : run.record(call, text, location)

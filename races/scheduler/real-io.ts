@@ -14,6 +14,8 @@ export interface AsyncRequest {
   readonly ondone?: unknown
   readonly oncomplete?: unknown
   readonly promise?: unknown
+  /** Shared by the requests of one `readFile`. */
+  readonly context?: object
   readonly _destroyed?: boolean
   readonly _idleTimeout?: number
   readonly _repeat?: number | null
@@ -25,6 +27,9 @@ const maxAwaitedTimerMs = 1000
 
 /** The sockets whose traffic an adapter schedules and waits for. */
 export const controlledSockets: WeakSet<Socket> = new WeakSet()
+
+/** The requests that an adapter completes itself, and the contexts of those that continue one of its steps. */
+export const controlledRequests: WeakSet<object> = new WeakSet()
 
 /** A call that uses `setImmediate` more often than this within one step is assumed to poll for the effect of another step. */
 const maxImmediatesPerStep = 100
@@ -55,14 +60,14 @@ export function watchRealIo(patches: Patches): void {
       if (context.onRealIo === undefined) run.uncontrolled.add(what)
     }
     // A synchronous file or crypto call creates a request too, but gives it no callback. Closing a `FileHandle` is never synchronous.
-    const hasCallback = (): boolean => Boolean(request.ondone ?? request.oncomplete ?? request.promise)
+    const hasCallback = (): boolean => Boolean(request.ondone ?? request.oncomplete ?? request.promise) && !controlledRequests.has(request)
     if (type === 'Immediate') {
       const isPolling = countImmediate(run) > maxImmediatesPerStep
       hold('setImmediate', () => request._destroyed === false && !(isPolling && run.hasPendingSteps()))
     } else if (type === 'FILEHANDLECLOSEREQ') hold('a file system call', () => true)
     else if (type.startsWith('FSREQ'))
       hold('a file system call', () => {
-        if (hasCallback()) report('file system calls')
+        if (hasCallback() && !controlledRequests.has(request.context ?? request)) report('file system calls')
         return hasCallback()
       })
     else if (/REQUEST$/.test(type) && !type.startsWith('HTTP')) hold('a cryptographic function', hasCallback)

@@ -122,7 +122,9 @@ export class Run {
   readonly uncontrolled: Set<string> = new Set()
   /** The acknowledged writes that no snapshot can see, as noun phrases. */
   readonly unseen: Set<string> = new Set()
-  readonly effects: OutgoingEffect[] = []
+  readonly effects: Set<OutgoingEffect> = new Set()
+  /** What the operations of the calls have reached. `handler` is an HTTP server of this process that has answered without an error. */
+  readonly reached: Set<'server' | 'handler' | 'other'> = new Set()
   /** The errors with which servers have answered operations. */
   readonly serverErrors: string[] = []
   /** The kinds of fault that the run could have injected. */

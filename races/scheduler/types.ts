@@ -13,7 +13,7 @@ export interface StepChoice extends Footprint {
   readonly call: number
   /** Whether the call has already returned, so that this is work that it left behind. */
   readonly isDetached: boolean
-  /** The indexes of the earlier steps of the run that had to precede this one. */
+  /** The indexes of the steps that had to precede this one: that which created it, and then its predecessor on its connection. */
   readonly causes: readonly number[]
   /** Returns a description, if the step's creator gave one. */
   readonly label?: (() => string) | undefined
@@ -65,11 +65,12 @@ export interface IdRange {
 
 /** Something that a call has sent to the outside world, such as a mail or a charge. */
 export interface OutgoingEffect {
-  /** Its name in reports, such as `POST /charges`. */
+  /** Equal for effects of one kind, such as `POST /charges`. */
   readonly name: string
-  readonly payload: unknown
-  /** Effects with the same name and key count once. */
-  readonly idempotencyKey?: string | undefined
+  /** What the option `harmless` is matched against. */
+  readonly text: string
+  /** Called after the run. Effects with the same name and key count once. */
+  readonly read: () => Promise<{ readonly payload: unknown; readonly idempotencyKey?: string | undefined }>
 }
 
 /** One line of a run's report. */

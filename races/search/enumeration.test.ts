@@ -103,7 +103,7 @@ describe('a search of two calls with two steps each', () => {
   it('is exhaustive only if no limit leaves a schedule out', async () => {
     expect(await explore(calls, { maxSchedules: 6 })).toMatchObject({ schedules: 6, isExhausted: true })
     expect(await explore(calls, { maxSchedules: 5 })).toMatchObject({ schedules: 5, isExhausted: false })
-    expect(await explore(calls, { isOutOfTime: () => true })).toMatchObject({ schedules: 1, isExhausted: false })
+    expect(await explore(calls, { shouldStop: () => true })).toMatchObject({ schedules: 1, isExhausted: false })
   })
 
   it.each([
@@ -131,11 +131,11 @@ describe('a search of two calls with two steps each', () => {
     expect([runs.size, result.schedules, result.isExhausted]).toEqual([24, 24, true])
   })
 
-  it('stops at a failure, and reports its cost', async () => {
+  it('stops at a failure', async () => {
     const result = await searchSchedules(
       async (strategy) => (runCalls(calls, strategy)[1]?.id === 'b0' && strategy.decide?.(question) ? 'race' : null),
       unlimited,
     )
-    expect(result).toMatchObject({ isExhausted: false, failure: { value: 'race', cost: 3 } })
+    expect(result).toMatchObject({ isExhausted: false, failure: 'race' })
   })
 })

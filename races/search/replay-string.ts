@@ -1,10 +1,13 @@
 /**
  * Encodes the choices of a run as a string. Each step is the letter of its call, or `_` for the background, followed by its index among
- * that call's enabled steps unless that is 0. `!` lets a key expire early, and `.` does not. A leading `+` starts all calls in one tick.
+ * that call's enabled steps unless that is 0. `!` lets a key expire early or injects a fault, and `.` does not.
+ *
+ * A leading `+` starts all calls in one tick. A trailing `~` says that the run has steps for files, SQLite or protocols on the wire. Strings
+ * of earlier versions have no letters for those steps, so without the mark that I/O is not scheduled.
  */
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
-export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*$/
+export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?$/
 
 function letterOf({ call }: StepChoice): string {
   return call < 0 ? '_' : String.fromCharCode('a'.charCodeAt(0) + call)

@@ -2,8 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { seeded } from '../../core/random.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { withSchedulerRuntime } from '../scheduler/runtime.ts'
+import type { SchedulingStrategy } from '../scheduler/types.ts'
 import { ReplayStrategy, recordChoices } from './replay-string.ts'
 import { searchSchedules } from './search.ts'
+import { searchServerOrders } from './server-orders.ts'
 import { listReferenceOutcomes } from './testing/interleaving-reference.ts'
 import { generateProgram, type SimulatedProgram } from './testing/programs.ts'
 import { footprintOf, simulateProgram } from './testing/simulate.ts'
@@ -69,6 +71,29 @@ describe.each([false, true])('the search of random programs (areCallsSeparate: %
       complete += Number(isExhausted)
     }
     expect(complete).toBeGreaterThan(0)
+  })
+})
+
+describe('the search of the orders at the server', () => {
+  const listOutcomes = async (program: SimulatedProgram) => {
+    const outcomes = new Set<string>()
+    const attempt = async (strategy: SchedulingStrategy) => outcomes.add(await simulateProgram(program, strategy)) && null
+    const { isExhausted } = await withSchedulerRuntime(() => searchServerOrders(attempt, { isReduced: true, maxSchedules: 5000 }))
+    expect(isExhausted).toBe(true)
+    return outcomes
+  }
+
+  it('finds the outcomes of a brute-force interleaver if the calls share no memory', { tags: 'slow' }, async () => {
+    for (const program of generatePrograms(60, true, true))
+      expect(await listOutcomes({ ...program, areCallsSeparate: false }), JSON.stringify(program)).toEqual(listReferenceOutcomes(program))
+  })
+
+  it('reorders operations that calls send on the same connection', async () => {
+    const update = [{ kind: 'get', key: 0 } as const, { kind: 'set', key: 0 } as const]
+    const program = { calls: [update, update], connections: [0, 0], areCallsSeparate: false }
+    const full = await explore(program, true)
+    expect([full.isExhausted, full.outcomes.length]).toEqual([true, 4])
+    expect([...(await listOutcomes(program))].sort()).toEqual(full.outcomes)
   })
 })
 

@@ -7,15 +7,15 @@
  * bound on them.
  */
 import { conflicts } from '../scheduler/footprint.ts'
-import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import type { RunQuestion, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
 export interface ScheduleSearchSettings {
   readonly isReduced: boolean
   readonly maxSchedules: number
   /** Skips schedules that cost more. It makes a reduced search incomplete. */
   readonly maxCost?: number
-  /** Returns whether to stop before the next schedule. */
-  readonly isOutOfTime?: () => boolean
+  /** Returns whether to stop before the next schedule, which has this cost. */
+  readonly shouldStop?: (schedules: number, cost: number) => boolean
 }
 
 export interface ScheduleSearchResult<Failure> {
@@ -24,7 +24,7 @@ export interface ScheduleSearchResult<Failure> {
   readonly isExhausted: boolean
   /** The number of runs that did not repeat their prefix, which shows that something is not controlled. */
   readonly diverged: number
-  readonly failure: { readonly value: Failure; readonly cost: number } | null
+  readonly failure: Failure | null
 }
 
 /** A point at which a run chooses among steps or, if `steps` is `null`, decides a question with 0 for no and 1 for yes. */
@@ -44,7 +44,7 @@ interface ScheduleEdge {
 }
 
 /** A reply that is held back costs more than a plain preemption, because the resulting schedule is harder to read. */
-const costs = { preemption: 2, lateReply: 3, earlyExpiry: 1 }
+export const scheduleCosts = { preemption: 2, lateReply: 3, question: 1 } as const
 
 /**
  * Calls `attempt` with one strategy after another, until it returns a failure or the search ends.
@@ -54,7 +54,7 @@ export async function searchSchedules<Failure>(
   attempt: (strategy: SchedulingStrategy) => Promise<Failure | null>,
   options: ScheduleSearchSettings,
 ): Promise<ScheduleSearchResult<Failure>> {
-  const { maxSchedules, maxCost = Number.POSITIVE_INFINITY, isOutOfTime } = options
+  const { maxSchedules, maxCost = Number.POSITIVE_INFINITY, shouldStop } = options
   /** By cost, the prefixes that remain to be run, each as the path of an earlier run, a length, and a different last choice. */
   const queues: { readonly path: readonly ScheduleEdge[]; readonly depth: number; readonly last: ScheduleEdge }[][] = []
   let [schedules, diverged] = [0, 0]
@@ -64,13 +64,13 @@ export async function searchSchedules<Failure>(
       queues[last.cost] ??= []
       queues[last.cost]?.push({ path: run.path, depth, last })
     })
-    const value = await attempt(run)
+    const failure = await attempt(run)
     schedules++
     if (run.hasDiverged()) diverged++
-    if (value !== null) return { schedules, diverged, isExhausted: false, failure: { value, cost: run.cost() } }
+    if (failure !== null) return { schedules, diverged, isExhausted: false, failure }
     run.queueReversals()
     const next = queues.find((queue) => queue?.length > 0)?.shift()
-    if (next === undefined || schedules >= maxSchedules || isOutOfTime?.())
+    if (next === undefined || schedules >= maxSchedules || shouldStop?.(schedules, next.last.cost))
       return { schedules, diverged, isExhausted: next === undefined && diverged === 0, failure: null }
     prefix = [...next.path.slice(0, next.depth), next.last]
   }
@@ -120,10 +120,6 @@ class ExploringStrategy implements SchedulingStrategy {
     return this.#exit === 'diverged' || this.#depth < this.#prefixLength
   }
 
-  cost(): number {
-    return this.#exit === null ? (this.path.at(-1)?.cost ?? 0) : Number.POSITIVE_INFINITY
-  }
-
   /** For each race of this run, queues a schedule that starts to reverse it, unless one is already covered. */
   queueReversals(): void {
     if (!this.#isReduced) return
@@ -168,17 +164,41 @@ class ExploringStrategy implements SchedulingStrategy {
   #createEdge(depth: number, point: ChoicePoint, choice: number): ScheduleEdge {
     point.tried.push(choice)
     const lastCall = this.#executed.findLast((executed) => executed.depth < depth)?.step.call
-    return { point, choice, cost: (this.path[depth - 1]?.cost ?? 0) + costOf(point, choice, lastCall) }
+    return { point, choice, cost: (this.path[depth - 1]?.cost ?? 0) + costOf(point.steps, choice, lastCall) }
+  }
+}
+
+/** Adds up the cost of the choices that any strategy makes. */
+export class CostMeter implements SchedulingStrategy {
+  cost = 0
+  readonly #strategy: SchedulingStrategy
+  #lastCall: number | undefined
+
+  constructor(strategy: SchedulingStrategy) {
+    this.#strategy = strategy
+  }
+
+  readonly choose = (steps: readonly StepChoice[], isTimerNear: boolean): number => {
+    const choice = this.#strategy.choose(steps, isTimerNear)
+    this.cost += costOf(steps, choice, this.#lastCall)
+    this.#lastCall = steps[choice]?.call
+    return choice
+  }
+
+  readonly decide = (question: RunQuestion): boolean => {
+    const answer = this.#strategy.decide?.(question) ?? false
+    this.cost += costOf(null, Number(answer), this.#lastCall)
+    return answer
   }
 }
 
 /** Switching calls is free if the last call cannot continue. A timer that overtakes any step is a preemption. */
-function costOf({ steps }: ChoicePoint, choice: number, lastCall: number | undefined): number {
+function costOf(steps: ChoicePoint['steps'], choice: number, lastCall: number | undefined): number {
   if (choice === 0) return 0
-  if (steps === null) return costs.earlyExpiry
+  if (steps === null) return scheduleCosts.question
   const [first, chosen] = [steps[0], steps[choice]] as [StepChoice, StepChoice]
   if (first.call !== lastCall && chosen.kind !== 'timer') return 0
-  return first.kind === 'reply' ? costs.lateReply : costs.preemption
+  return first.kind === 'reply' ? scheduleCosts.lateReply : scheduleCosts.preemption
 }
 
 /** Steps that an earlier sibling covers stay asleep until a conflicting step runs. */

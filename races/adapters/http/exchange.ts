@@ -9,14 +9,17 @@
  */
 import type { Socket } from 'node:net'
 import type { CallContext } from '../../scheduler/context.ts'
+import { InjectedFault } from '../../scheduler/faults.ts'
+import { countRefusal } from '../../scheduler/fence.ts'
 import { everything } from '../../scheduler/footprint.ts'
 import { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { PendingStep } from '../../scheduler/run.ts'
-import type { RaceLogEntry } from '../../scheduler/types.ts'
+import type { OutgoingEffect, RaceLogEntry } from '../../scheduler/types.ts'
 import { describeRequest, redactTokens } from './describe-request.ts'
 import type { LocalServers } from './local-servers.ts'
 import { MessageScanner } from './message-scanner.ts'
+import { toEffect } from './request-effect.ts'
 import type { StepMerger } from './step-merger.ts'
 
 /** The members by which Node's sockets show the progress of their I/O. */
@@ -52,6 +55,7 @@ export class HttpExchange {
   #step: PendingStep | undefined
   /** Set by the send step: its line in the report, and the number of steps up to it. */
   #sent: { readonly entry: RaceLogEntry; readonly position: number } | undefined
+  #effect: OutgoingEffect | undefined
   /** The write that waits for the send step. A stream starts no other write until it finishes. */
   #heldWrite: (() => void) | undefined
   /** The reads that wait for the reply step, with `null` for the end of the stream. */
@@ -96,8 +100,12 @@ export class HttpExchange {
   attach(socket: Socket | undefined): void {
     this.awaitsSocket = false
     this.context.call.run.wake()
+    if (socket === undefined || this.#socket !== undefined || this.#isReleased) return
     // A socket without a handle is a mock, which transfers nothing.
-    if (socket === undefined || this.#socket !== undefined || this.#isReleased || !internalsOf(socket)._handle) return
+    if (!internalsOf(socket)._handle) {
+      if (!socket.destroyed) this.context.call.run.unseen.add('HTTP requests that a mock of node:http answers')
+      return
+    }
     if (this.context.call.run.isFenced) {
       this.onCancel()
       socket.destroy()
@@ -184,9 +192,20 @@ export class HttpExchange {
 
   #send(): void {
     const { call } = this.context
+    const { run } = call
+    // The test's request to the application is how a call starts, and not something that the application does.
+    const isOutgoing = !this.#merger?.reachesApplication(call, this.#endpoint)
+    if (isOutgoing && run.injectFault(call, 'crash', this.text)) run.record(call, `crashes before ${this.text}`, this.#location)
+    if (call.hasCrashed) {
+      if (countRefusal(run)) this.#socket?.destroy(new InjectedFault('crash'))
+      return
+    }
     const write = this.#heldWrite
     this.#heldWrite = undefined
-    this.#sent = { entry: call.run.record(call, this.text, this.#location), position: call.run.trace.length }
+    this.#sent = { entry: run.record(call, this.text, this.#location), position: run.trace.length }
+    const { startLine: [method = 'GET', target = ''] = [], headers, body = [] } = this.#request
+    this.#effect = isOutgoing ? toEffect({ method, target, headers, readBody: () => Buffer.concat(body) }) : undefined
+    if (this.#effect !== undefined) run.effects.add(this.#effect)
     write?.()
   }
 
@@ -216,12 +235,21 @@ export class HttpExchange {
     const entry = run.log.at(-1) === sent.entry ? sent.entry : run.record(call, `response to ${this.text}`)
     entry.result = status ?? 'no response'
     const steps = run.trace.slice(sent.position)
-    if (this.#merger !== undefined && this.peer !== undefined && steps.some((step) => step.kind === 'send' && step.call === call.index)) {
+    const isFromApplication = this.peer !== undefined && steps.some((step) => step.kind === 'send' && step.call === call.index)
+    const isRefused = Number(status) >= 400
+    if (!isRefused && call.index >= 0) run.reached.add(this.peer === undefined ? 'server' : 'handler')
+    if (this.#effect !== undefined && (isRefused || (isFromApplication && this.#merger !== undefined))) run.effects.delete(this.#effect)
+    if (this.#merger !== undefined && isFromApplication) {
       this.#merger.learn(call, this.#endpoint)
       this.#deliver()
       return
     }
     const fire = (): void => {
+      if (run.injectFault(call, 'lostReply', this.text)) {
+        run.log.push({ call: call.name, text: 'loses the reply', replyTo: sent.entry })
+        this.#socket?.destroy(new InjectedFault('lostReply'))
+        return
+      }
       if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate)
         run.log.push({ call: call.name, text: 'gets the reply', replyTo: sent.entry })
       this.#deliver()

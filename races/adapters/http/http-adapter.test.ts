@@ -1,5 +1,6 @@
 // @module-tag slow
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { Agent, createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
 import { createRequire } from 'node:module'
@@ -11,7 +12,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import Fastify from 'fastify'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { checkRaces, controlled, RaceError } from '../../../api/races.ts'
+import { checkRaces, controlled } from '../../../api/races.ts'
+import { raceOf } from '../../testing/outcomes.ts'
 
 const express = createRequire(import.meta.url)('express')
 
@@ -52,11 +54,6 @@ const send = (options: string | object, more: object = {}) =>
     req.on('error', reject).end()
   }).then(text)
 const twice = (call: () => unknown) => ({ setup: reset, calls: { first: call, second: call } })
-async function raceOf(search: Promise<unknown>) {
-  const error = await search.catch((thrown) => thrown)
-  if (!(error instanceof RaceError)) throw error instanceof Error ? error : new Error(`no race: ${JSON.stringify(error)}`)
-  return error
-}
 const exhaustive = { exhausted: true, uncontrolled: [] }
 
 describe('a request to a server in this process', () => {
@@ -78,7 +75,8 @@ describe('a request to a server in this process', () => {
     const url = await serve(counting(atomic))
     await (await fetch(url)).text()
     const { schedules } = await checkRaces(twice(() => atomic()))
-    expect(await checkRaces(twice(() => fetch(url)))).toMatchObject({ ...exhaustive, schedules })
+    const result = await checkRaces(twice(() => fetch(url)))
+    expect(result).toMatchObject({ ...exhaustive, schedules: schedules + Number(result.serverOrders?.schedules) })
   })
 
   it('attributes handlers to their calls on a keep-alive agent, and adds no header', async () => {
@@ -278,5 +276,94 @@ describe('a mock of fetch', () => {
     expect(message).toMatch(/second +POST \/charges → 200/)
     expect(message).not.toContain('hunter2')
     expect(fetch).toBe(mock)
+  })
+})
+
+describe('outgoing effects', () => {
+  /** Each call sends a request if the count is 0, and then sets the count. All schedules have the same results. */
+  const notifyOnce = (notify: () => unknown) =>
+    twice(async () => {
+      if ((await get()) === 0) await notify()
+      await set(1)
+      return 'done'
+    })
+  const answer: RequestListener = (req, res) => req.resume().on('end', () => res.writeHead(req.url === '/refused' ? 409 : 200).end())
+
+  it('reports a request that is sent more often than in any serial order, without its content', async () => {
+    const url = await serve(answer)
+    const { message } = await raceOf(checkRaces(notifyOnce(() => fetch(`${url}/users/42/mail`, { method: 'POST', body: 'hunter2' }))))
+    expect(message).toContain(
+      'this schedule: effect POST /users/*/mail sent 2 times\n  first, then second: effect POST /users/*/mail sent 1 time',
+    )
+    expect(message).toContain('the option harmless')
+    expect(message).not.toContain('hunter2')
+  })
+
+  it.each<[string, string, RequestInit]>([
+    ['has an equal idempotency key in a header', '/mail', { method: 'POST', headers: { 'Idempotency-Key': 'k' } }],
+    ['has an equal idempotency key in its body', '/mail', { method: 'POST', body: '{"idempotency_key":"k"}' }],
+    ['is an equal PUT', '/mail', { method: 'PUT', body: 'text' }],
+    ['is a GET', '/mail', {}],
+    ['is refused', '/refused', { method: 'POST' }],
+    ['is marked as harmless', '/search', { method: 'POST' }],
+  ])('accepts a repeated request that %s', async (_, path, init) => {
+    const url = await serve(answer)
+    expect(await checkRaces({ ...notifyOnce(() => fetch(url + path, init)), harmless: /^POST \/search/, separate: true })).toMatchObject(
+      exhaustive,
+    )
+  })
+
+  it('counts requests with new idempotency keys separately', async () => {
+    const url = await serve(answer)
+    await raceOf(checkRaces(notifyOnce(() => send(url, { method: 'POST', headers: { 'Idempotency-Key': randomUUID() } }))))
+  })
+
+  it('shows the field that differs if the number of requests is right', async () => {
+    const url = await serve(answer)
+    const bill = (next: typeof racy) => async () => {
+      const body = new URLSearchParams({ invoice: String(await next()), id: randomUUID(), secret: 'hunter2' })
+      await fetch(`${url}/bills`, { method: 'POST', body })
+    }
+    const { message } = await raceOf(checkRaces(twice(bill(racy))))
+    expect(message).toContain("sent 2 times with [ { body: { invoice: '2' } } ]")
+    expect(message).not.toContain('hunter2')
+    expect(await checkRaces({ ...twice(bill(atomic)), separate: true })).toMatchObject(exhaustive)
+  })
+
+  it('still counts requests whose bodies cannot be compared', async () => {
+    const url = await serve(answer)
+    let length = 0
+    await raceOf(checkRaces(notifyOnce(() => fetch(url, { method: 'POST', body: 'x'.repeat(++length) }))))
+  })
+
+  it('finds a charge that a handler repeats after a crash or a lost reply, unless it has an idempotency key', async () => {
+    const provider = await serve(answer)
+    let headers = {}
+    const url = await serve(async (_, res) => {
+      try {
+        if ((await get()) === 0) await fetch(`${provider}/charges`, { method: 'POST', headers })
+        await set(1)
+      } catch {
+        res.statusCode = 500
+      }
+      res.end()
+    })
+    const search = (faults: object) => checkRaces({ setup: reset, calls: { pay: () => fetch(url, { method: 'POST' }) }, faults })
+    expect((await raceOf(search({ crash: true }))).message).toMatch(/crashes before set\(1\).*pay \(retry\) +POST \/charges/s)
+    expect((await raceOf(search({ lostReply: /charges/ }))).message).toContain('loses the reply')
+    headers = { 'idempotency-key': 'order-1' }
+    expect(await search({ crash: true, lostReply: true })).toMatchObject(exhaustive)
+  })
+})
+
+describe('handlers that reach no scheduling point', () => {
+  it('are an error if the route is mistyped', async () => {
+    const url = await serve(express().post('/add', counting(racy)))
+    await expect(checkRaces(twice(() => fetch(`${url}/ad`, { method: 'POST' })))).rejects.toThrow('nothing was explored')
+  })
+
+  it('are an error if they use I/O that is not controlled', async () => {
+    const url = await serve((_, res) => execFile('true', () => res.end()))
+    await expect(checkRaces({ ...twice(() => fetch(url)), schedules: 2 })).rejects.toThrow(/nothing was explored.*a child process/)
   })
 })

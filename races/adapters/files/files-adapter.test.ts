@@ -1,0 +1,101 @@
+// @module-tag slow
+import { randomUUID } from 'node:crypto'
+import fs, { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFile, mkdir, readFile, rename, rmdir, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { describe, expect, it } from 'vitest'
+import { checkRaces, controlled } from '../../../api/races.ts'
+import { raceOf } from '../../testing/outcomes.ts'
+
+/** Each run gets a new directory with the file `count.json`. */
+const inDirectory = (first: (file: string) => unknown, second = first) => ({
+  setup: () => {
+    const file = join(mkdtempSync(join(tmpdir(), 'counterpoint-files-')), 'count.json')
+    writeFileSync(file, '{"count":0}')
+    return file
+  },
+  teardown: (file: string) => rmSync(join(file, '..'), { recursive: true }),
+  calls: { first, second },
+})
+const increment = (text: unknown) => JSON.stringify({ count: JSON.parse(String(text)).count + 1 })
+const replace = async (file: string, text: string, temporary = `${file}.${randomUUID()}`) => {
+  await writeFile(temporary, text)
+  await rename(temporary, file)
+}
+const update = async (file: string) => replace(file, increment(await readFile(file)))
+const exhaustive = { serverOrders: { exhausted: true }, uncontrolled: [] }
+
+describe('files', () => {
+  it('shows a lost update in the content, with source lines, and replays it', async () => {
+    const { message, replay } = await raceOf(checkRaces(inDirectory(update)))
+    expect(message).toContain('this schedule: file count.json = { count: 1 }')
+    expect(message).toMatch(/second +read count\.json → '\{"count":0\}' +at races\/adapters\/files/)
+    expect((await raceOf(checkRaces({ ...inDirectory(update), replay }))).replay).toBe(replay)
+  })
+
+  it('accepts an update under a lock directory', async () => {
+    const locked = async (file: string) => {
+      while (await mkdir(`${file}.lock`).catch(() => true)) await sleep(5000)
+      await update(file).finally(() => rmdir(`${file}.lock`))
+    }
+    expect(await checkRaces({ ...inDirectory(locked), separate: true })).toMatchObject({ exhausted: true })
+  })
+
+  it('lets a reader see a truncated file through saved callback functions, unless the file is replaced', async () => {
+    const [read, write] = [promisify(fs.readFile), promisify(fs.writeFile)]
+    const load = (file: string) => read(file, 'utf8')
+    expect((await raceOf(checkRaces(inDirectory((file) => write(file, 'new'), load)))).message).toContain("second = ''")
+    expect(await checkRaces(inDirectory((file) => replace(file, 'new'), load))).toMatchObject(exhaustive)
+  })
+
+  it('finds two saves that share a temporary file', async () => {
+    const { message } = await raceOf(checkRaces(inDirectory((file) => replace(file, 'new', `${file}.new`))))
+    expect(message).toMatch(/throws "ENOENT/)
+  })
+
+  it('compares what synchronous calls write', async () => {
+    const { message } = await raceOf(checkRaces(inDirectory(async (file) => writeFileSync(file, increment(await readFile(file))))))
+    expect(message).toContain('file count.json = { count: 1 }')
+  })
+
+  it('ignores the order of appended lines, and follows streams', async () => {
+    const work = (name: string) => async (file: string) => {
+      await appendFile(`${file}.lines`, `${name} starts\n`)
+      await pipeline(fs.createReadStream(file), fs.createWriteStream(`${file}.${name}`))
+      await appendFile(`${file}.lines`, `${name} ends\n`)
+    }
+    const { uncontrolled, notes } = await checkRaces({ ...inDirectory(work('a'), work('b')), schedules: 40 })
+    expect([uncontrolled, notes]).toEqual([[], [expect.stringContaining('stopped after 40')]])
+  })
+
+  it('says that it cannot compare a file whose content varies', async () => {
+    let length = 0
+    const { exhausted, notes } = await checkRaces({ ...inDirectory((file) => writeFile(file, 'x'.repeat(++length))), schedules: 4 })
+    expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('the content of file count.json, which varies')])
+  })
+
+  it('finds that a crash can leave an empty file', async () => {
+    const search = (save: typeof replace) => {
+      const { setup, teardown } = inDirectory(update)
+      const observe = (file: string) => readFile(file, 'utf8')
+      return checkRaces({ setup, teardown, observe, calls: { save: (file) => save(file, 'new') }, faults: { crash: true }, retry: false })
+    }
+    expect((await raceOf(search((file, text) => writeFile(file, text)))).message).toContain('crashes before write count.json')
+    expect(await search(replace)).toMatchObject({ exhausted: true })
+  })
+
+  it('leaves file system calls unscheduled in a replay string that has no steps for them', async () => {
+    let count = 0
+    const [get, set] = [controlled(async () => count), controlled(async (value: number) => (count = value))]
+    const options = inDirectory(async (file) => (await readFile(file)) && set((await get()) + 1))
+    const setup = () => {
+      count = 0
+      return options.setup()
+    }
+    expect((await raceOf(checkRaces({ ...options, setup, replay: 'aaabbbbbaa' }))).replay).toBe('aaabbbbbaa')
+  })
+})

@@ -1,0 +1,140 @@
+/**
+ * Schedules the asynchronous system calls of `node:fs`. It patches Node's binding, which all APIs and saved references share. So
+ * `writeFile` is an `open` and a `write`, between which another call can see an empty file.
+ */
+import { constants, readFile } from 'node:fs'
+import { devNull } from 'node:os'
+import { basename, resolve } from 'node:path'
+import { formatValue } from '../../format-value.ts'
+import { currentContext, rawContext, runOutside } from '../../scheduler/context.ts'
+import { refuseIfFenced } from '../../scheduler/fence.ts'
+import { scheduleOperation } from '../../scheduler/operation.ts'
+import { controlledRequests } from '../../scheduler/real-io.ts'
+import type { RunCall } from '../../scheduler/run.ts'
+import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import { ChangedFiles } from './changed-files.ts'
+
+type SystemCall = (...args: unknown[]) => unknown
+
+/** An asynchronous call has a request object or `kUsePromises` among its arguments. */
+type FileBinding = Record<string, SystemCall | undefined> & {
+  readonly FSReqCallback: new () => { oncomplete: SystemCall; context?: object }
+  readonly kUsePromises: symbol
+}
+
+interface OpenFile {
+  readonly path: string
+  /** The number of reads and writes so far. */
+  transfers: number
+}
+
+/** The first argument of each call is a path or a file descriptor. That of `openFileHandle` and `open` changes according to the flags. */
+const callsByEffect = {
+  reads: ['open', 'openFileHandle', 'read', 'readBuffers', 'access', 'stat', 'lstat', 'readdir', 'readlink', 'realpath'],
+  changesFirst: ['writeBuffer', 'writeBuffers', 'writeString', 'writeFileUtf8', 'ftruncate', 'unlink', 'mkdir', 'rmdir', 'utimes', 'chmod'],
+  changesSecond: ['copyFile', 'link', 'symlink'],
+  changesBoth: ['rename'],
+  /** No other call can observe these, or they only prepare the next step. */
+  commutes: ['close', 'fstat', 'fsync', 'fdatasync', 'fchmod', 'fchown', 'futimes', 'mkdtemp'],
+} as const
+type FileEffect = keyof typeof callsByEffect
+
+const writeFlags = constants.O_WRONLY | constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC
+/** Modules are read only in the run that first imports them, so they cannot be steps. */
+const modulePath = /[\\/]node_modules[\\/]|\.([cm]?[jt]sx?|map)$/
+/** A stream would otherwise add a step for every chunk. */
+const maxTransferSteps = 4
+/** Links, renames and descriptors give a file many names, so all files count as one resource. */
+const resource = ['file/']
+
+export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
+  const binding = findBinding()
+  // The first `readFile` with a callback saves `read` and `close`, which must be the originals. It then reads in the step that opens the file.
+  readFile(devNull, () => {})
+  const descriptors = new Map<number, OpenFile>()
+  let changes = new ChangedFiles()
+
+  /** @param perform makes the call, with a promise for its result if it is asynchronous */
+  function intercept(name: string, effect: FileEffect, args: readonly unknown[], isAsync: boolean, perform: () => unknown): unknown {
+    const [first, second] = args
+    const file = typeof first === 'number' ? descriptors.get(first) : undefined
+    const path = file?.path ?? resolve(String(first))
+    const isOpen = name.startsWith('open')
+    const flags = isOpen ? Number(second) : name === 'writeFileUtf8' ? Number(args[2]) : 0
+    const other = effect === 'changesSecond' || effect === 'changesBoth' ? [resolve(String(second))] : []
+    const changed = [...(effect === 'changesFirst' || effect === 'changesBoth' || flags & writeFlags ? [path] : []), ...other]
+    const call = currentContext()?.call
+    const send = (): unknown => {
+      // The `open` of a descriptor has said how the file changes, unless that was before the calls.
+      if (call !== undefined) for (const one of changed) changes.track(one, file !== undefined || (flags & constants.O_APPEND) !== 0)
+      const register = (result: unknown): unknown => {
+        if (isOpen) descriptors.set(Number(Object(result).fd ?? result), { path, transfers: 0 })
+        return result
+      }
+      return isAsync ? (runOutside(perform) as Promise<unknown>).then(register) : register(perform())
+    }
+    if (!isAsync) return send()
+    const sendLater = async (): Promise<unknown> => send()
+    if (call === undefined) return (rawContext()?.call.index !== -1 && effect !== 'commutes' && refuseIfFenced()) || sendLater()
+    if (effect === 'commutes' || (changed.length === 0 && modulePath.test(path)) || isLateTransfer(call, file))
+      return call.run.holdUntil(sendLater(), 'a file system call')
+    call.run.hasLowLevelSteps = true
+    const verb = isOpen && changed.length > 0 ? 'open for writing' : name.replace(/FileHandle|Buffers?|String/, '')
+    return scheduleOperation(call, {
+      text: () => [verb, basename(path), ...other.map((one) => `to ${basename(one)}`)].join(' '),
+      footprint: () => (changed.length > 0 ? { reads: [], writes: resource } : { reads: resource, writes: [] }),
+      send: sendLater,
+      describe: (result) => describeTransfer(name, second, result),
+      canLoseReply: () => false,
+    })
+  }
+
+  for (const [effect, names] of Object.entries(callsByEffect) as [FileEffect, readonly string[]][])
+    for (const name of names) {
+      if (binding?.[name] === undefined) continue
+      const { FSReqCallback, kUsePromises } = binding
+      patches.replace(binding, name, (original) => (...args) => {
+        const context = rawContext()
+        // A descriptor that was opened before `setup`, such as a logger's, has an unknown path.
+        const isUnknown = typeof args[0] === 'number' && !descriptors.has(args[0])
+        if (context === undefined || context.onRealIo !== undefined || isUnknown) return original?.apply(binding, args)
+        const request = args.find((arg) => arg instanceof FSReqCallback)
+        const perform = (): unknown =>
+          original?.apply(binding, request === undefined ? args : args.with(args.indexOf(request), kUsePromises))
+        const result = intercept(name, effect, args, request !== undefined || args.includes(kUsePromises), perform)
+        if (request === undefined) return result
+        controlledRequests.add(request).add(request.context ?? request)
+        const complete = (...results: unknown[]): void => process.nextTick(() => request.oncomplete(...results))
+        return void (result as Promise<unknown>).then((value) => (value === undefined ? complete(null) : complete(null, value)), complete)
+      })
+    }
+
+  return {
+    restore: async () => descriptors.clear(),
+    beginRun: async () => {
+      changes = new ChangedFiles()
+    },
+    snapshot: async () => changes.snapshot(),
+  }
+}
+
+/** The permission model withholds the binding. File system calls are then reported as uncontrolled. */
+function findBinding(): FileBinding | undefined {
+  try {
+    return (process as unknown as { binding(name: string): FileBinding }).binding('fs')
+  } catch {
+    return undefined
+  }
+}
+
+/** Counts a read or write of a descriptor, and returns whether it is past those that are steps. */
+function isLateTransfer({ run }: RunCall, file: OpenFile | undefined): boolean {
+  if (file === undefined || ++file.transfers <= maxTransferSteps) return false
+  run.notes.add(`Only the first ${maxTransferSteps} reads and writes of an open file were scheduling points.`)
+  return true
+}
+
+function describeTransfer(name: string, data: unknown, result: unknown): string {
+  if (name === 'read' && Buffer.isBuffer(data)) return formatValue(data.toString('utf8', 0, Number(result)))
+  return name.startsWith('write') ? `${result} bytes` : ''
+}

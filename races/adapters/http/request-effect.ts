@@ -1,0 +1,47 @@
+/** Describes an HTTP request as an outgoing effect. */
+import { isUtf8 } from 'node:buffer'
+import type { OutgoingEffect } from '../../scheduler/types.ts'
+import { describeRequest, redactTokens } from './describe-request.ts'
+
+export interface SentRequest {
+  readonly method: string
+  /** A URL or a path. */
+  readonly target: string
+  /** By lowercase name. */
+  readonly headers: ReadonlyMap<string, string>
+  /** Called after the run. */
+  readonly readBody: () => Buffer | Promise<Buffer>
+}
+
+/** The names of headers and of fields of the body under which providers accept an idempotency key. */
+const keyName = /^((x-)?([a-z]+-)?idempotency[-_]?(key|token)|paypal-request-id)$/i
+
+/** Returns `undefined` for a method that is safe (RFC 9110, section 9.2). */
+export function toEffect({ method, target, headers, readBody }: SentRequest): OutgoingEffect | undefined {
+  if (/^(get|head|options|trace|query|connect)$/i.test(method)) return undefined
+  const text = describeRequest(method, target)
+  const read: OutgoingEffect['read'] = async () => {
+    const bytes = await readBody()
+    const body = parseBody(bytes, headers.get('content-type') ?? '')
+    const path = target.replace(/^\w+:\/\/[^/?#]*/, '')
+    const [, key] = [...headers, ...Object.entries(typeof body === 'object' ? body : {})].find(([name]) => keyName.test(name)) ?? []
+    // Repeating a request with an idempotent method has no further effect.
+    const content = /^(put|delete)$/i.test(method) ? `${path} ${bytes.toString('latin1')}` : undefined
+    return { payload: { path, body }, idempotencyKey: key === undefined ? content : String(key) }
+  }
+  // The name must be equal in all runs, so it leaves out the segments that may be IDs.
+  return { name: redactTokens(text).replace(/\/(?!v\d+\b)[^/]*(\d|\*\*\*)[^/]*/g, '/*'), text, read }
+}
+
+function parseBody(bytes: Buffer, contentType: string): string | object {
+  if (!isUtf8(bytes)) return bytes
+  const text = bytes.toString()
+  if (contentType.includes('x-www-form-urlencoded')) return Object.fromEntries(new URLSearchParams(text))
+  const boundary = /boundary="?([^";]+)/.exec(contentType)?.[1]
+  if (boundary !== undefined) return text.replaceAll(boundary, '')
+  try {
+    return text.startsWith('{') ? (JSON.parse(text) as object) : text
+  } catch {
+    return text
+  }
+}

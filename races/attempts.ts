@@ -1,0 +1,101 @@
+/** Runs a call as its client would under faults: again after a crash or a lost reply, and twice if it is duplicated. */
+import type { Json } from '../core/json.ts'
+import { hasStatus, isRejection } from './oracle/refusal.ts'
+import { rawContext, runInContext } from './scheduler/context.ts'
+import { everything } from './scheduler/footprint.ts'
+import type { Patches } from './scheduler/patches.ts'
+import type { RunCall, StepSpec } from './scheduler/run.ts'
+
+export interface AttemptPlan {
+  /** Performs one attempt. */
+  readonly body: () => unknown
+  /** Whether a call that a fault has broken is retried. */
+  readonly retries: boolean
+  /** The virtual time after which a failed retry is repeated once, so that the locks of the first attempt have expired. */
+  readonly backoffMs: number
+  /** Does what the servers do when the process of an attempt dies. */
+  readonly endAttempt: (call: RunCall) => Promise<void>
+  /** Starts the process again. */
+  readonly restart: () => unknown
+}
+
+/** Each attempt numbers its steps from a multiple of this, so that their IDs do not depend on how the attempts interleave. */
+const stepsPerAttempt = 1_000_000
+
+/** Resolves to the result of the last attempt. Call it in the context of a call, when that starts. */
+export function runAttempts({ body, retries, backoffMs, endAttempt, restart }: AttemptPlan): Promise<unknown> {
+  const { call } = rawContext() as { readonly call: RunCall }
+  const { run } = call
+  let attempts = 0
+
+  /** Runs `start` as a new attempt, in a step of its own. */
+  const addAttempt = (title: string, start: () => unknown, spec: Partial<StepSpec> = {}): Promise<unknown> => {
+    const attempt: RunCall = {
+      run,
+      name: `${call.name} (${title})`,
+      index: call.index,
+      stepCount: ++attempts * stepsPerAttempt,
+      get outcome() {
+        return call.outcome
+      },
+    }
+    return new Promise((resolve) => {
+      const fire = (): void => resolve(runInContext({ call: attempt }, async () => start()))
+      run.addStep(attempt, { kind: 'start', footprint: () => everything, fire, ...spec })
+    })
+  }
+  const retry = async (start: () => unknown, spec?: Partial<StepSpec>): Promise<unknown> => {
+    const result = addAttempt('retry', start, spec)
+    const hasFailed = await result.then(isUnsuccessful, () => true)
+    return hasFailed && retries ? addAttempt('later retry', body, { kind: 'timer', dueMs: run.nowMs + backoffMs }) : result
+  }
+
+  if (run.injectFault(call, 'duplicate', call.name))
+    return Promise.allSettled([(async () => body())(), addAttempt('duplicate', body)]).then(([first, second]) => {
+      // The client sees one result, but must not miss a failure of either delivery.
+      const shown = first.status === 'rejected' || hasStatus(first.value, 500) ? first : second
+      return shown.status === 'rejected' ? Promise.reject(shown.reason) : shown.value
+    })
+
+  return new Promise((resolve, reject) => {
+    const first = (async () => body())()
+    let hasSettled = false
+    const settle = (hasFailed: boolean): void => {
+      hasSettled = true
+      if (call.hasCrashed) return
+      resolve(hasFailed && retries && run.fault?.kind === 'lostReply' && run.fault.call === call ? retry(body) : first)
+    }
+    first.then(
+      (value) => settle(isUnsuccessful(value)),
+      () => settle(true),
+    )
+    // The crashed attempt runs on, without reaching a server, so that it returns its connections and mutexes. It may never settle.
+    const hasUnwound = (): boolean =>
+      !run.hasPendingSteps((step) => step.call === call && (step.kind !== 'timer' || !(hasSettled || step.isOptional?.()))) &&
+      ![...run.inFlight].some((operation) => operation.call === call)
+    const recoverFromCrash = async (isAnswered: boolean): Promise<unknown> => {
+      await run.holdUntil(endAttempt(call), 'the cleanup after a crash')
+      await restart()
+      return retries && !isAnswered ? body() : undefined
+    }
+    run.on('fault', () => {
+      if (!call.hasCrashed) return
+      // A client that already has its answer does not notice the crash.
+      const isAnswered = hasSettled
+      retry(() => recoverFromCrash(isAnswered), { isReady: hasUnwound }).then(resolve, reject)
+    })
+  })
+}
+
+function isUnsuccessful(result: unknown): boolean {
+  return hasStatus(result, 400) || isRejection(result as Json)
+}
+
+/** Keeps a fault from ending the test's process through a promise that the application never awaits. The outcome shows what was lost. */
+export function ignoreRejectionsAfterFaults(patches: Patches): void {
+  patches.replace(process as NodeJS.EventEmitter, 'emit', (original) => {
+    return function emit(this: unknown, event, ...args): boolean {
+      return (event === 'unhandledRejection' && rawContext()?.call.run.fault !== undefined) || original.call(this, event, ...args)
+    }
+  })
+}

@@ -1,0 +1,74 @@
+/** Collects what the runs of a search have covered, and turns that into the result of a pass. */
+import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
+import { type FaultKind, faultKinds } from './scheduler/faults.ts'
+import type { Run } from './scheduler/run.ts'
+
+const missingOpportunities: Readonly<Record<FaultKind, string>> = {
+  crash: 'no operation fits it',
+  lostReply: 'no operation outside a transaction fits it',
+  duplicate: 'no call fits it',
+  replicaLag: 'no query that fits it ran on a read-only connection after a commit',
+}
+
+export class SearchCoverage {
+  readonly notes: Set<string> = new Set()
+  readonly #options: AnyRaceOptions
+  readonly #uncontrolled: Set<string> = new Set()
+  readonly #unseen: Set<string> = new Set()
+  readonly #offeredFaults: Set<FaultKind> = new Set()
+  readonly #reached: Run['reached'] = new Set()
+  #hasSkippedTimer = false
+
+  constructor(options: AnyRaceOptions) {
+    this.#options = options
+  }
+
+  add(run: Run): void {
+    const { check, observe } = this.#options
+    for (const note of run.notes) this.notes.add(note)
+    for (const io of run.uncontrolled) this.#uncontrolled.add(io)
+    // The user's own functions do not depend on snapshots.
+    if (check === undefined && observe === undefined) for (const data of run.unseen) this.#unseen.add(data)
+    for (const kind of run.offeredFaults) this.#offeredFaults.add(kind)
+    for (const target of run.reached) this.#reached.add(target)
+    if (run.trace.some(({ kind, call }) => kind === 'timer' && call >= 0)) this.#reached.add('other')
+    this.#hasSkippedTimer ||= run.hasSkippedTimer
+  }
+
+  /**
+   * Returns the result, and prints one warning if the search has a blind spot, since few tests read the result.
+   * @param searched how far the search got, as if it had no blind spots
+   * @throws Error if nothing was explored, or `requireExhaustive` is not met
+   */
+  conclude(searched: Omit<RaceSearchResult, 'uncontrolled' | 'notes'>, oracleNotes: readonly string[]): RaceSearchResult {
+    const { faults = {}, replay, check, observe, requireExhaustive } = this.#options
+    const uncontrolled = [...this.#uncontrolled]
+    const unused = replay === undefined ? faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind)) : []
+    const gaps = [
+      ...(uncontrolled.length === 0 ? [] : [`The order of this I/O was not controlled: ${uncontrolled.join(', ')}.`]),
+      ...(this.#unseen.size === 0 ? [] : [`These writes were not compared: ${[...this.#unseen].join(', ')}; give check or observe.`]),
+      ...unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`),
+    ]
+    // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
+    const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other')
+    if (this.#reached.size === 0 || (hasOnlyHandlers && uncontrolled.length > 0))
+      throw new Error(
+        [
+          'checkRaces: nothing was explored, because the calls and their handlers reached no scheduling point, such as a query, a successful request or a timer; check the routes, and wrap unknown clients in controlled().',
+          ...gaps,
+        ].join(' '),
+      )
+    const warnings =
+      hasOnlyHandlers && check === undefined && observe === undefined
+        ? [...gaps, 'No HTTP handler reached a scheduling point, so only the order of whole requests was varied.']
+        : gaps
+    const notes = [...this.notes, ...warnings, ...oracleNotes]
+    const isComplete = gaps.length === 0 && !this.#hasSkippedTimer
+    const exhausted = searched.exhausted && isComplete
+    if (requireExhaustive && !exhausted)
+      throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
+    if (warnings.length > 0) console.warn(['checkRaces: warning: no race was found, but one may remain.', ...warnings].join(' '))
+    const serverOrders = searched.serverOrders && { ...searched.serverOrders, exhausted: searched.serverOrders.exhausted && isComplete }
+    return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes }
+  }
+}
