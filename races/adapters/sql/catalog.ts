@@ -1,6 +1,6 @@
 /** Derives from a database's schema which tables a statement can read and change. */
 import { getOrMake } from '../../../core/get-or-make.ts'
-import type { ParsedSql } from './statement.ts'
+import type { ParsedSql, TableName } from './statement.ts'
 
 export interface QualifiedName {
   readonly schema: string
@@ -15,10 +15,24 @@ export interface IdGenerator extends QualifiedName {
   readonly maxId: number
 }
 
+/** A function, a procedure or a relation. */
+export interface SqlObject extends QualifiedName {
+  /** Its definition, or those of its rules, triggers and defaults. It is `null` if the server withholds it. */
+  readonly source: string | null
+}
+
 /** A table or a view. */
-export interface SqlRelation extends QualifiedName {
+export interface SqlRelation extends SqlObject {
   /** Whether it has rows of its own. A partition's rows count as its parent's. */
   readonly isStored: boolean
+  /** Whether another server has its rows. */
+  readonly isForeign?: boolean
+  /** Whether it belongs to one connection. Such a table is in no catalog. */
+  readonly isTemporary?: boolean
+  /** Whether privileges or row security can hide some of it from the connection that has read the catalog. */
+  readonly isRestricted: boolean
+  /** Whether its policies may let a role write rows that it cannot read. */
+  readonly allowsBlindWrites?: boolean
   /** Whether even reading it can access other relations, as with a view or a row security policy. */
   readonly isIndirect: boolean
   /** Whether changing it runs user-defined code. */
@@ -36,27 +50,52 @@ export interface SqlAccess {
   /** The tables whose IDs the statement can see. */
   readonly used: readonly SqlRelation[]
   readonly changed: readonly SqlRelation[]
+  /** Those of `changed` that the statement or its code names, or to which their changes cascade. */
+  readonly written: readonly SqlRelation[]
   /** The tables to which it can add rows. */
   readonly filled: readonly SqlRelation[]
-  /** Whether it is a single write that decides by rows which it may not lock, so that it can race with another while both execute. */
+  /** Whether it writes and decides by rows which it may not lock, so that it can race with another while both execute. */
   readonly isCheckThenWrite: boolean
+  /** The tables that it writes and that are not in the catalog. */
+  readonly unknownTargets: readonly TableName[]
+  /** The writes that no table in `changed` shows, as noun phrases. */
+  readonly unseen: readonly string[]
+  /** Whether a view or code can write with the rights of its owner. */
+  readonly isPrivileged: boolean
+  /** Whether its code can end the transaction. */
+  readonly endsTransaction: boolean
+  readonly createsTemporaryTable: boolean
+  /** Whether its code can change the connection's role or settings. */
+  readonly setsConfiguration: boolean
 }
 
 export class SqlCatalog {
   readonly relations: readonly SqlRelation[]
+  /** The names of the settings on which row security can depend. */
+  readonly settingNames: readonly string[]
   readonly #byName: Map<string, SqlRelation[]> = new Map()
-  readonly #functions: ReadonlySet<string>
+  readonly #functions: Map<string, SqlObject[]> = new Map()
+  readonly #words: WeakMap<SqlObject, ReadonlySet<string>> = new WeakMap()
   readonly #ignoresCase: boolean
 
   /**
-   * @param functions the names of the user-defined functions that can access tables
+   * @param functions the user-defined functions and procedures that can access tables
    * @param ignoresCase whether the server ignores case in the names of schemas and tables
    */
-  constructor(relations: readonly SqlRelation[], functions: readonly string[], ignoresCase = false) {
+  constructor(
+    relations: readonly SqlRelation[],
+    functions: readonly SqlObject[],
+    { ignoresCase = false, settingNames = [] }: { readonly ignoresCase?: boolean; readonly settingNames?: readonly string[] } = {},
+  ) {
     this.#ignoresCase = ignoresCase
     this.relations = relations
-    this.#functions = new Set(functions.map((name) => name.toLowerCase()))
+    this.settingNames = settingNames
+    for (const code of functions) getOrMake(this.#functions, code.name.toLowerCase(), () => []).push(code)
     for (const relation of relations) getOrMake(this.#byName, relation.name.toLowerCase(), () => []).push(relation)
+  }
+
+  find({ schema, name }: QualifiedName): SqlRelation | undefined {
+    return this.#resolve(name, [schema])
   }
 
   /**
@@ -77,34 +116,82 @@ export class SqlCatalog {
   /**
    * Resolves the words of a statement as the server resolves the names of tables, and follows foreign keys from there.
    * @param searchPath the schemas in which the connection looks for unqualified names, in order
-   * @param newSchemas the schemas that the text itself may put on the search path
+   * @param text returns the statement with its parameters filled in
    */
-  analyze(sql: ParsedSql, searchPath: readonly string[], newSchemas: readonly string[] = []): SqlAccess {
-    const { tokens, spellings, verbs, changesRows } = sql
+  analyze(sql: ParsedSql, searchPath: readonly string[], text: () => string): SqlAccess {
+    const { tokens, spellings, changesRows } = sql
+    // The text itself may put schemas on the search path.
+    const assignments = sql.changesSearchPath && !sql.isControl ? text().match(/\b(search_path|use|schema)\b[^;)]*/gi) : null
+    const newSchemas = (assignments?.join().match(/[\p{L}\w$-]+/gu) ?? []).flatMap((word) => [word, word.toLowerCase()])
+    const resolve = ({ schema, name }: TableName): SqlRelation[] =>
+      (schema === undefined ? [searchPath, ...newSchemas.map((one) => [one])] : [[schema]]).flatMap(
+        (path) => this.#resolve(name, path) ?? [],
+      )
     const named = new Set<SqlRelation>()
     const targets: SqlRelation[] = []
-    // Code is assumed to stay within the search path and its own schema.
+    // Code can compute names, so it is assumed to change every table on the search path and in its own schema.
     const codeSchemas = new Set([...searchPath, ...newSchemas])
     for (const [i, name] of spellings.entries()) {
       const qualifier = spellings[i - 1] === '.' ? spellings[i - 2] : undefined
-      const paths = qualifier === undefined ? [searchPath, ...newSchemas.map((schema) => [schema])] : [[qualifier]]
-      const tables = paths.flatMap((path) => this.#resolve(name, path) ?? [])
+      const tables = resolve({ schema: qualifier, name })
       for (const table of tables) named.add(table)
       if (/^(into|insert|replace|ignore)$/.test(tokens[i - (qualifier === undefined ? 1 : 3)] ?? '')) targets.push(...tables)
       for (const table of tables.filter(hasCode)) codeSchemas.add(table.schema)
       if (qualifier !== undefined && this.#functions.has(name.toLowerCase())) codeSchemas.add(qualifier)
     }
-    const { written, runsCode } = this.#findWrites(sql, [...named])
-    const reachable = runsCode ? [...named, ...this.relations.filter(({ schema }) => codeSchemas.has(schema))] : []
-    const changed = [...new Set([...written, ...reachable])].filter(({ isStored }) => isStored)
-    const isSingleWrite = (changesRows || runsCode) && verbs.length === 1 && !sql.isOpaque
+    const { written: direct, runsCode } = this.#findWrites(sql, [...named])
+    const statement = { schema: '', name: '', source: sql.isOpaque ? text() : spellings.join(' ') }
+    const reached = runsCode ? this.#followCode([statement, ...named, ...direct], codeSchemas) : direct
+    const relations = reached.filter(isRelation)
+    const code = reached.filter((object) => !isRelation(object) && (object !== statement || sql.isOpaque))
+    const mentions = (...words: string[]): boolean => code.some((object) => words.some((word) => this.#listWords(object).has(word)))
+    const isDynamic = reached.some(({ source }) => source === null) || mentions('execute')
+    if (isDynamic) {
+      const sources = [...code, { ...statement, source: text() }].map((object) => this.#listWords(object))
+      for (const { schema } of this.relations) if (sources.some((words) => words.has(schema.toLowerCase()))) codeSchemas.add(schema)
+    }
+    const nearby = runsCode
+      ? this.relations.filter(({ schema, isRestricted }) => codeSchemas.has(schema) && (isDynamic || !isRestricted))
+      : []
+    const changed = [...new Set([...relations, ...nearby])].filter(({ isStored }) => isStored)
+    const canEscape = isDynamic && this.relations.some((table) => table.isStored && !changed.includes(table))
     return {
       runsCode,
       used: closeOver([...named, ...changed], (table) => this.#findParents(table)),
       changed,
+      written: relations.filter(({ isStored }) => isStored),
       filled: runsCode ? changed : targets,
-      isCheckThenWrite: isSingleWrite && (runsCode || !readsOnlyOwnRows(sql, [...named])),
+      isCheckThenWrite: runsCode || (changesRows && !readsOnlyOwnRows(sql, [...named])),
+      unknownTargets: sql.targets.filter((target) => resolve(target).length === 0),
+      unseen: [
+        ...relations.flatMap(({ isForeign, name }) => (isForeign ? [`foreign table ${name}`] : [])),
+        ...(canEscape ? ['the tables of other schemas that dynamic SQL or code with a hidden definition can write'] : []),
+      ],
+      isPrivileged: mentions('definer') || relations.some((table) => !table.isStored && this.#listWords(table).has('rule')),
+      endsTransaction: mentions('commit', 'rollback'),
+      setsConfiguration: mentions('set_config', 'local', 'role'),
+      createsTemporaryTable: mentions('create') && mentions('temp', 'temporary'),
     }
+  }
+
+  /** Adds the objects that the definitions name, directly or through others. A name counts in every schema that is at hand or named too. */
+  #followCode(start: readonly SqlObject[], schemas: ReadonlySet<string>): SqlObject[] {
+    return closeOver(start, (object) => {
+      const words = this.#listWords(object)
+      const isAtHand = ({ schema }: SqlObject): boolean =>
+        schema === object.schema || schemas.has(schema) || words.has(schema.toLowerCase())
+      const named = [...words].flatMap((word) => [...(this.#byName.get(word) ?? []), ...(this.#functions.get(word) ?? [])])
+      return [...named.filter(isAtHand), ...(isRelation(object) ? this.#findChildren(object, true) : [])]
+    })
+  }
+
+  /** Returns the lowercase words and quoted names of a definition, including those in its literals. */
+  #listWords(object: SqlObject): ReadonlySet<string> {
+    return getOrMake(this.#words, object, () => {
+      const source = object.source?.toLowerCase() ?? ''
+      const quoted = [...source.matchAll(/(["`])(.+?)\1/g)].map(([, , name]) => name as string)
+      return new Set([...(source.match(/[\p{L}\w]+/gu) ?? []), ...(source.match(/[\p{L}\w$]+/gu) ?? []), ...quoted])
+    })
   }
 
   #resolve(name: string, path: readonly string[]): SqlRelation | undefined {
@@ -136,12 +223,17 @@ export class SqlCatalog {
   }
 }
 
+function isRelation(object: SqlObject): object is SqlRelation {
+  return 'isStored' in object
+}
+
 function hasCode({ hasTriggers, isIndirect }: SqlRelation): boolean {
   return hasTriggers || isIndirect
 }
 
 /** Whether a write inserts given values, or changes one row that it finds by a unique key. The server makes both atomic. */
-function readsOnlyOwnRows({ tokens, verbs: [verb] }: ParsedSql, tables: readonly SqlRelation[]): boolean {
+function readsOnlyOwnRows({ tokens, verbs }: ParsedSql, tables: readonly SqlRelation[]): boolean {
+  const verb = verbs.find((one) => !/^(begin|start|set)$/.test(one))
   if (tokens.includes('select') || verb === 'with' || verb === 'merge') return false
   if (verb === 'insert' || verb === 'replace') return true
   const where = tokens.indexOf('where')

@@ -1,5 +1,6 @@
 /** The interface that each SQL client adapter implements for the shared SQL scheduler. */
-import type { IdGenerator, SqlCatalog, SqlRelation } from './catalog.ts'
+import type { IdGenerator, QualifiedName, SqlCatalog, SqlRelation } from './catalog.ts'
+import type { TableName } from './statement.ts'
 
 /** The state of one of the application's connections, as its server reports it. */
 export interface SqlSessionSettings {
@@ -10,6 +11,27 @@ export interface SqlSessionSettings {
   readonly searchPath: readonly string[]
   /** The default isolation level, in the server's spelling. */
   readonly isolation: string
+  /** Whether its transactions are read-only by default, so that it stands for a replica. */
+  readonly isReadOnly: boolean
+  /** Whether the server itself is a replica. */
+  readonly isStandby: boolean
+}
+
+/** The role and the settings that decide which rows and columns a connection sees, by name. */
+export type SqlIdentity = Readonly<Record<string, string>>
+
+/** The part of a table that one identity sees. */
+export interface VisibleRows {
+  readonly rows: object[]
+  /** Whether row security applies. */
+  readonly isFiltered: boolean
+  readonly lacksColumns: boolean
+}
+
+/** The rows that a table has gained and lost. A row can be in both. */
+export interface TableChanges {
+  readonly added: readonly object[]
+  readonly removed: readonly object[]
 }
 
 /**
@@ -52,6 +74,12 @@ export interface SqlClient {
 export interface SqlSession {
   /** Also brings `SqlClient.isInTransaction` up to date. */
   readSettings(): Promise<SqlSessionSettings>
+  /** @param settingNames see `SqlCatalog` */
+  readIdentity(settingNames: readonly string[]): Promise<SqlIdentity>
+  /** Returns the temporary tables among the targets of a statement, and those that its code can write. Call `readSettings` first. */
+  findTemporaryTables(targets: readonly TableName[], runsCode: boolean): Promise<QualifiedName[]>
+  /** Runs a query of a monitor, and leaves the connection's transaction as it was, even if the query fails. */
+  readonly queryAside: SqlQuery
   control(action: 'begin' | 'commit' | 'rollback'): Promise<unknown>
   /** Finds out which session locks the connection already holds. Call it before a statement that can take one. */
   noteLocks(text: string): Promise<void>
@@ -76,8 +104,11 @@ export interface SqlMonitor {
   /** Returns the `server` of its own session. */
   identifyServer(): Promise<string>
   readCatalog(): Promise<SqlCatalog>
-  /** Returns the rows of each table. */
-  readTables(tables: readonly SqlRelation[]): Promise<object[][]>
+  /** Returns the rows of each table, up to a limit. */
+  readTables(tables: readonly SqlRelation[], limit?: number): Promise<object[][]>
+  readTableAs(table: SqlRelation, identity: SqlIdentity): Promise<VisibleRows>
+  /** Returns a function that reads the changes since its previous call, without transferring the other rows. At first, all rows are new. */
+  followTable(table: SqlRelation): () => Promise<TableChanges>
   /** Returns the next ID of each generator, without consuming it. */
   readNextIds(generators: readonly IdGenerator[]): Promise<number[]>
   /** Returns the values in a column from `min` to `max`. */

@@ -22,6 +22,11 @@ export function createSession(dialect: SqlDialectName, client: SqlClient): SqlSe
   return new dialects[dialect].Session(client)
 }
 
+/** Returns a monitor that sees what one of the application's connections sees. */
+export function borrowMonitor(dialect: SqlDialectName, session: SqlSession): SqlMonitor {
+  return new dialects[dialect].Monitor({ query: session.queryAside, isBorrowed: true, close: async () => {} })
+}
+
 export async function openMonitor(dialect: SqlDialectName, client: SqlClient): Promise<SqlMonitor> {
   const { Monitor, monitorSettings } = dialects[dialect]
   const connection = await client.openSideConnection()

@@ -47,7 +47,9 @@ export class GeneratedIds {
     for (const table of access.used)
       for (const generator of table.generators) {
         // Tables can share a sequence.
-        const found = known.find(({ generator: { schema, name } }) => name === generator.name && schema === generator.schema)
+        const found = this.#listUsed(database).find(
+          ({ generator: { schema, name } }) => name === generator.name && schema === generator.schema,
+        )
         const label = found?.label ?? this.#chooseLabel(database, generator)
         if (found === undefined) known.push({ label, generator, table })
         if (access.filled.includes(table)) this.#drawn.add(label)
@@ -69,6 +71,11 @@ export class GeneratedIds {
         const range = idRanges.get(label)
         if (range !== undefined) for (const ranges of [idRanges, this.#previous]) ranges.set(label, { ...range, callEnd })
       }
+  }
+
+  /** Includes the generators that were found through other views of the database. */
+  #listUsed({ key }: SqlDatabase): UsedGenerator[] {
+    return [...this.#used].flatMap(([database, used]) => (database.key === key ? used : []))
   }
 
   #chooseLabel(database: SqlDatabase, { schema, name }: IdGenerator): string {

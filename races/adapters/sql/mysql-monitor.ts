@@ -1,6 +1,7 @@
 /** The adapter's own queries to MariaDB and MySQL. */
+import { getOrMake } from '../../../core/get-or-make.ts'
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
-import type { RunningStatement, SideConnection, SqlMonitor } from './database.ts'
+import type { RunningStatement, SideConnection, SqlMonitor, TableChanges, VisibleRows } from './database.ts'
 
 type Row = Readonly<Record<string, string | number | null>>
 
@@ -10,7 +11,9 @@ const selectFrom = (view: string, columns: string, schema = 'table_schema', tabl
 
 const catalogQueries = {
   tables: `${selectFrom('tables', 'table_type as type')} order by 1, 2`,
-  triggers: selectFrom('triggers', '1', 'event_object_schema', 'event_object_table'),
+  triggers: selectFrom('triggers', 'action_statement as source', 'event_object_schema', 'event_object_table'),
+  views: selectFrom('views', 'view_definition as source'),
+  restrictions: `${selectFrom('columns', '1')} and privileges not like '%select%' union ${selectFrom('column_privileges', '1')}`,
   links: selectFrom(
     'referential_constraints',
     "unique_constraint_schema as home, referenced_table_name as parent, concat(update_rule, delete_rule) rlike 'CASCADE|SET' as cascades",
@@ -19,7 +22,7 @@ const catalogQueries = {
   keys: `${selectFrom('statistics', 'min(column_name) as name')} and non_unique = 0 group by 1, 2, index_name having count(*) = 1`,
   counters: `${selectFrom('columns', 'column_name as name, data_type as type')} and extra like '%auto_increment%'`,
   settings: 'select @@lower_case_table_names as folds',
-  functions: selectFrom('routines', '1', 'routine_schema', 'routine_name'),
+  functions: selectFrom('routines', 'routine_definition as source', 'routine_schema', 'routine_name'),
 }
 
 /** MySQL's status text omits read-only transactions, so this table is needed there. MariaDB does not have it. */
@@ -30,6 +33,8 @@ export const mysqlIdentity = "concat_ws(' ', hex(@@hostname), @@port, hex(@@data
 
 /** The value bits of the signed types narrower than `bigint`. */
 const integerBits: Readonly<Record<string, number>> = { tinyint: 7, smallint: 15, mediumint: 23, int: 31 }
+
+const bucketCount = 1024
 
 const errorCodes = { noSuchThread: 1094, accessDenied: 1227 }
 
@@ -49,17 +54,20 @@ export class MysqlMonitor implements SqlMonitor {
 
   async readCatalog(): Promise<SqlCatalog> {
     const results = await Promise.all(Object.entries(catalogQueries).map(async ([name, sql]) => [name, await this.#query(sql)]))
-    const { tables, triggers, links, keys, counters, functions, settings } = Object.fromEntries(results) as Record<
+    const { tables, triggers, views, restrictions, links, keys, counters, functions, settings } = Object.fromEntries(results) as Record<
       keyof typeof catalogQueries,
       Row[]
     >
     const relations = tables.map(({ s, t, type }): SqlRelation => {
       const own = (rows: readonly Row[]): Row[] => rows.filter((row) => row.s === s && row.t === t)
       const isStored = type !== 'VIEW' && type !== 'SEQUENCE'
+      const sources = own([...triggers, ...views]).map(({ source }) => source)
       return {
         schema: String(s),
         name: String(t),
+        source: sources.every(Boolean) ? sources.join(' ') : null,
         isStored,
+        isRestricted: own(restrictions).length > 0,
         isIndirect: !isStored,
         hasTriggers: own(triggers).length > 0,
         parents: own(links).map(({ home, parent, cascades }) => ({
@@ -78,13 +86,45 @@ export class MysqlMonitor implements SqlMonitor {
     })
     return new SqlCatalog(
       relations,
-      functions.map(({ t }) => String(t)),
-      Number(settings[0]?.folds) > 0,
+      functions.map(({ s, t, source }) => ({ schema: String(s), name: String(t), source: source ? String(source) : null })),
+      { ignoresCase: Number(settings[0]?.folds) > 0 },
     )
   }
 
-  readTables(tables: readonly SqlRelation[]): Promise<object[][]> {
-    return Promise.all(tables.map((table) => this.#query(`select * from ${quoteTable(table)}`)))
+  readTables(tables: readonly SqlRelation[], limit?: number): Promise<object[][]> {
+    return Promise.all(tables.map((table) => this.#query(`select * from ${quoteTable(table)}${limit ? ` limit ${limit}` : ''}`)))
+  }
+
+  async readTableAs(table: SqlRelation): Promise<VisibleRows> {
+    const read = async (columns: string): Promise<VisibleRows> => {
+      const rows = await this.#query(`select ${columns} from ${quoteTable(table)}`)
+      return { rows, isFiltered: false, lacksColumns: columns !== '*' }
+    }
+    return read('*').catch(async (error: unknown) => {
+      const columns = await this.#listReadableColumns(table)
+      return columns.length > 0 ? read(columns.join()) : Promise.reject(error)
+    })
+  }
+
+  /** The server computes a checksum for each bucket of rows, and sends only the buckets whose checksums have changed. */
+  followTable(table: SqlRelation): () => Promise<TableChanges> {
+    const [name, [key]] = [quoteTable(table), table.keys]
+    const known = new Map<number, { readonly digest: unknown; readonly rows: readonly Row[] }>()
+    let checksum: string | undefined
+    return async () => {
+      checksum ??= `crc32(concat(${(await this.#listReadableColumns(table)).map((column) => `ifnull(md5(${column}), '-')`)}))`
+      const bucket = `${key === undefined ? checksum : `ifnull(crc32(${quoteIdentifier(key)}), 0)`} % ${bucketCount}`
+      const sums = await this.#query(`select ${bucket} as id, concat(count(*), ' ', sum(${checksum})) as digest from ${name} group by 1`)
+      const digests = new Map(sums.map(({ id, digest }) => [Number(id), String(digest)]))
+      const stale = [...new Set([...known.keys(), ...digests.keys()])].filter((id) => known.get(id)?.digest !== digests.get(id))
+      if (stale.length === 0) return { added: [], removed: [] }
+      const found = await this.#query(`select t.*, ${bucket} as counterpoint_bucket from ${name} t where ${bucket} in (${stale})`)
+      const fresh = new Map<number, Row[]>()
+      for (const { counterpoint_bucket: id, ...row } of found) getOrMake(fresh, Number(id), () => []).push(row)
+      const removed = stale.flatMap((id) => known.get(id)?.rows ?? [])
+      for (const id of stale) known.set(id, { digest: digests.get(id), rows: fresh.get(id) ?? [] })
+      return { added: [...fresh.values()].flat(), removed }
+    }
   }
 
   async readNextIds(generators: readonly IdGenerator[]): Promise<number[]> {
@@ -118,6 +158,12 @@ export class MysqlMonitor implements SqlMonitor {
     await this.#query(`kill query ${id}`).catch((error: { errno?: number }) => {
       if (error.errno !== errorCodes.noSuchThread) throw error
     })
+  }
+
+  /** Returns quoted names. */
+  async #listReadableColumns(table: SqlRelation): Promise<string[]> {
+    const columns = await this.#query(`show full columns from ${quoteTable(table)}`)
+    return columns.filter(({ Privileges }) => String(Privileges).includes('select')).map(({ Field }) => quoteIdentifier(String(Field)))
   }
 
   async #areAllWaiting(statements: readonly RunningStatement[], holders: ReadonlySet<number>): Promise<boolean> {
@@ -173,6 +219,6 @@ function quoteIdentifier(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``
 }
 
-function quoteTable({ schema, name }: QualifiedName): string {
+export function quoteTable({ schema, name }: QualifiedName): string {
   return `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`
 }

@@ -1,8 +1,9 @@
 /** The adapter's own queries on one of the application's MariaDB or MySQL connections. */
 import { getOrMake } from '../../../core/get-or-make.ts'
-import type { SqlClient, SqlSession, SqlSessionSettings } from './database.ts'
-import { listLockRequests, mysqlIdentity } from './mysql-monitor.ts'
-import { parseSql } from './statement.ts'
+import type { QualifiedName } from './catalog.ts'
+import type { SqlClient, SqlIdentity, SqlQuery, SqlSession, SqlSessionSettings } from './database.ts'
+import { listLockRequests, mysqlIdentity, quoteTable } from './mysql-monitor.ts'
+import { parseSql, type TableName } from './statement.ts'
 
 /** The suffix overrides `completion_type`. */
 const controlStatements = {
@@ -12,13 +13,16 @@ const controlStatements = {
 }
 /** MariaDB before 11.1 has only the first variable, and MySQL 8 only the second. */
 const settingsQuery = `select connection_id() as id, database() as name, /*M! @@tx_isolation as old, */ /*!80003 @@transaction_isolation as new, */
-  ${mysqlIdentity} as server`
+  /*M! @@tx_read_only + */ /*!80003 @@transaction_read_only + */ @@read_only as readOnly, ${mysqlIdentity} as server`
 
 export class MysqlSession implements SqlSession {
   readonly #client: SqlClient
   /** By the name of a lock, in hexadecimal, whether the connection held it before a call asked for it. */
   readonly #locks: Map<string, boolean> = new Map()
   #hasLockedTables = false
+  #database: string | undefined
+  /** By quoted name, whether a table is temporary. No catalog lists those. */
+  readonly #isTemporary: Map<string, boolean> = new Map()
 
   constructor(client: SqlClient) {
     this.#client = client
@@ -26,12 +30,39 @@ export class MysqlSession implements SqlSession {
 
   async readSettings(): Promise<SqlSessionSettings> {
     await this.#query('do 0')
-    const [row] = (await this.#query(settingsQuery)) as [{ id: unknown; server: string; name: string | null; old?: string; new?: string }]
+    const [row] = (await this.#query(settingsQuery)) as [Record<'id' | 'name' | 'old' | 'new' | 'readOnly' | 'server', unknown>]
+    this.#database = row.name === null ? undefined : String(row.name)
+    this.#isTemporary.clear()
     return {
       id: Number(row.id),
       server: String(row.server),
-      searchPath: row.name === null ? [] : [row.name],
+      searchPath: this.#database === undefined ? [] : [this.#database],
       isolation: String(row.old ?? row.new),
+      isReadOnly: Number(row.readOnly) > 0,
+      isStandby: false,
+    }
+  }
+
+  async readIdentity(): Promise<SqlIdentity> {
+    return {}
+  }
+
+  async findTemporaryTables(targets: readonly TableName[]): Promise<QualifiedName[]> {
+    const tables = targets.flatMap(({ schema = this.#database, name }) => (schema === undefined ? [] : [{ schema, name }]))
+    for (const table of tables.map(quoteTable).filter((one) => !this.#isTemporary.has(one))) {
+      const [definition = {}] = await this.#query(`show create table ${table}`).catch(() => [])
+      this.#isTemporary.set(table, /^create temporary/i.test(String(Reflect.get(definition, 'Create Table'))))
+    }
+    return tables.filter((table) => this.#isTemporary.get(quoteTable(table)))
+  }
+
+  readonly queryAside: SqlQuery = async (text) => {
+    const isInTransaction = this.#client.isInTransaction()
+    if (isInTransaction && !/^(select|show) /.test(text)) throw new Error('the statement would commit the open transaction')
+    try {
+      return await this.#client.query(text)
+    } finally {
+      if (!isInTransaction && !this.#client.isAutocommit()) await this.control('rollback')
     }
   }
 

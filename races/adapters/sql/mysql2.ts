@@ -225,7 +225,7 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
     },
     async query(sql) {
       const result = await ask(connection, sql)
-      noteResult(result)
+      if (!Array.isArray(result)) noteResult(result)
       return listRows(result)
     },
     async openSideConnection() {

@@ -150,6 +150,18 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     await checkRaces({ ...twice(increment), ...exhaustively })
   })
 
+  it.each(['serializable', 'repeatable read'])('does not reorder the beginnings of transactions at %s', async (level) => {
+    const readTwice = () => transact(`set transaction isolation level ${level}`, read, read)
+    const { schedules } = await checkRaces({ ...twice(readTwice), check: () => true, ...exhaustively })
+    expect(schedules).toBeLessThanOrEqual(level === 'serializable' ? 20 : 1)
+  })
+
+  it('finds write skew at REPEATABLE READ', async () => {
+    const claim = (id: number) => () =>
+      transact('set transaction isolation level repeatable read', 'select 1', `${bump(id)} and (select sum(n) from counters) = 0`)
+    await expect(checkRaces({ setup: reset, calls: { a: claim(1), b: claim(2) }, separate: true })).rejects.toThrow('table counters')
+  })
+
   it('does not take a slow statement for a blocked one', async () => {
     const calls = { slow: () => rows('select pg_sleep(0.03)'), other: () => transact(read) }
     let count = 0

@@ -1,6 +1,6 @@
 /** The adapter's own queries to PostgreSQL. */
-import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
-import type { RunningStatement, SideConnection, SqlMonitor, SqlQuery } from './database.ts'
+import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlObject, type SqlRelation } from './catalog.ts'
+import type { RunningStatement, SideConnection, SqlIdentity, SqlMonitor, SqlQuery, TableChanges, VisibleRows } from './database.ts'
 
 interface PostgresSequence extends IdGenerator {
   readonly start: number
@@ -16,13 +16,27 @@ interface LockWaits {
 const isUserSchema = "nspname !~ '^pg_' and nspname <> 'information_schema'"
 
 /** Functions in C, such as those of `pgcrypto`, are assumed not to access tables. */
-const userFunctions = `select p.oid, proname from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
+const userFunctions = `select p.oid, nspname::text as schema, proname::text as name from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
   where ${isUserSchema} and provolatile <> 'i' and lanname not in ('c', 'internal')`
 
 /** An expression that does not depend on the session's settings. */
 export const postgresIdentity = 'floor(extract(epoch from pg_postmaster_start_time()) * 1000)::int8::text'
 
-const catalogQuery = `
+/** Matches the argument of `current_setting`, and literals that a function could pass to it. */
+const settingNamesQuery = `select distinct coalesce(m[1], m[2]) as name
+  from (select concat(pg_get_expr(polqual, polrelid), pg_get_expr(polwithcheck, polrelid)) from pg_policy
+    union all select source from (select pg_get_functiondef(p.oid) from pg_proc p join pg_namespace n on n.oid = pronamespace
+      where ${isUserSchema} and prokind = 'f' offset 0) f(source) where source ~* 'current_setting') s(source),
+  regexp_matches(source, $$current_setting[( ]+'([[:alnum:]_.]+)'|'([[:alpha:]_]+[.][[:alnum:]_.]+)'$$, 'gi') m`
+
+/** Whether some policy admits writes under a condition that no policy for reading has. */
+const allowsBlindWrites = `exists (select from pg_policy w where polrelid = c.oid and case when polcmd = 'r' then not polpermissive
+  else polpermissive and not exists (select from pg_policy r where r.polrelid = c.oid and r.polpermissive and r.polcmd in ('r', '*')
+    and (r.polroles @> w.polroles or r.polroles = '{0}')
+    and pg_get_expr(r.polqual, c.oid) in ('true', pg_get_expr(coalesce(w.polwithcheck, w.polqual), c.oid))) end)`
+
+/** Without a search path, the server qualifies every name in a definition. */
+const catalogQuery = `select set_config('search_path', '', true);
   with functions as (${userFunctions}),
   defaults as (select adrelid, adnum, refclassid, refobjid from pg_attrdef a join pg_depend on classid = 'pg_attrdef'::regclass and objid = a.oid),
   sequences as (
@@ -35,7 +49,13 @@ const catalogQuery = `
     join pg_attribute on attrelid = owner and attnum = number
     where seqincrement > 0 and has_sequence_privilege(seqrelid, 'select, usage') and has_schema_privilege(n.oid, 'usage'))
   select nspname::text as schema, relname::text as name,
-    relkind in ('r', 'p') and not relispartition and has_table_privilege(c.oid, 'select') and has_schema_privilege(n.oid, 'usage') as "isStored",
+    relkind in ('r', 'p') and not relispartition as "isStored", relkind = 'f' as "isForeign",
+    not has_table_privilege(c.oid, 'select') or not has_schema_privilege(n.oid, 'usage') or row_security_active(c.oid) as "isRestricted",
+    ${allowsBlindWrites} as "allowsBlindWrites",
+    array_to_string(array(select pg_get_ruledef(oid) from pg_rewrite where ev_class = c.oid
+      union all select pg_get_triggerdef(oid) from pg_trigger where tgrelid = c.oid and not tgisinternal
+      union all select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = c.oid
+      union all select inhparent::regclass::text from pg_inherits where inhrelid = c.oid), ' ') as source,
     relkind <> 'r' or relhasrules or relrowsecurity or relhassubclass or exists (select from pg_inherits where inhrelid = c.oid) as "isIndirect",
     exists (select from pg_trigger where tgrelid = c.oid and not tgisinternal)
       or exists (select from defaults join functions f on f.oid = refobjid where adrelid = c.oid and refclassid = 'pg_proc'::regclass)
@@ -50,7 +70,10 @@ const catalogQuery = `
     to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;
-  ${userFunctions}`
+  select schema, name, pg_get_functiondef(oid) as source from (${userFunctions}) f;
+  ${settingNamesQuery}`
+
+const insufficientPrivilege = '42501'
 
 const lockTag = (lock: string): string =>
   `(${['locktype', 'database', 'relation', 'page', 'tuple', 'virtualxid', 'transactionid', 'classid', 'objid', 'objsubid'].map((column) => `${lock}.${column}`)})::text`
@@ -75,15 +98,68 @@ export class PostgresMonitor implements SqlMonitor {
   }
 
   async readCatalog(): Promise<SqlCatalog> {
-    const [relations, functions] = (await this.#query(catalogQuery)) as [SqlRelation[], { proname: string }[]]
-    return new SqlCatalog(
-      relations,
-      functions.map(({ proname }) => proname),
-    )
+    const [, relations, functions, settings] = (await this.#query(catalogQuery)) as [
+      unknown,
+      SqlRelation[],
+      SqlObject[],
+      { name: string }[],
+    ]
+    return new SqlCatalog(relations, functions, { settingNames: settings.map(({ name }) => name) })
   }
 
-  readTables(tables: readonly SqlRelation[]): Promise<object[][]> {
-    return this.#query(tables.map((table) => `select * from ${quoteRelation(table)}`).join(';'))
+  readTables(tables: readonly SqlRelation[], limit?: number): Promise<object[][]> {
+    return this.#query(tables.map((table) => `select * from ${quoteRelation(table)} limit ${limit ?? 'all'}`).join(';'))
+  }
+
+  async readTableAs(table: SqlRelation, identity: SqlIdentity): Promise<VisibleRows> {
+    // The statements of one text share a transaction, with which these settings end.
+    const assume = `select set_config(key, value, true) from json_each_text(${quoteText(JSON.stringify(identity))})
+      where current_setting(key, true) is distinct from value`
+    const read = async (columns: string): Promise<VisibleRows> => {
+      const text = `${assume}; select row_security_active(${toRegclass(table)}) as active; select ${columns} from ${quoteRelation(table)}`
+      const [, [{ active }], rows] = (await this.#query(text)) as [unknown, [{ active: boolean }], object[]]
+      return { rows, isFiltered: active, lacksColumns: columns !== '*' }
+    }
+    return read('*').catch(async (error: { code?: string }) => {
+      if (error.code !== insufficientPrivilege) throw error
+      const [, columns] = (await this.#query(`${assume}; select attname::text as name from pg_attribute
+        where attrelid = ${toRegclass(table)}::regclass and attnum > 0 and has_column_privilege(attrelid, attnum, 'select')`)) as [
+        unknown,
+        { name: string }[],
+      ]
+      return read(columns.map(({ name }) => quoteName(name)).join())
+    })
+  }
+
+  /**
+   * A row is old if its transaction ended before the first call. Old rows can vanish but never change or appear, so their number shows
+   * whether they are all still there.
+   */
+  followTable(table: SqlRelation): () => Promise<TableChanges> {
+    const [name, [key = '']] = [quoteRelation(table), table.keys]
+    const identify = (row: object): unknown => Reflect.get(row, key) ?? row
+    let horizon: number | undefined
+    let old = new Map<unknown, object>()
+    let recent: object[] = []
+    return async () => {
+      horizon ??= (await this.#queryIds('select txid_snapshot_xmin(txid_current_snapshot()) % 4294967296 as id'))[0]
+      const isOld = `age(xmin) > (select age('${horizon}'::xid))`
+      const text = `select count(*)::int from ${name}; select * from ${name} where not ${isOld}`
+      const [[{ count }], added] = (await this.#query(text)) as [[{ count: number }], object[]]
+      const removed = [...recent]
+      recent = added
+      for (const id of added.map(identify).filter((one) => old.has(one))) {
+        removed.push(old.get(id) as object)
+        old.delete(id)
+      }
+      if (old.size + added.length === count) return { added, removed }
+      const [rows = []] = await this.#query(`select * from ${name} where ${isOld}`)
+      const replaced = old
+      old = new Map()
+      // A key need not be unique among the tables that inherit it.
+      for (const row of rows) old.set(old.has(identify(row)) ? row : identify(row), row)
+      return { added: added.concat(rows), removed: removed.concat([...replaced.values()]) }
+    }
   }
 
   readNextIds(sequences: readonly PostgresSequence[]): Promise<number[]> {
@@ -142,8 +218,12 @@ function quoteRelation({ schema, name }: QualifiedName): string {
   return `${quoteName(schema)}.${quoteName(name)}`
 }
 
+export function quoteText(text: string): string {
+  return `E'${text.replace(/['\\]/g, '$&$&')}'`
+}
+
 function toRegclass(relation: QualifiedName): string {
-  return `E'${quoteRelation(relation).replace(/['\\]/g, '$&$&')}'`
+  return quoteText(quoteRelation(relation))
 }
 
 function isOnCycle(start: number, waits: readonly LockWaits[]): boolean {

@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { clip } from '../../../core/text/text.ts'
 import { cleanupTimeoutMs, type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
 import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { createEndedError, maxLateRequests } from '../../scheduler/fence.ts'
@@ -10,10 +11,12 @@ import { type OperationControl, scheduleOperation } from '../../scheduler/operat
 import { elapsedMs, nextTurn } from '../../scheduler/real-time.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { AdapterSession, IdTracking } from '../adapter.ts'
-import type { SqlAccess } from './catalog.ts'
+import { type CommitPlan, isCompound, planCommit, removeCommit } from './commit-plan.ts'
+import { ConnectionView, type ResolvedAccess } from './connection-view.ts'
 import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSession, type SqlSessionSettings } from './database.ts'
 import { createSession, openMonitor } from './dialects.ts'
 import { GeneratedIds } from './generated-ids.ts'
+import { Replica } from './replica.ts'
 import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
 import { StoredTables } from './stored-tables.ts'
 
@@ -34,6 +37,8 @@ interface ConnectionState {
   readonly client: SqlClient
   readonly session: SqlSession
   readonly database: SqlDatabase
+  readonly view: ConnectionView
+  readonly replica: Replica
   /** `undefined` if the settings must be read before the next statement. */
   settings: SqlSessionSettings | undefined
   /** Whether the search path can have changed since it was read. One that was read in a transaction can revert at any time. */
@@ -46,6 +51,10 @@ interface ConnectionState {
   readonly held: Set<string>
   /** Whether a call began the open transaction. One that `setup` began is not ours to end. */
   ownsTransaction: boolean
+  /** Whether the open transaction is past the point at which it can import a snapshot. */
+  hasQueried: boolean
+  /** The call that has begun the open transaction or taken the first session lock. */
+  owner: RunCall | undefined
   hasSessionLocks: boolean
   /** Whether a statement of this run can have taken a session lock out of sight, for example in a function. */
   mayHaveSessionLocks: boolean
@@ -74,18 +83,21 @@ export class SqlScheduler implements AdapterSession {
   readonly #ids: GeneratedIds = new GeneratedIds()
   readonly #databases: Map<string, SqlDatabase> = new Map()
   readonly #connections: Map<SqlClient, ConnectionState> = new Map()
+  readonly #replicas: Map<SqlDatabase, Replica> = new Map()
   readonly #lockMonitors: Map<SqlDatabase, LockMonitor> = new Map()
   readonly #running: Map<ServerOperation, RunningStatement & { connection: ConnectionState; done: Promise<unknown> }> = new Map()
   /** Functions that fail the requests whose replies the application has not received. */
   readonly #undelivered: Set<(error: Error) => void> = new Set()
-  /** Functions that return the connections that calls have taken to their pools. */
-  readonly #checkouts: Map<object, () => void> = new Map()
+  /** The connections that calls have taken from pools, each with a function that returns it. */
+  readonly #checkouts: Map<object, { readonly call: RunCall; readonly release: () => void }> = new Map()
   /** The connections on which `setup`, `check`, `observe` or `teardown` has an open transaction. */
   readonly #hookTransactions: Set<SqlClient> = new Set()
   /** The connections that have run `LISTEN`. */
   readonly #listeners: Set<SqlClient> = new Set()
   /** Whether any connection has used an isolation level at which a plain read affects other transactions. */
-  #isStrict = false
+  #isSerializable = false
+  /** Whether any connection has used one at which a transaction keeps its first snapshot. */
+  #isRepeatable = false
   /** Whether any statement has asked about the previous one, which an added `COMMIT` would replace. */
   #readsDiagnostics = false
   #run: Run | undefined
@@ -126,8 +138,9 @@ export class SqlScheduler implements AdapterSession {
 
   /** Records that the current call has taken a connection from a pool, or, without `release`, that it was returned. */
   trackCheckout(connection: object, release?: () => void): void {
+    const call = release && this.findCaller()
     if (release === undefined) this.#checkouts.delete(connection)
-    else if ((this.findCaller()?.index ?? -1) >= 0) this.#checkouts.set(connection, release)
+    else if (call !== undefined && call.index >= 0) this.#checkouts.set(connection, { call, release })
   }
 
   /** Takes note of a request that is sent directly, for example by `setup`. */
@@ -141,13 +154,13 @@ export class SqlScheduler implements AdapterSession {
     }
     if (parsed?.verbs.includes('listen')) this.#listeners.add(client)
     const connection = this.#connections.get(client)
-    if (connection !== undefined && (parsed?.changesSession ?? true)) connection.settings = undefined
+    if (connection !== undefined && (parsed === null || parsed.changesSession || parsed.changesSchema)) connection.settings = undefined
     if (connection !== undefined && this.#dialect === 'postgres') connection.isPathStale = true
     if (!parsed?.changesSchema) return
     for (const database of this.#databases.values()) {
       database.catalog = undefined
       // PostgreSQL refuses to drop or copy a database that has connections.
-      if (parsed.tokens[1] === 'database') void runOutside(() => database.close())
+      if (parsed.tokens[1] === 'database') void runOutside(() => this.#closeDatabase(database))
     }
   }
 
@@ -192,11 +205,18 @@ export class SqlScheduler implements AdapterSession {
     this.#ids.beginRun(ids)
   }
 
+  async endAttempt(call: RunCall): Promise<void> {
+    for (const connection of this.#connections.values()) if (connection.owner === call) await this.#release(connection)
+    for (const [connection, checkout] of [...this.#checkouts])
+      if (checkout.call === call && this.#checkouts.delete(connection)) checkout.release()
+  }
+
   async endRun(run: Run): Promise<void> {
     this.#run = undefined
     try {
       await this.#cancelStatements()
       for (const connection of this.#connections.values()) await this.#reset(connection, run)
+      for (const replica of this.#replicas.values()) await replica.endRun()
       if (!run.isFenced) await this.#ids.endRun(run)
     } finally {
       await this.#unwindCalls(run)
@@ -206,8 +226,8 @@ export class SqlScheduler implements AdapterSession {
     if (failure !== undefined) throw failure
   }
 
-  async snapshot(): Promise<Record<string, unknown>> {
-    return this.#tables.snapshot()
+  async snapshot(run: Run): Promise<Record<string, unknown>> {
+    return this.#tables.snapshot(run)
   }
 
   async close(): Promise<void> {
@@ -218,28 +238,39 @@ export class SqlScheduler implements AdapterSession {
       )
     for (const database of this.#databases.values()) database.isDisposed = true
     for (const client of this.#connections.keys()) client.dispose?.()
-    await Promise.all([...this.#databases.values()].map((database) => database.close()))
+    await Promise.all([...this.#databases.values()].map((database) => this.#closeDatabase(database)))
+  }
+
+  async #closeDatabase(database: SqlDatabase): Promise<void> {
+    await Promise.all([database.close(), this.#replicas.get(database)?.close()])
   }
 
   #findConnection(client: SqlClient): ConnectionState {
-    return getOrMake(this.#connections, client, () => ({
+    return getOrMake(this.#connections, client, () => this.#createConnection(client))
+  }
+
+  #createConnection(client: SqlClient): ConnectionState {
+    const { databaseKey: key } = client
+    const database = getOrMake(this.#databases, key, () => new SqlDatabase(key, () => openMonitor(this.#dialect, client)))
+    const session = createSession(this.#dialect, client)
+    return {
       client,
-      session: createSession(this.#dialect, client),
-      database: getOrMake(
-        this.#databases,
-        client.databaseKey,
-        () => new SqlDatabase(client.databaseKey, () => openMonitor(this.#dialect, client)),
-      ),
+      session,
+      database,
+      view: new ConnectionView(this.#dialect, database, client, session),
+      replica: getOrMake(this.#replicas, database, () => new Replica(this.#dialect)),
       settings: undefined,
       isPathStale: false,
       tail: Promise.resolve(),
       outstanding: 0,
       held: new Set<string>(),
       ownsTransaction: false,
+      hasQueried: false,
+      owner: undefined,
       hasSessionLocks: false,
       mayHaveSessionLocks: false,
       hasUncommittedSchema: false,
-    }))
+    }
   }
 
   /** Reads what footprints depend on. If the application's connection is broken, its own statement reports that. */
@@ -266,8 +297,9 @@ export class SqlScheduler implements AdapterSession {
   }
 
   #noteIsolation(text: string, condition: RegExp): void {
-    const strict = this.#dialect === 'postgres' ? /serializable|repeatable/i : /serializable/i
-    this.#isStrict ||= condition.test(text) && strict.test(text)
+    if (!condition.test(text)) return
+    this.#isSerializable ||= /serializable/i.test(text)
+    this.#isRepeatable ||= /repeatable/i.test(text)
   }
 
   async #guard<T>(work: Promise<T>): Promise<T | undefined> {
@@ -276,26 +308,30 @@ export class SqlScheduler implements AdapterSession {
     })
   }
 
-  async #prepareTables(run: Run, connection: ConnectionState, sql: ParsedSql | null, text: () => string): Promise<SqlAccess | undefined> {
-    const { client, session, database } = connection
+  async #prepareTables(
+    run: Run,
+    connection: ConnectionState,
+    sql: ParsedSql | null,
+    text: () => string,
+  ): Promise<ResolvedAccess | undefined> {
+    const { client, session, view } = connection
+    view.isInOuterTransaction = client.isInTransaction() && !connection.ownsTransaction
     if (sql === null || connection.settings === undefined) return undefined
     // A query fixes the snapshot and the isolation level of a transaction, so ours may only precede one that does so too.
     if (connection.isPathStale && !sql.isControl && sql.verbs[0] !== 'set') {
       connection.settings = await session.readSettings().catch(() => connection.settings)
       connection.isPathStale = this.#dialect === 'postgres' && client.isInTransaction()
     }
-    const assignments = sql.changesSearchPath && !sql.isControl ? text().match(/\b(search_path|use|schema)\b[^;)]*/gi) : null
-    const newSchemas = (assignments?.join().match(/[\p{L}\w$-]+/gu) ?? []).flatMap((word) => [word, word.toLowerCase()])
-    const access = database.catalog?.analyze(sql, connection.settings?.searchPath ?? [], newSchemas)
-    connection.isPathStale ||= sql.changesSearchPath || (this.#dialect === 'postgres' && access?.runsCode === true)
+    const access = await view.analyze(sql, connection.settings?.searchPath ?? [], text)
+    connection.isPathStale ||= sql.changesSearchPath || sql.changesSchema || (this.#dialect === 'postgres' && access?.runsCode === true)
     if (access === undefined || run.phase !== 'running') return undefined
-    await this.#ids.prepare(run, database, access)
-    await this.#guard(this.#tables.prepare(database, access))
+    await this.#ids.prepare(run, access.database, access)
+    await this.#guard(this.#tables.prepare(view, sql, access))
     return access
   }
 
   #schedule<T>(call: RunCall, connection: ConnectionState, request: ScheduledSql<T>, sql: ParsedSql | null): Promise<T> {
-    const { client, session, database, held } = connection
+    const { client, session, database, view, replica, held } = connection
     const all = `${this.#dialect}/`
     let cached: { readonly catalog: unknown; readonly own: Footprint } | undefined
     const findOwnFootprint = (): Footprint => {
@@ -305,14 +341,27 @@ export class SqlScheduler implements AdapterSession {
       cached = { catalog: database.catalog, own }
       return own
     }
+    const mayCommit = (): boolean =>
+      (held.size > 0 || findOwnFootprint().writes.length > 0) &&
+      (!client.isInTransaction() || sql?.verbs.some((verb) => /^(commit|end)$/.test(verb)) === true)
+    // The order of commits and of a replica's reads decides which states it can have.
+    const log = call.run.settings.faults?.replicaLag ? [`${all}<log>/`] : []
     // Any statement can fail and so end its transaction, which releases locks and lets blocked statements continue within this step.
-    const footprint = (): Footprint => {
-      if (this.#isStrict || this.#running.size > 0) return { reads: [], writes: [all] }
+    const footprint = (isCommit = mayCommit()): Footprint => {
+      // In MySQL, `BEGIN` commits an open transaction.
+      const isFresh = !client.isInTransaction() || (this.#dialect === 'postgres' && connection.ownsTransaction && !connection.hasQueried)
+      if (sql?.isPrelude && isFresh && !connection.hasSessionLocks) return { reads: [], writes: [] }
+      if (this.#isSerializable || this.#running.size > 0) return { reads: [], writes: [all] }
       const { reads, writes } = findOwnFootprint()
-      // At InnoDB's default level, a transaction's first read fixes its view of all tables.
+      // At REPEATABLE READ, which is InnoDB's default, a transaction's first read fixes its view of all tables.
       const takesSnapshot =
-        this.#dialect === 'mysql' && (sql?.tokens.includes('snapshot') || (reads.length > 0 && client.isInTransaction()))
-      return { reads: takesSnapshot ? [all] : reads, writes: [...writes, ...held] }
+        this.#dialect === 'mysql'
+          ? sql?.tokens.includes('snapshot') || (reads.length > 0 && client.isInTransaction())
+          : this.#isRepeatable && sql?.isControl === false && (client.isInTransaction() || sql.verbs.length > 1)
+      return {
+        reads: takesSnapshot ? [all] : reads,
+        writes: [...writes, ...held, ...(isCommit || connection.settings?.isReadOnly ? log : [])],
+      }
     }
     let isDescribed = false
     const formatText = (): string =>
@@ -324,36 +373,46 @@ export class SqlScheduler implements AdapterSession {
 
     const send = async (control: OperationControl): Promise<T> => {
       const { entry } = control.operation
-      const access = await this.#prepareTables(call.run, connection, sql, request.text)
       const execute = <R>(body: () => Promise<R>): Promise<R> => this.#execute(control.operation, connection, request.text, body)
+      // A pool can hand on a connection before the crashed attempt has unwound. In reality, this would be a new one.
+      if (connection.owner?.hasCrashed && connection.owner !== call) await this.#release(connection)
       const wasInTransaction = client.isInTransaction()
-      const defersCommit =
-        access?.isCheckThenWrite &&
-        !request.isStream &&
-        !connection.hasSessionLocks &&
-        !this.#readsDiagnostics &&
-        !wasInTransaction &&
-        client.isAutocommit()
-      for (const name of findOwnFootprint().writes) held.add(name)
+      const commits = mayCommit()
       connection.ownsTransaction ||= !wasInTransaction
+      if (connection.ownsTransaction || sql?.takesSessionLock) connection.owner ??= call
+      const isLagging = await this.#applyLag(call, connection, request, sql, entry.text)
+      const access = await this.#prepareTables(call.run, connection, sql, request.text)
+      const plan = sql && access ? this.#planCommit(call.run, connection, request, sql, access) : 'send'
+      for (const name of findOwnFootprint().writes) held.add(name)
+      connection.hasQueried ||= !sql?.isPrelude && !(sql?.isSessionOnly && !sql.tokens.includes('select'))
       connection.hasSessionLocks ||= sql?.takesSessionLock ?? false
       connection.mayHaveSessionLocks ||= findOwnFootprint().writes.includes(all)
       connection.hasUncommittedSchema ||= sql?.changesSchema ?? false
       if (sql?.takesSessionLock && connection.settings !== undefined) await session.noteLocks(request.text()).catch(() => {})
-      try {
-        if (!defersCommit) return await execute(request.send)
-        // Other statements can run between a statement's snapshot and its commit. An explicit transaction holds that window open.
-        const result = await execute(async () => {
-          await session.control('begin')
-          return request.send().catch(async (error: unknown) => {
-            await session.control('rollback').catch(() => {})
-            throw error
-          })
+      const sendRequest = async (): Promise<T> => {
+        if (plan === 'wrap') await session.control('begin')
+        const head = plan === 'split' ? removeCommit(request.sql ?? '') : undefined
+        const result = await ((head && request.sendUncommitted?.(head)) || request.send())
+        if (sql && access && !request.isStream) await this.#tables.acknowledge(view, sql, access)
+        return result
+      }
+      // A transaction of our own must not outlast a statement that fails.
+      const sendOrUndo = (): Promise<T> =>
+        sendRequest().catch(async (error: unknown) => {
+          if (plan === 'wrap' || (isLagging && !wasInTransaction)) await session.control('rollback').catch(() => {})
+          throw error
         })
-        const resumed = control.pause('commits that statement', footprint)
+      try {
+        if (plan === 'send' && commits) await replica.noteCommit(call, client, entry.text)
+        const result = await execute(sendOrUndo)
+        if (isLagging && !wasInTransaction) await session.control('commit')
+        if (plan === 'send') return result
+        // Other statements can run between a statement's snapshot and its commit. An explicit transaction holds that window open.
+        const resumed = control.pause('commits that statement', () => footprint(true))
         control.operation.entry.result = request.describe(result)
         isDescribed = true
         await resumed
+        await replica.noteCommit(call, client, entry.text)
         await execute(() => session.control('commit'))
         return result
       } finally {
@@ -372,7 +431,7 @@ export class SqlScheduler implements AdapterSession {
       isRelease: sql?.onlyReleases ?? true,
       // A connection that breaks loses its transaction and its locks.
       canLoseReply: () => !client.isInTransaction() && !connection.hasSessionLocks,
-      footprint,
+      footprint: () => footprint(),
       send,
     })
     return new Promise((resolve, reject) => {
@@ -391,6 +450,44 @@ export class SqlScheduler implements AdapterSession {
     })
   }
 
+  /** Returns a plan that the connection and its client can carry out. */
+  #planCommit<T>(
+    run: Run,
+    connection: ConnectionState,
+    request: ScheduledSql<T>,
+    sql: ParsedSql,
+    access: ResolvedAccess,
+  ): Exclude<CommitPlan, 'hidden'> {
+    if (request.isStream) return 'send'
+    const plan = planCommit(this.#dialect, connection.client, sql, access)
+    const canWrap = !connection.hasSessionLocks && !this.#readsDiagnostics
+    const canSplit = request.sendUncommitted !== undefined && removeCommit(request.sql ?? '') !== undefined
+    if (plan === 'send' || (plan === 'wrap' && canWrap) || (plan === 'split' && canSplit)) return plan
+    if (isCompound(sql))
+      run.uncontrolled.add(
+        `the statements within ${sql.verbs.length > 1 ? 'a batch' : 'a procedure'} (${clip(request.sql?.replace(/\s+/g, ' ').trim() ?? '', 60)})`,
+      )
+    return 'send'
+  }
+
+  /** Returns whether a query sees an earlier state. It is then in a transaction, which this begins if necessary. */
+  async #applyLag<T>(
+    call: RunCall,
+    connection: ConnectionState,
+    request: ScheduledSql<T>,
+    sql: ParsedSql | null,
+    text: string,
+  ): Promise<boolean> {
+    const { client, session, replica, settings } = connection
+    const isQuery = sql?.verbs.every((verb) => /^(select|with|table)$/.test(verb)) && !sql.isSessionOnly && !request.isStream
+    if (!isQuery || settings === undefined || !connection.ownsTransaction || connection.hasQueried) return false
+    const importSnapshot = replica.chooseLag(call, settings, request.sql ?? '', text)
+    if (importSnapshot === undefined) return false
+    if (!client.isInTransaction()) await session.control('begin')
+    await this.#guard(client.query(importSnapshot))
+    return true
+  }
+
   /** Calls `body`, and lets the lock monitor and `endRun` see the statement meanwhile. */
   async #execute<T>(operation: ServerOperation, connection: ConnectionState, text: () => string, body: () => Promise<T>): Promise<T> {
     if (operation.call.run.phase !== 'running') throw createEndedError()
@@ -399,18 +496,22 @@ export class SqlScheduler implements AdapterSession {
     if (id === undefined) return result
     const statement: RunningStatement = { id, text, markBlocked: () => Object.assign(operation.entry, { isBlocked: true }) }
     this.#running.set(operation, Object.assign(statement, { connection, done: result.catch(() => {}) }))
+    connection.view.isBusy = true
     try {
       return await result
     } catch (error) {
       throw statement.translateError?.(error) ?? error
     } finally {
       this.#running.delete(operation)
+      connection.view.isBusy = false
     }
   }
 
   async #endTransaction(connection: ConnectionState): Promise<void> {
     connection.held.clear()
-    connection.ownsTransaction = false
+    connection.ownsTransaction = connection.hasQueried = false
+    connection.view.isInOuterTransaction &&= connection.client.isInTransaction()
+    if (!connection.hasSessionLocks) connection.owner = undefined
     if (!connection.hasUncommittedSchema) return
     connection.hasUncommittedSchema = false
     connection.database.catalog = undefined
@@ -443,14 +544,17 @@ export class SqlScheduler implements AdapterSession {
     }
   }
 
-  /** Ends the transaction and releases the locks that calls left on a connection. */
   async #reset(connection: ConnectionState, run: Run): Promise<void> {
-    const { client, session } = connection
+    const { client } = connection
     if (client.isClosed()) return void this.#connections.delete(client)
-    if (connection.ownsTransaction && client.isInTransaction()) {
-      run.notes.add('A call left a transaction open, which was rolled back.')
-      await session.control('rollback').catch(() => {})
-    }
+    if (connection.ownsTransaction && client.isInTransaction()) run.notes.add('A call left a transaction open, which was rolled back.')
+    await this.#release(connection)
+  }
+
+  /** Ends the transaction and releases the locks that calls left on a connection. */
+  async #release(connection: ConnectionState): Promise<void> {
+    const { client, session } = connection
+    if (connection.ownsTransaction && client.isInTransaction()) await session.control('rollback').catch(() => {})
     if (connection.hasSessionLocks) await session.releaseLocks().catch(() => {})
     connection.hasSessionLocks = connection.mayHaveSessionLocks = false
     await this.#endTransaction(connection)
@@ -466,7 +570,7 @@ export class SqlScheduler implements AdapterSession {
       if (this.#lateRequests.length > before) continue
       if (this.#checkouts.size === 0) break
       // A call that waits for the pool now gets a connection, and fails in the next round.
-      for (const [connection, release] of [...this.#checkouts]) if (this.#checkouts.delete(connection)) release()
+      for (const [connection, { release }] of [...this.#checkouts]) if (this.#checkouts.delete(connection)) release()
     }
     this.#checkouts.clear()
   }

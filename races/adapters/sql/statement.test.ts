@@ -3,7 +3,16 @@ import { SqlCatalog, type SqlRelation } from './catalog.ts'
 import { parseSql } from './statement.ts'
 
 function table(name: string, properties: Partial<SqlRelation> = {}): SqlRelation {
-  const plain = { isStored: true, isIndirect: false, hasTriggers: false, parents: [], keys: ['id'], generators: [] }
+  const plain = {
+    source: '',
+    isStored: true,
+    isRestricted: false,
+    isIndirect: false,
+    hasTriggers: false,
+    parents: [],
+    keys: ['id'],
+    generators: [],
+  }
   return { schema: 'app', name, ...plain, ...properties }
 }
 
@@ -20,9 +29,9 @@ const catalog = new SqlCatalog(
     table('users', { schema: 'App' }),
     table('moves', { schema: 'other', parents: [{ schema: 'app', name: 'Stock', cascades: true }] }),
   ],
-  ['transfer'],
+  [{ schema: 'app', name: 'transfer', source: 'update other.users set n = 1' }],
 )
-const analyze = (sql: string) => catalog.analyze(parseSql(sql, 'postgres'), ['app'])
+const analyze = (sql: string) => catalog.analyze(parseSql(sql, 'postgres'), ['app'], () => sql)
 
 describe('the analysis of a statement', () => {
   it.each([
@@ -65,9 +74,23 @@ describe('the analysis of a statement', () => {
     ['insert into audited values (1)', true],
     ['update users set n = n + 1 where "users"."id" = $1 and n < 5', false],
     ['insert into users values (1) on conflict (id) do update set n = 2', false],
-    ['delete from posts; delete from users', false],
+    ['begin; insert into users values (1); commit', false],
   ])('decides whether %s needs a separate commit', (sql, expected) => {
     expect(analyze(sql).isCheckThenWrite).toBe(expected)
+  })
+
+  it('follows a function into another schema, and on along its foreign keys', () => {
+    expect(analyze('select transfer()').written.map(({ schema, name }) => `${schema}.${name}`)).toEqual(
+      expect.arrayContaining(['other.users', 'other.posts']),
+    )
+  })
+
+  it.each([
+    ['insert into a values (1) on conflict (id) do update set n = 1', ['a']],
+    ['with gone as (delete from only s.a returning id) update b set n = replace(n, 1, 2)', ['a', 'b']],
+    ['with one as (select 1 from users for update) insert into a select * from one', ['a']],
+  ])('finds the unknown tables that %s writes', (sql, names) => {
+    expect(analyze(sql).unknownTargets.map(({ name }) => name)).toEqual(names)
   })
 
   it('tells the table that an insert fills from those that it reads', () => {

@@ -2,6 +2,12 @@
 
 export type SqlDialectName = 'postgres' | 'mysql'
 
+/** The name of a table as a statement spells it. */
+export interface TableName {
+  readonly schema: string | undefined
+  readonly name: string
+}
+
 export interface ParsedSql {
   /** Lowercase words, identifiers without their quotes, and punctuation. Every literal and parameter is `?`. */
   readonly tokens: readonly string[]
@@ -10,6 +16,8 @@ export interface ParsedSql {
   /** The first word of each statement in the text. */
   readonly verbs: readonly string[]
   readonly changesRows: boolean
+  /** The first table that each `INSERT`, `UPDATE`, `DELETE`, `REPLACE` or `MERGE` names. */
+  readonly targets: readonly TableName[]
   /** Whether it changes rows or locks them. */
   readonly locksRows: boolean
   /** Whether its verb can hide any access, as `CALL` does. */
@@ -27,6 +35,8 @@ export interface ParsedSql {
   readonly changesSearchPath: boolean
   /** Whether it only controls its session or transaction, or takes locks. */
   readonly isControl: boolean
+  /** Whether it only begins a transaction or sets its mode, which takes neither a snapshot nor a lock. */
+  readonly isPrelude: boolean
   /** Whether it only sets or reads settings, as libraries do on a new connection. */
   readonly isSessionOnly: boolean
 }
@@ -65,6 +75,7 @@ export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
     spellings,
     verbs,
     changesRows,
+    targets: changesRows ? listTargets(tokens, spellings) : [],
     locksRows: changesRows || has(/^(update|share|into)$/),
     isOpaque: verbs.some((verb) => ![dataVerb, sessionVerb, serverVerb].some((pattern) => pattern.test(verb))),
     usesServerState: hasVerb(serverVerb) || has(serverWord),
@@ -76,8 +87,22 @@ export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
     changesSession: hasVerb(sessionVerb) || has(/^set_config$/),
     changesSearchPath: dialect === 'mysql' ? hasVerb(/^use$/) : hasVerb(/^(set|reset|discard)$/) || has(/^set_config$/),
     isControl: verbs.every((verb) => sessionVerb.test(verb) || serverVerb.test(verb)),
+    isPrelude: verbs.length === 1 && /^(begin|(start|set) transaction)\b/.test(tokens.slice(0, 2).join(' ')) && !has(/^(snapshot|atomic)$/),
     isSessionOnly:
       (verbs.every((verb) => /^(set|show|use)$/.test(verb)) && !has(/^(\(|global)$/)) ||
       /^select (version \( \)|set_config \([ ?,]*(false )?\))( as \S+)?( ;)?$/.test(tokens.join(' ')),
   }
+}
+
+function listTargets(tokens: readonly string[], spellings: readonly string[]): TableName[] {
+  return tokens.flatMap((token, i) => {
+    // Elsewhere, these words are functions or parts of clauses, as in `FOR UPDATE` and `ON DELETE`.
+    if (!/^(insert|update|delete|replace|merge)$/.test(token) || !/^[;()]$/.test(tokens[i - 1] ?? ';')) return []
+    let at = i + 1
+    while (/^(into|from|only|ignore|quick|delayed|(low|high)_priority)$/.test(tokens[at] ?? '')) at++
+    const [first = '', dot, second = ''] = spellings.slice(at, at + 3)
+    // MySQL's `DELETE alias FROM table` names no table first.
+    if (/^[(),]?$/.test(first) || (token === 'delete' && !tokens.slice(i, at).includes('from'))) return []
+    return dot === '.' ? { schema: first, name: second } : { schema: undefined, name: first }
+  })
 }

@@ -6,32 +6,47 @@
  */
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import type { SqlAccess, SqlRelation } from './catalog.ts'
+import type { Run } from '../../scheduler/run.ts'
+import { expiredValue } from '../adapter.ts'
+import type { ConnectionView, ResolvedAccess } from './connection-view.ts'
 import type { SqlDatabase } from './database.ts'
+import { LargeTable, serializeRow } from './large-table.ts'
+import type { ParsedSql } from './statement.ts'
+import { identify, type StoredTable, type TableContents, TableReader } from './table-reader.ts'
 
-interface StoredTable {
-  readonly database: SqlDatabase
-  readonly relation: SqlRelation
-}
+/** A table that has more rows when it is first read is a `LargeTable`. */
+const maxWholeRows = 1000
 
 export class StoredTables {
+  readonly #reader: TableReader = new TableReader()
   /** By label, the tables in every snapshot; `undefined` until the first one. */
   #regular: Map<string, StoredTable> | undefined
+  /** By label, the tables that have been read, with `null` for the small ones. */
+  readonly #large: Map<string, LargeTable | null> = new Map()
   /** The labels that fit several tables of one run. */
   readonly #ambiguous: Set<string> = new Set()
   /** The tables that this run has used and changed, by `identify`. */
   readonly #used: Map<string, StoredTable> = new Map()
   readonly #changed: Map<string, StoredTable & { initialRows?: string }> = new Map()
+  /** The tables whose writes the server has acknowledged in this run, by `identify`. */
+  readonly #written: Set<string> = new Set()
+  readonly #unseen: Set<string> = new Set()
+  /** Whether calls create temporary tables. Their contents then depend on which connections a pool hands out. */
+  #hasScratchTables = false
 
   beginRun(): void {
-    this.#used.clear()
-    this.#changed.clear()
+    for (const collection of [this.#used, this.#changed, this.#written, this.#unseen]) collection.clear()
+    this.#reader.beginRun()
   }
 
   /** Must finish before the statement is sent. No call can then hold a lock on a table that this reads. */
-  async prepare(database: SqlDatabase, { used, changed }: SqlAccess): Promise<void> {
-    for (const relation of used) {
-      const table = { database, relation }
+  async prepare(view: ConnectionView, sql: ParsedSql, access: ResolvedAccess): Promise<void> {
+    this.#hasScratchTables ||= access.createsTemporaryTable
+    await this.#reader.prepare(view, sql, access)
+    const [used, changed] = [[...access.used, ...access.changed], access.changed].map((relations) =>
+      relations.map((relation) => ({ database: relation.isTemporary ? view : access.database, relation })),
+    ) as [StoredTable[], StoredTable[]]
+    for (const table of used) {
       if (this.#used.has(identify(table))) continue
       const taken = [...this.#used.values()].flatMap(listLabels)
       for (const label of listLabels(table)) if (taken.includes(label)) this.#ambiguous.add(label)
@@ -39,26 +54,82 @@ export class StoredTables {
       // `setup` may create a new schema or database for every run.
       if (this.#regular?.has(this.#label(table))) this.#regular.set(this.#label(table), table)
     }
-    const fresh = changed.map((relation) => ({ database, relation })).filter((table) => !this.#changed.has(identify(table)))
+    const fresh = changed.filter((table) => !this.#changed.has(identify(table)))
     for (const table of fresh) this.#changed.set(identify(table), table)
-    const irregular = fresh.filter((table) => this.#regular?.has(this.#label(table)) === false)
-    for (const [table, rows] of await readTables(irregular))
-      this.#changed.set(identify(table), { ...table, initialRows: serializeRows(rows) })
+    const isIrregular = (table: StoredTable): boolean => this.#regular?.has(this.#label(table)) === false
+    const wanted = fresh.filter((table) => isIrregular(table) || this.#large.get(this.#label(table))?.hasBaseline === false)
+    // A read within a call's transaction could fix its snapshot too early.
+    for (const [table, { rows }] of await this.#read(wanted.filter(({ database }) => database !== view || view.isAvailable())))
+      if (rows !== undefined && isIrregular(table)) this.#changed.set(identify(table), { ...table, initialRows: serializeRows(rows) })
   }
 
-  async snapshot(): Promise<Record<string, unknown>> {
+  /** Takes note of a statement that the server has acknowledged. */
+  async acknowledge(view: ConnectionView, sql: ParsedSql, access: ResolvedAccess): Promise<void> {
+    for (const relation of access.written) this.#written.add(identify({ database: view, relation }))
+    for (const what of access.unseen) this.#unseen.add(what)
+    // The statement may have chosen its own role or tenant.
+    if (!sql.isControl && (sql.changesSession || access.setsConfiguration)) await this.#reader.noteIdentity(view, access)
+  }
+
+  /** The first snapshot of a search only finds the tables, and must not be compared: it has just some rows of the large ones. */
+  async snapshot({ unseen }: Run): Promise<Record<string, unknown>> {
     const changed = [...this.#changed.values()].map((table) => [this.#label(table), table] as const)
-    this.#regular ??= new Map(changed)
     const state: [string, unknown][] = []
-    for (const [table, rows] of await readTables([...new Map([...this.#regular, ...changed]).values()])) {
+    for (const [table, contents] of await this.#read([...new Map([...(this.#regular ?? []), ...changed]).values()])) {
+      const { rows } = contents
+      const isWritten = this.#written.has(identify(table))
+      if (table.relation.isTemporary && this.#hasScratchTables) {
+        if (isWritten && rows?.length !== 0) unseen.add(`temporary table ${table.relation.name}, which outlasts the call that creates it`)
+        continue
+      }
+      if (isWritten && contents.unseen !== undefined) unseen.add(contents.unseen)
       const initialRows = this.#changed.get(identify(table))?.initialRows
-      if (initialRows === undefined || initialRows !== serializeRows(rows)) state.push([this.#label(table), new Set(rows)])
+      if (rows === undefined) state.push([this.#label(table), expiredValue])
+      else if (initialRows === undefined || initialRows !== serializeRows(rows))
+        state.push([this.#label(table), new Set(rows.map(encodeBinaryColumns))])
     }
+    this.#regular ??= new Map(changed)
+    for (const what of this.#unseen) unseen.add(what)
     return Object.fromEntries(sortBy(state, ([label]) => label))
   }
 
   #label(table: StoredTable): string {
     return listLabels(table).find((label) => !this.#ambiguous.has(label)) as string
+  }
+
+  /** Omits tables that no longer exist. */
+  async #read(tables: readonly StoredTable[]): Promise<[StoredTable, TableContents][]> {
+    const found: [StoredTable, TableContents][] = []
+    const batches = new Map<SqlDatabase, StoredTable[]>()
+    const add = (table: StoredTable, contents: TableContents): void => {
+      const { rows } = contents
+      const large = rows && getOrMake(this.#large, this.#label(table), () => (rows.length > maxWholeRows ? new LargeTable() : null))
+      found.push([table, large && this.#regular ? { ...contents, rows: large.replace(rows, table.relation) } : contents])
+    }
+    for (const table of tables) {
+      const { database, relation } = table
+      const large = this.#large.get(this.#label(table))
+      if (!this.#reader.isPlain(table)) {
+        const contents = await this.#reader.read(table)
+        if (contents !== undefined) add(table, contents)
+        continue
+      }
+      const current = (await database.loadCatalog()).find(relation)
+      if (current === undefined) continue
+      if (large) found.push([table, { rows: await large.follow(database, current) }])
+      else getOrMake(batches, database, () => []).push(table)
+    }
+    for (const [database, batch] of batches) {
+      const limit = this.#regular === undefined ? maxWholeRows + 1 : undefined
+      const contents = await database.use((monitor) =>
+        monitor.readTables(
+          batch.map(({ relation }) => relation),
+          limit,
+        ),
+      )
+      for (const [i, table] of batch.entries()) add(table, { rows: contents[i] as object[] })
+    }
+    return found
   }
 }
 
@@ -67,31 +138,11 @@ function listLabels({ database, relation: { schema, name } }: StoredTable): stri
   return [`table ${name}`, `table ${schema}.${name}`, `table ${schema}.${name} in ${database.key}`]
 }
 
-function identify({ database, relation }: StoredTable): string {
-  return JSON.stringify([database.key, relation.schema, relation.name])
-}
-
-/** Omits tables that no longer exist. */
-async function readTables(tables: readonly StoredTable[]): Promise<[StoredTable, object[]][]> {
-  const byDatabase = new Map<SqlDatabase, StoredTable[]>()
-  for (const table of tables) getOrMake(byDatabase, table.database, () => []).push(table)
-  const found: [StoredTable, object[]][] = []
-  for (const [database, wanted] of byDatabase) {
-    const { relations } = await database.loadCatalog()
-    const present = wanted.filter(({ relation }) => relations.some((one) => one.name === relation.name && one.schema === relation.schema))
-    if (present.length === 0) continue
-    const contents = await database.use((monitor) => monitor.readTables(present.map(({ relation }) => relation)))
-    for (const [i, table] of present.entries()) found.push([table, (contents[i] as object[]).map(encodeBinaryColumns)])
-  }
-  return found
-}
-
 /** A binary ID must be one value, and not an array of bytes, to be recognized. */
 function encodeBinaryColumns(row: object): object {
   return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, Buffer.isBuffer(value) ? value.toString('hex') : value]))
 }
 
 function serializeRows(rows: readonly object[]): string {
-  const replacer = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? String(value) : value)
-  return String(rows.map((row) => JSON.stringify(row, replacer)).sort())
+  return String(rows.map(serializeRow).sort())
 }

@@ -1,0 +1,267 @@
+/** Checks that a search sees the writes that its own connection could miss, or says that it does not. */
+import mysql from 'mysql2/promise'
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { checkRaces } from '../../../api/races.ts'
+import { mariadbSkipNote, startTestMariadb } from '../../testing/mariadb.ts'
+import { postgresSkipNote, startTestPostgres } from '../../testing/postgres.ts'
+import type { TestServer } from '../../testing/twin.ts'
+
+/** Resolves to the first value of the result. */
+type Query = (sql: string) => Promise<number>
+type Connect = (url: string) => Promise<{ readonly query: Query; end(): Promise<void> }>
+
+const connectPostgres: Connect = async (url) => {
+  const client = new pg.Client(url)
+  await client.connect()
+  return { query: async (text) => Number((await client.query({ text, rowMode: 'array' })).rows?.[0]?.[0]), end: () => client.end() }
+}
+const connectMysql: Connect = async (uri) => {
+  const connection = await mysql.createConnection({ uri, rowsAsArray: true, multipleStatements: true })
+  return { query: async (sql) => Number([(await connection.query(sql))[0]].flat(2)[0]), end: () => connection.end() }
+}
+
+/** Starts a server for the enclosing suite. */
+function useServer(start: () => Promise<TestServer>, connect: Connect, schema: string) {
+  let server: TestServer
+  let admin: Awaited<ReturnType<Connect>>
+  beforeAll(async () => {
+    server = await start()
+    admin = await connect(server.url)
+    await admin.query(schema)
+  })
+  afterAll(async () => {
+    await admin?.end()
+    await server?.stop()
+  })
+  async function logIn(user: string, prelude = 'select 1'): Promise<Query> {
+    const { query, end } = await connect(server.url.replace(/\w+@/, `${user}@`))
+    onTestFinished(end)
+    await query(prelude)
+    return query
+  }
+  return { admin: (sql: string) => admin.query(sql), logIn }
+}
+
+interface Scenario {
+  readonly table: string
+  readonly connections: readonly [Query, Query]
+  readonly setup: () => unknown
+  readonly teardown?: () => unknown
+  /** Runs before each increment, in a transaction with it. */
+  readonly prelude?: string
+}
+
+function increment({ table, connections: [first, second], prelude, ...hooks }: Scenario, isAtomic: boolean) {
+  const call = (query: Query) => async (): Promise<string> => {
+    if (prelude !== undefined) await query('begin').then(() => query(prelude))
+    await query(`update ${table} set n = ${isAtomic ? 'n' : await query(`select n from ${table} where id = 1`)} + 1 where id = 1`)
+    if (prelude !== undefined) await query('commit')
+    return 'ok'
+  }
+  return checkRaces({ ...hooks, calls: { a: call(first), b: call(second) }, separate: first !== second })
+}
+
+async function expectToTellFromFix(scenario: Scenario): Promise<void> {
+  await expect(increment(scenario, false)).rejects.toThrow('no serial order')
+  expect(await increment(scenario, true)).toMatchObject({ exhausted: true })
+}
+
+async function expectUnseen(search: ReturnType<typeof checkRaces>, what: string): Promise<void> {
+  const { exhausted, notes } = await search
+  expect([exhausted, notes.join(' ')]).toEqual([false, expect.stringContaining(what)])
+}
+
+const createCounter = (name: string): string =>
+  `create table ${name} (id int primary key, n int, note varchar(20)); insert into ${name} values (1, 0, 'north');`
+
+function describeCommonCases({ admin, logIn }: ReturnType<typeof useServer>, root: string, fill: string): void {
+  const prepare = async (table: string, user: string, prelude?: string, stored = table): Promise<Scenario> => ({
+    table,
+    connections: [await logIn(user, prelude), await logIn(user, prelude)],
+    setup: () => admin(`update ${stored} set n = 0 where id = 1`),
+  })
+
+  it('sees a table through a role that the connection has assumed', async () => {
+    await expectToTellFromFix(await prepare('guarded', 'visitor', 'set role clerk'))
+  })
+
+  it('sees the granted columns of a table, and names the others', async () => {
+    const scenario = await prepare('partial', 'visitor')
+    await expect(increment(scenario, false)).rejects.toThrow('no serial order')
+    await expectUnseen(increment(scenario, true), 'columns of table partial')
+  })
+
+  it('names a table that the connection can only write', async () => {
+    const query = await logIn('visitor')
+    const call = () => query('insert into journal values (1)').then(() => 'ok')
+    await expectUnseen(checkRaces({ setup: () => admin('delete from journal'), calls: { a: call, b: call } }), 'table journal')
+  })
+
+  it('sees a temporary table that hides a stored one', async () => {
+    const query = await logIn(root, createCounter('counters').replace('table', 'temporary table'))
+    await expectToTellFromFix({ table: 'counters', connections: [query, query], setup: () => query('update counters set n = 0') })
+  })
+
+  it('does not compare the temporary tables that calls create', async () => {
+    const { connections, setup } = await prepare('counters', root)
+    const call = (query: Query) => async (): Promise<void> => {
+      await query('create temporary table if not exists scratch (n int)')
+      await query('insert into scratch values (1)')
+      await query('update counters set n = n + 1 where id = 1')
+    }
+    await expectUnseen(checkRaces({ setup, calls: { a: call(connections[0]), b: call(connections[1]) }, separate: true }), 'table scratch')
+  })
+
+  it('sees the changes of a test that runs in a transaction', async () => {
+    const query = await logIn(root)
+    await admin('update counters set n = 0')
+    await expectToTellFromFix({
+      table: 'counters',
+      connections: [query, query],
+      setup: () => query('begin'),
+      teardown: () => query('rollback'),
+    })
+    expect(await admin('select n from counters')).toBe(0)
+  })
+
+  it('follows a view into another schema', async () => {
+    await expectToTellFromFix(await prepare('pages', root, undefined, 'internal.pages'))
+  })
+
+  it('follows a trigger into another schema', async () => {
+    const { connections } = await prepare('counters', root)
+    const call = (query: Query) => async () =>
+      void (await query(`insert into inbox values (${await query('select n from internal.pages')})`).then(() => query('delete from inbox')))
+    const setup = () => admin('update internal.pages set n = 0')
+    await expect(checkRaces({ setup, calls: { a: call(connections[0]), b: call(connections[1]) }, separate: true })).rejects.toThrow(
+      'table pages',
+    )
+  })
+
+  describe('with a large table', () => {
+    const search = async (setup: string, call: (query: Query, n: number) => Promise<unknown>) => {
+      const [first, second] = [await logIn(root), await logIn(root)]
+      await admin(`delete from large; ${fill}`)
+      const calls = { a: async () => void (await call(first, 1)), b: async () => void (await call(second, 2)) }
+      return checkRaces({ setup: () => admin(setup), calls, separate: true })
+    }
+    const restore = 'delete from large where id not between 3 and 1500; insert into large values (1, 0), (2, 0)'
+
+    it.each([restore, `delete from large; ${fill}`])('reports only the changed row after %s', async (setup) => {
+      const error = await search(setup, async (query) =>
+        query(`update large set n = ${await query('select n from large where id = 1')} + 1 where id = 1`),
+      ).catch((thrown) => thrown)
+      expect(error.message).toMatch(/table large.*n: 1/)
+      expect(error.message).not.toMatch(/equal rows/)
+    })
+
+    it('sees deleted and inserted rows', async () => {
+      const removeFirst = async (query: Query) => query(`delete from large where id = ${await query('select min(id) from large')}`)
+      await expect(search(restore, removeFirst)).rejects.toThrow('table large')
+      const append = async (query: Query, n: number) =>
+        query(`insert into large values (-${n}, ${await query('select count(*) from large')})`)
+      await expect(search(restore, append)).rejects.toThrow('table large')
+    })
+
+    it('ignores a row that only some schedules change and change back', async () => {
+      const result = await search(restore, async (query) => {
+        await query('update large set n = n + 1 where id = 1')
+        const id = 700 + (await query('select n from large where id = 1'))
+        for (const sign of '+-') await query(`update large set n = n ${sign} 1 where id = ${id}`)
+      })
+      expect(result.exhausted).toBe(true)
+    })
+  })
+}
+
+const commonSchema = `${['counters', 'guarded', 'partial'].map(createCounter).join('')}
+  create schema internal; ${createCounter('internal.pages')} create view pages as select * from internal.pages;
+  create table journal (n int); create table inbox (n int); create table large (id int primary key, n int);
+  create role clerk; grant select, update on guarded to clerk;`
+const grants = (user: string): string =>
+  `grant clerk to ${user}; grant insert on journal to ${user}; grant select (id, n), update (n) on partial to ${user};`
+
+describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresSkipNote}`, () => {
+  const isOwn = "note = current_setting('app.tenant')"
+  const server = useServer(
+    startTestPostgres,
+    connectPostgres,
+    `${commonSchema} create role visitor login noinherit; ${grants('visitor')} ${createCounter('wallets')}
+    insert into wallets values (2, 0, 'south'); create table audit (note text); grant all on wallets, audit to visitor;
+    alter table wallets enable row level security; create policy own on wallets using (${isOwn});
+    alter table audit enable row level security; create policy append on audit for insert with check (true);
+    create function forward() returns trigger language plpgsql as $$ begin update internal.pages set n = new.n + 1; return new; end $$;
+    create trigger forward after insert on inbox for each row execute function forward();
+    create procedure bump(locks bool) language plpgsql as $$ declare seen int; begin
+      if locks then perform from counters for update; end if; select n into seen from counters; update counters set n = seen + 1; end $$;
+    create procedure bump_twice() language plpgsql as $$ begin call bump(true); commit; call bump(true); end $$;
+    create function run(command text) returns void language plpgsql as $$ begin execute command; end $$`,
+  )
+  const { admin, logIn } = server
+  describeCommonCases(server, 'postgres', 'insert into large select generate_series(1, 1500), 0')
+
+  const runTwice = async (sql: string, setup = 'update counters set n = 0; delete from journal') => {
+    const [first, second] = [await logIn('postgres'), await logIn('postgres')]
+    const calls = { a: async () => void (await first(sql)), b: async () => void (await second(sql)) }
+    return checkRaces({ setup: () => admin(setup), calls, separate: true })
+  }
+
+  it.each([
+    ['the session', "set app.tenant = 'north'", {}],
+    ['the transaction', undefined, { prelude: "set local app.tenant = 'north'" }],
+  ])('sees the rows of a tenant that is set for %s', async (_, login, options) => {
+    const connections = [await logIn('visitor', login), await logIn('visitor', login)] as const
+    await expectToTellFromFix({ table: 'wallets', connections, setup: () => admin('update wallets set n = 0'), ...options })
+  })
+
+  it('names the rows that a policy hides from their writer', async () => {
+    const query = await logIn('visitor')
+    const call = () => query("insert into audit values ('seen')").then(() => 'ok')
+    await expectUnseen(checkRaces({ setup: () => admin('delete from audit'), calls: { a: call, b: call } }), 'row-level security')
+  })
+
+  it('sees a table that exists only in the transaction of a test', async () => {
+    const query = await logIn('postgres')
+    const setup = () => query(`begin; ${createCounter('fleeting')}`)
+    await expectToTellFromFix({ table: 'fleeting', connections: [query, query], setup, teardown: () => query('rollback') })
+  })
+
+  it('follows dynamic SQL into a schema that its statement names, and names the other schemas', async () => {
+    const lose = "select run('update internal.pages set n = (select n from internal.pages) + 1')"
+    await expect(runTwice(lose, 'update internal.pages set n = 0')).rejects.toThrow('table pages')
+    await expectUnseen(runTwice("select run('update counters set n = n + 1')"), 'dynamic SQL')
+  })
+
+  const insertOnce = 'insert into journal select 1 where not exists (select from journal)'
+  it.each([
+    ['call bump(false)', 'call bump(true)'],
+    [`select 1; ${insertOnce}`, `lock journal; ${insertOnce}`],
+    [`begin; ${insertOnce}; commit;`, `begin; lock journal; ${insertOnce}; commit;`],
+  ])('finds the race within %s', async (bug, fix) => {
+    await expect(runTwice(bug)).rejects.toThrow('no serial order')
+    expect(await runTwice(fix)).toMatchObject({ exhausted: true })
+  })
+
+  it.each(['call bump_twice()', 'begin; call bump(true); commit; call bump(true)'])('names %s as uncontrolled', async (sql) => {
+    expect((await runTwice(sql)).uncontrolled).toEqual([expect.stringContaining(sql)])
+  })
+})
+
+describe.skipIf(mariadbSkipNote !== '')(`hidden writes on MariaDB${mariadbSkipNote}`, () => {
+  const user = 'visitor@127.0.0.1'
+  const server = useServer(
+    startTestMariadb,
+    connectMysql,
+    `${commonSchema} create user ${user}; grant process on *.* to ${user}; ${grants(user)}
+    create trigger forward after insert on inbox for each row update internal.pages set n = new.n + 1;
+    create procedure bump() update counters set n = n + 1`,
+  )
+  describeCommonCases(server, 'root', 'insert into large select seq, 0 from seq_1_to_1500')
+
+  it.each(['call bump()', 'update counters set n = 1; update counters set n = 2'])('names %s as uncontrolled', async (sql) => {
+    const query = await server.logIn('root')
+    const { uncontrolled } = await checkRaces({ setup: () => server.admin('update counters set n = 0'), calls: { a: () => query(sql) } })
+    expect(uncontrolled).toEqual([expect.stringContaining(sql)])
+  })
+})

@@ -1,0 +1,143 @@
+/** Reads each table as the connections that write it see it, and says what remains hidden even so. */
+import { getOrMake } from '../../../core/get-or-make.ts'
+import type { SqlRelation } from './catalog.ts'
+import { ConnectionView, type ResolvedAccess } from './connection-view.ts'
+import type { SqlDatabase, SqlIdentity, VisibleRows } from './database.ts'
+import { serializeRow } from './large-table.ts'
+import type { ParsedSql } from './statement.ts'
+
+export interface StoredTable {
+  readonly database: SqlDatabase
+  readonly relation: SqlRelation
+}
+
+export interface TableContents {
+  /** `undefined` if the table cannot be read. */
+  readonly rows?: readonly object[]
+  /** What `rows` may lack, as a noun phrase. */
+  readonly unseen?: string
+}
+
+/** How the calls of a run write a table. */
+interface TableWrites {
+  /** Where each write is visible. */
+  readonly views: Set<SqlDatabase>
+  /** Whether a statement has used the rights of another role. */
+  isPrivileged: boolean
+  hasDeleted: boolean
+}
+
+export class TableReader {
+  /** By `identify`. */
+  readonly #writes: Map<string, TableWrites> = new Map()
+  /** By the key of a database, the identities of the latest run that has used its restricted tables, each with a connection that had it. */
+  readonly #identities: Map<string, Map<string, ConnectionView>> = new Map()
+  readonly #refreshed: Set<string> = new Set()
+  /** By the key of a database, a connection that was in a transaction of `setup`. */
+  readonly #outerViews: Map<string, ConnectionView> = new Map()
+
+  beginRun(): void {
+    this.#writes.clear()
+    this.#refreshed.clear()
+  }
+
+  /** Takes note of a statement before it is sent. */
+  async prepare(view: ConnectionView, sql: ParsedSql, access: ResolvedAccess): Promise<void> {
+    if (view.isInOuterTransaction) this.#outerViews.set(view.key, view)
+    for (const relation of access.changed) {
+      const create = (): TableWrites => ({ views: new Set(), isPrivileged: false, hasDeleted: false })
+      const writes = getOrMake(this.#writes, identify({ database: view, relation }), create)
+      writes.views.add(relation.isTemporary ? view : access.database)
+      writes.isPrivileged ||= access.isPrivileged
+      writes.hasDeleted ||= !sql.targets.some(({ name }) => name === relation.name) || sql.tokens.includes('delete')
+    }
+    if (!sql.isControl) await this.noteIdentity(view, access)
+  }
+
+  /** Remembers the connection's current role and settings, if they matter for the tables of a statement. */
+  async noteIdentity(view: ConnectionView, { used, database }: ResolvedAccess): Promise<void> {
+    if (!used.some(({ isRestricted }) => isRestricted)) return
+    // It fails in an aborted transaction, which writes nothing.
+    const identity = await view.session.readIdentity(database.catalog?.settingNames ?? []).catch(() => undefined)
+    if (identity === undefined) return
+    if (!this.#refreshed.has(view.key)) this.#identities.set(view.key, new Map())
+    this.#refreshed.add(view.key)
+    this.#identities.get(view.key)?.set(JSON.stringify(identity), view)
+  }
+
+  /** Whether the monitor sees all of a table as it is. */
+  isPlain(table: StoredTable): boolean {
+    return !table.relation.isRestricted && !this.#listViews(table).some((view) => view instanceof ConnectionView)
+  }
+
+  /** Reads a table that is not plain. Returns `undefined` if it no longer exists. */
+  async read(table: StoredTable): Promise<TableContents | undefined> {
+    const { relation } = table
+    const { name, isTemporary } = relation
+    const views = this.#listViews(table)
+    const own = views.filter((view) => view instanceof ConnectionView)
+    if (views.length > 1 && own.some((view) => isTemporary || view.isInOuterTransaction))
+      return { unseen: `table ${name}, of which each connection has its own ${isTemporary ? 'temporary copy' : 'uncommitted version'}` }
+    const view = own.find(({ client }) => !client.isClosed()) ?? own[0]?.shared ?? table.database
+    try {
+      if (relation.isRestricted) return await this.#readRestricted(table, view)
+      const [rows = []] = await view.use((monitor) => monitor.readTables([relation]))
+      return { rows }
+    } catch (error) {
+      const { code, errno } = error as { code?: string; errno?: number }
+      const isGone = code === '42P01' || errno === 1146 || (isTemporary && !own.includes(view as ConnectionView))
+      return isGone ? undefined : { unseen: `table ${name}, which the search cannot read (${(error as Error).message})` }
+    }
+  }
+
+  #listViews(table: StoredTable): SqlDatabase[] {
+    const views = this.#writes.get(identify(table))?.views
+    const outer = this.#outerViews.get(table.database.key)
+    return views ? [...views] : [outer?.isInOuterTransaction && !table.relation.isTemporary ? outer : table.database]
+  }
+
+  /** Returns the rows that any identity of the run sees. */
+  async #readRestricted(table: StoredTable, view: SqlDatabase): Promise<TableContents> {
+    const { relation } = table
+    const parts: VisibleRows[] = []
+    let failure: unknown
+    for (const [text, own] of this.#identities.get(view.key) ?? [['{}', view]]) {
+      const readFrom = (source: SqlDatabase): Promise<VisibleRows> =>
+        source.use((monitor) => monitor.readTableAs(relation, JSON.parse(text) as SqlIdentity))
+      // The monitor cannot assume the role of a connection that has logged in as another user.
+      await readFrom(view)
+        .catch((error: unknown) => (own instanceof ConnectionView && own.isAvailable() ? readFrom(own) : Promise.reject(error)))
+        .then(
+          (part) => parts.push(part),
+          (error: unknown) => (failure = error),
+        )
+    }
+    if (parts.length === 0) throw failure
+    const complete = parts.find(({ isFiltered, lacksColumns }) => !isFiltered && !lacksColumns)
+    if (complete !== undefined) return { rows: complete.rows }
+    const rows = unite(parts.map((part) => part.rows))
+    if (parts.some(({ lacksColumns }) => lacksColumns))
+      return { rows, unseen: `the columns of table ${relation.name} that the connection has no privilege to read` }
+    const writes = this.#writes.get(identify(table))
+    const mayHide = relation.allowsBlindWrites || writes?.isPrivileged || (rows.length === 0 && writes?.hasDeleted === false)
+    return mayHide ? { rows, unseen: `the rows of table ${relation.name} that row-level security hides from their writer` } : { rows }
+  }
+}
+
+export function identify({ database, relation }: StoredTable): string {
+  return JSON.stringify([database.key, relation.schema, relation.name])
+}
+
+/** Returns each row as often as one of the lists has it at most. */
+function unite(lists: readonly (readonly object[])[]): object[] {
+  const united = new Map<string, object>()
+  for (const rows of lists) {
+    const counts = new Map<string, number>()
+    for (const row of rows) {
+      const text = serializeRow(row)
+      counts.set(text, (counts.get(text) ?? 0) + 1)
+      united.set(`${counts.get(text)} ${text}`, row)
+    }
+  }
+  return [...united.values()]
+}
