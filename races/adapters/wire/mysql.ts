@@ -3,7 +3,7 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
-import { findSqlScheduler, reportUncontrolled } from '../sql/sql-scheduler.ts'
+import { reportUncontrolled } from '../sql/sql-scheduler.ts'
 import { capabilities, MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'
 import {
   commands,
@@ -22,15 +22,14 @@ import {
   statusFlags,
 } from './mysql-packets.ts'
 import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
-import { SideConnections } from './side-connections.ts'
-import { SqlConnection } from './sql-connection.ts'
+import { SqlConnection, SqlProtocolState } from './sql-connection.ts'
 
 export function adaptMysql({ cancellation }: AdapterEnvironment): WireProtocol {
-  const sides = new SideConnections('MYSQL_PWD')
+  const shared = new SqlProtocolState('mysql', cancellation)
   return {
     recognize: (bytes) => isLogin(bytes) || isCommand(bytes),
-    accept: (wire) => new MysqlConnection(new MysqlChannel(wire), findSqlScheduler('mysql', cancellation), sides),
-    beginRun: (run) => sides.beginRun(run),
+    accept: (wire) => new MysqlConnection(new MysqlChannel(wire), shared),
+    beginRun: (run) => shared.beginRun(run),
   }
 }
 
@@ -159,7 +158,7 @@ class MysqlConnection extends SqlConnection<MysqlChannel> {
       return reply
     }
     const describe = (reply: MysqlReply): string => describeResult(reply, isExecution ? (statement?.columns ?? []) : undefined)
-    return this.#updateStatus(await this.perform(request.call, { sql, text, send, describe }))
+    return this.#updateStatus(await this.perform(request, { sql, text, send, describe }))
   }
 
   #notePrepared(sql: string, reply: Buffer): Buffer {

@@ -49,7 +49,12 @@ export class PostgresChannel extends SqlChannel {
 
   query(text: string): Promise<object[][]> {
     this.hasLostUnnamed = true
-    return this.track(this.wire.exchange(loadSerializer().query(text), measureReady()).then((reply) => this.#decodeRows(reply)))
+    return this.#exchange(loadSerializer().query(text))
+  }
+
+  /** Sends `Close` messages of the client, whose acknowledgements it does not expect. */
+  closeStatements(messages: readonly PostgresMessage[]): void {
+    if (messages.length > 0) this.#exchange(Buffer.concat([joinMessages(messages), loadSerializer().sync()])).catch(() => {})
   }
 
   queryInTransaction(text: string): Promise<object[][]> | undefined {
@@ -115,6 +120,10 @@ export class PostgresChannel extends SqlChannel {
     const first = `n=,r=${randomBytes(18).toString('base64')}`
     const challenge = String((await ask(serialize.sendSASLInitialResponseMessage('SCRAM-SHA-256', `n,,${first}`)))?.subarray(4))
     await ask(serialize.sendSCRAMClientFinalMessage(answerScram(password, first, challenge)))
+  }
+
+  #exchange(request: Buffer): Promise<object[][]> {
+    return this.track(this.wire.exchange(request, measureReady()).then((reply) => this.#decodeRows(reply)))
   }
 
   #decodeRows(reply: Buffer): object[][] {

@@ -3,7 +3,7 @@ import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { fillParameters } from '../sql/postgres-values.ts'
-import { findSqlScheduler, reportUncontrolled } from '../sql/sql-scheduler.ts'
+import { reportUncontrolled } from '../sql/sql-scheduler.ts'
 import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
 import {
   decodeParameters,
@@ -18,15 +18,14 @@ import {
   splitMessages,
 } from './postgres-messages.ts'
 import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
-import { SideConnections } from './side-connections.ts'
-import { SqlConnection } from './sql-connection.ts'
+import { SqlConnection, SqlProtocolState } from './sql-connection.ts'
 
 export function adaptPostgres({ cancellation }: AdapterEnvironment): WireProtocol {
-  const sides = new SideConnections('PGPASSWORD')
+  const shared = new SqlProtocolState('postgres', cancellation)
   return {
     recognize: (bytes) => isFirstMessage(bytes) || isStatementStart(bytes),
-    accept: (wire) => new PostgresConnection(new PostgresChannel(wire), findSqlScheduler('postgres', cancellation), sides),
-    beginRun: (run) => sides.beginRun(run),
+    accept: (wire) => new PostgresConnection(new PostgresChannel(wire), shared),
+    beginRun: (run) => shared.beginRun(run),
   }
 }
 
@@ -88,7 +87,10 @@ class PostgresConnection extends SqlConnection<PostgresChannel> {
 
   encodeError(error: unknown, request: WireRequest): Buffer {
     const reply = this.#replies.get(request) ?? []
-    const isFlush = splitMessages(request.bytes).at(-1)?.type === 'H'
+    const messages = splitMessages(request.bytes)
+    const isFlush = messages.at(-1)?.type === 'H'
+    // The client assumes that this has succeeded, and reuses the names.
+    if (!this.#replies.has(request)) this.channel.closeStatements(messages.filter(({ type }) => type === 'C'))
     const ready = isFlush ? [] : [this.#encodeReady()]
     this.#isDiscarding = isFlush && !this.#replies.has(request)
     // The client already has the error of a failed preparation.
@@ -173,7 +175,7 @@ class PostgresConnection extends SqlConnection<PostgresChannel> {
     }
     const text = (): string => statements.map(({ sql, bind }) => fillParameters(sql, bind && decodeParameters(bind))).join('; ')
     const sql = known.map((statement) => statement.sql).join('\n;')
-    const result: Promise<Buffer> = this.perform(first.call, { sql, text, send, describe }).then(() => this.#encodeReply(request))
+    const result: Promise<Buffer> = this.perform(first, { sql, text, send, describe }).then(() => this.#encodeReply(request))
     return result
   }
 

@@ -47,6 +47,10 @@ export interface WireRequest {
    * be refused unless it only releases something.
    */
   readonly call: RunCall | undefined
+  /** Whether the client has written it while handling the reply to a claimed request. `call` is then that request's, and may be wrong. */
+  readonly followsReply: boolean
+  /** Makes the client handle the reply in the context of a call. */
+  claim(call: RunCall): void
   /**
    * Sends the request now, as the `send` of an operation does, and resolves to the reply.
    * @param measure `null` if the request has no reply

@@ -6,7 +6,6 @@ import { sortBy } from '../../../core/collections.ts'
 import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
 import { elapsedMs, startTimer } from '../../scheduler/real-time.ts'
 import type { Run } from '../../scheduler/run.ts'
-import type { AdapterSession } from '../adapter.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
 import type { SqlChannel, SqlIdentity } from './sql-channel.ts'
 
@@ -18,7 +17,7 @@ interface Lender extends SqlClient {
   readonly hasAccessedData: boolean
 }
 
-export class SideConnections implements AdapterSession {
+export class SideConnections {
   /** The environment variable that can hold the password. */
   readonly #passwordVariable: string
   readonly #connections: Set<Lender> = new Set()
@@ -32,7 +31,7 @@ export class SideConnections implements AdapterSession {
     this.#passwordVariable = passwordVariable
   }
 
-  async beginRun(run: Run): Promise<void> {
+  beginRun(run: Run): void {
     this.#run = run
     for (const connection of this.#connections) if (connection.isClosed()) this.#connections.delete(connection)
   }

@@ -1,11 +1,30 @@
 /** What the connections of the SQL protocols have in common. They send one request at a time, so that the adapter's own fit in between. */
-import { settlesWithin } from '../../scheduler/cancellation.ts'
-import type { RunCall } from '../../scheduler/run.ts'
+import { type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
+import type { Run } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
-import type { ScheduledSql, SqlScheduler } from '../sql/sql-scheduler.ts'
+import { findSqlScheduler, type ScheduledSql, type SqlScheduler } from '../sql/sql-scheduler.ts'
+import type { SqlDialectName } from '../sql/statement.ts'
 import type { Wire, WireHandler, WireRequest } from './protocol.ts'
-import type { SideConnections } from './side-connections.ts'
+import { SideConnections } from './side-connections.ts'
 import type { SqlChannel, SqlIdentity } from './sql-channel.ts'
+import { WaitingCalls } from './waiting-calls.ts'
+
+/** What the connections of one protocol share during a search. */
+export class SqlProtocolState {
+  readonly scheduler: SqlScheduler
+  readonly sides: SideConnections
+  readonly waiting: WaitingCalls = new WaitingCalls()
+
+  constructor(dialect: SqlDialectName, cancellation: SearchCancellation) {
+    this.scheduler = findSqlScheduler(dialect, cancellation)
+    this.sides = new SideConnections(dialect === 'postgres' ? 'PGPASSWORD' : 'MYSQL_PWD')
+  }
+
+  async beginRun(run: Run): Promise<void> {
+    this.sides.beginRun(run)
+    this.waiting.beginRun(run)
+  }
+}
 
 /** The real time for which a request waits for the one that completes it. */
 const sequelTimeoutMs = 5000
@@ -20,19 +39,17 @@ export abstract class SqlConnection<Channel extends SqlChannel = SqlChannel> imp
   readonly channel: Channel
   identity: SqlIdentity | undefined
   hasAccessedData = false
-  readonly #scheduler: SqlScheduler
-  readonly #sides: SideConnections
+  readonly #shared: SqlProtocolState
   #tail: Promise<unknown> = Promise.resolve()
   #waitingCount = 0
   #takeSequel: ((request: WireRequest) => Promise<Buffer>) | undefined
   #isClosed = false
 
-  constructor(channel: Channel, scheduler: SqlScheduler, sides: SideConnections) {
+  constructor(channel: Channel, shared: SqlProtocolState) {
     this.wire = channel.wire
     this.channel = channel
-    this.#scheduler = scheduler
-    this.#sides = sides
-    sides.add(this)
+    this.#shared = shared
+    shared.sides.add(this)
   }
 
   abstract measureRequest(bytes: Buffer): number
@@ -66,15 +83,17 @@ export abstract class SqlConnection<Channel extends SqlChannel = SqlChannel> imp
   }
 
   openSideConnection(): Promise<SideConnection> {
-    return this.#sides.open(this)
+    return this.#shared.sides.open(this)
   }
 
   /** Calls `handle` when the earlier requests have been answered. */
   protected enqueue(request: WireRequest, handle: () => Promise<Buffer>): Promise<Buffer> {
     if (this.#takeSequel !== undefined) return this.#takeSequel(request)
     this.#waitingCount++
+    const dequeue = this.#shared.waiting.noteQueued(request)
     const reply = this.#tail.then(() => {
       this.#waitingCount--
+      dequeue()
       return handle()
     })
     this.#tail = reply.catch(() => {})
@@ -107,7 +126,7 @@ export abstract class SqlConnection<Channel extends SqlChannel = SqlChannel> imp
   }
 
   /** Sends a statement as an operation of its call, or at once if it has none. */
-  protected perform<T>(call: RunCall | undefined, statement: ScheduledSql<T>): Promise<T> {
+  protected perform<T>({ call, followsReply, claim }: WireRequest, statement: ScheduledSql<T>): Promise<T> {
     const { sql } = statement
     if (sql !== null && lookupPattern.test(sql)) return this.hold(statement.send())
     if (!this.isInTransaction()) this.hasAccessedData = false
@@ -115,15 +134,23 @@ export abstract class SqlConnection<Channel extends SqlChannel = SqlChannel> imp
       this.hasAccessedData ||= !/^\s*(begin|start|set|savepoint|lock)\b/i.test(sql ?? 'set')
       return statement.send()
     }
-    if (call !== undefined) return this.#scheduler.submit(call, this, { ...statement, send })
-    this.#scheduler.observe(this, sql)
-    return send().finally(this.#scheduler.trackDirect(sql ?? statement.text()))
+    const { scheduler, waiting } = this.#shared
+    if (call !== undefined) {
+      // A connection stays with one call throughout a transaction, and a pool cleans it up for the call that has used it.
+      const mayBeHandedOver =
+        followsReply && call.run.phase === 'running' && !this.isInTransaction() && !/^rollback\b/i.test(sql ?? 'rollback')
+      const owner = (mayBeHandedOver && waiting.findLongest(call.run)) || call
+      claim(owner)
+      return scheduler.submit(owner, this, { ...statement, send })
+    }
+    scheduler.observe(this, sql)
+    return send().finally(scheduler.trackDirect(sql ?? statement.text()))
   }
 
   /** Handles the request that ends the session. */
   protected disconnect(request: WireRequest): Promise<Buffer> {
     const none = Buffer.alloc(0)
-    if (this.#waitingCount === 0 && this.channel.isIdle && !this.isInTransaction() && this.#sides.keep(this)) {
+    if (this.#waitingCount === 0 && this.channel.isIdle && !this.isInTransaction() && this.#shared.sides.keep(this)) {
       this.#isClosed = true
       return Promise.resolve(none)
     }
@@ -133,7 +160,7 @@ export abstract class SqlConnection<Channel extends SqlChannel = SqlChannel> imp
       return request.forward(() => 0).catch(() => none)
     }
     return this.enqueue(request, () =>
-      this.perform(request.call, { sql: null, text: () => 'disconnects', send, describe: () => '' }).catch(send),
+      this.perform(request, { sql: null, text: () => 'disconnects', send, describe: () => '' }).catch(send),
     )
   }
 }

@@ -27,7 +27,7 @@ export interface TapHost {
 
 /** A request whose reply the client has not received. */
 interface OpenRequest extends WireRequest {
-  readonly context: CallContext | undefined
+  context: CallContext | undefined
   /** Carries the source location of the request to those that its reply triggers. */
   readonly resource: AsyncResource | undefined
   /** `passing` means that it is not a step. */
@@ -43,6 +43,9 @@ interface DueReply {
   readonly resolve: (reply: Buffer) => void
   readonly reject: (error: Error) => void
 }
+
+/** The contexts in which clients handle the replies to claimed requests. */
+const claimed = new WeakSet<CallContext>()
 
 const noBytes = Buffer.alloc(0)
 /** The application has verified the server, with certificates that only it knows. */
@@ -80,6 +83,7 @@ export class TappedSocket implements Wire {
     this.#patches.replace(socket, 'end', (end) => (...args: unknown[]) => {
       const [chunk, encoding] = args
       if (chunk && typeof chunk !== 'function') socket.write(chunk as string, (typeof encoding === 'string' ? encoding : 'utf8') as 'utf8')
+      if (this.#isDetached) return socket
       this.#endings.push(() =>
         Reflect.apply(
           end,
@@ -211,6 +215,8 @@ export class TappedSocket implements Wire {
       bytes,
       context,
       call: isScheduled ? context?.call : undefined,
+      followsReply: context !== undefined && claimed.has(context),
+      claim: (call) => claimed.add((request.context = { call })),
       resource: run?.settings.locate && new AsyncResource('WireRequest'),
       state: 'new',
       isSent: false,
@@ -249,7 +255,8 @@ export class TappedSocket implements Wire {
     const handler = this.#handler as WireHandler
     const settle = (reply: Buffer): void => {
       request.reply ??= reply
-      this.#flush()
+      // As after a real read, the ticks that the client schedules then precede the application's promises.
+      process.nextTick(() => this.#flush())
     }
     request.state = 'dispatched'
     if (request.call !== undefined) request.call.run.hasLowLevelSteps = true
