@@ -1,9 +1,11 @@
 /** `npm run bench:races`: the time to find each example race, and the speed of a search beside that of the same calls run serially. */
 import { parseArgs } from 'node:util'
 import { checkRaces, RaceError } from 'counterpoint/races'
+import pg from 'pg'
 import type { ProgramOptions, RaceProgram } from '../races/programs/testing/program.ts'
 import { racePrograms } from '../races/programs/testing/programs.ts'
 import { formatSkipNote, ProgramServers } from '../races/programs/testing/servers.ts'
+import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
 import { median } from './statistics.ts'
 import { formatCount, printTable } from './table.ts'
 
@@ -27,6 +29,54 @@ try {
   printTable(['fix on PostgreSQL', 'schedules', 'schedules/s', 'plain serial runs/s', 'ratio'], speeds)
 } finally {
   await servers.stop()
+}
+if (postgresSkipNote === '') await measureCorrectCode()
+
+/** Times a passing search of two serializable transactions with default options, on tables of two sizes. */
+async function measureCorrectCode(): Promise<void> {
+  const server = await startTestPostgres()
+  const pool = new pg.Pool({ connectionString: server.url })
+  const withdraw = async (): Promise<void> => {
+    const client = await pool.connect()
+    try {
+      await client.query('begin isolation level serializable')
+      const { rows } = await client.query('select balance from wallets where id = 1')
+      await client.query('update wallets set balance = $1 where id = 1', [rows[0].balance - 10])
+      await client.query('commit')
+      client.release()
+    } catch (error) {
+      await client.query('rollback').finally(() => client.release())
+      if ((error as { code?: string }).code !== '40001') throw error
+      await withdraw()
+    }
+  }
+  const options = {
+    setup: () => pool.query('update wallets set balance = 100 where id = 1'),
+    calls: { first: withdraw, second: withdraw },
+    ...(smoke && { schedules: maxSchedules }),
+  }
+  try {
+    const measured: { readonly rows: number; readonly schedules: number; readonly seconds: number }[] = []
+    for (const rows of [1000, 100_000]) {
+      await pool.query(`drop table if exists wallets; create table wallets (id int primary key, balance int);
+        insert into wallets select id, 100 from generate_series(1, ${rows}) id; analyze wallets`)
+      const searches = []
+      for (let i = 0; i < repeats; i++) searches.push(await time(() => checkRaces(options)))
+      measured.push({ rows, schedules: searches[0]?.value.schedules ?? 0, seconds: median(searches.map(({ seconds }) => seconds)) })
+    }
+    const costs = measured.map(({ schedules, seconds }) => seconds / schedules)
+    console.log()
+    printTable(
+      ['rows', 'schedules', 'search, s', 'cost per schedule, relative'],
+      measured.map(({ rows, schedules, seconds }, i) => [
+        ...[rows, schedules].map(formatCount),
+        ...[seconds, (costs[i] as number) / (costs[0] as number)].map((value) => value.toFixed(2)),
+      ]),
+    )
+  } finally {
+    await pool.end()
+    await server.stop()
+  }
 }
 
 /** Times whole searches with default options, including the serial orders, the simplification and the report. */

@@ -18,6 +18,7 @@ export class SearchCoverage {
   readonly #offeredFaults: Set<FaultKind> = new Set()
   readonly #reached: Run['reached'] = new Set()
   #hasSkippedTimer = false
+  #hasSeveralRequests = false
 
   constructor(options: AnyRaceOptions) {
     this.#options = options
@@ -32,6 +33,7 @@ export class SearchCoverage {
     for (const kind of run.offeredFaults) this.#offeredFaults.add(kind)
     for (const target of run.reached) this.#reached.add(target)
     if (run.trace.some(({ kind, call }) => kind === 'timer' && call >= 0)) this.#reached.add('other')
+    this.#hasSeveralRequests ||= run.trace.filter(({ kind }) => kind === 'send').length > run.calls.length
     this.#hasSkippedTimer ||= run.hasSkippedTimer
   }
 
@@ -59,7 +61,7 @@ export class SearchCoverage {
         ].join(' '),
       )
     const warnings =
-      hasOnlyHandlers && check === undefined && observe === undefined
+      hasOnlyHandlers && !this.#hasSeveralRequests && check === undefined && observe === undefined
         ? [...gaps, 'No HTTP handler reached a scheduling point, so only the order of whole requests was varied.']
         : gaps
     const notes = [...this.notes, ...warnings, ...oracleNotes]

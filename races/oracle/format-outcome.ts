@@ -18,7 +18,7 @@ export interface FormattedDifference {
 }
 
 /** A table with more rows than this is reduced to the rows that differ, and a longer text to the columns that differ. */
-const maxWhole = { rows: 5, width: 160 }
+const maxWhole = { rows: 5, width: 320 }
 const maxValueWidth = 1000
 /** The number of columns that identify a row which differs from another only in generated values. */
 const maxSampleColumns = 4

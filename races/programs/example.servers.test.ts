@@ -1,4 +1,4 @@
-/** Runs examples/races and its tutorial with `node:test`, in a project that has the build and its own copy of pg. */
+/** Runs examples/races, its tutorial and the guide to faults with `node:test`, in a project that has the build and its own copy of pg. */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,8 +7,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { postgresSkipNote, startTestPostgres } from '../testing/postgres.ts'
 
 const root = resolve(import.meta.dirname, '../..')
-const tutorial = readFileSync(join(root, 'docs/tutorial/first-race.md'), 'utf8')
-const blocks = [...tutorial.matchAll(/^```(?:js|text)\n(.*?)^```$/gms)].map(([, text = '']) => text)
+const listBlocks = (page: string): string[] =>
+  [...readFileSync(join(root, 'docs', page), 'utf8').matchAll(/^```(?:js|text)\n(.*?)^```$/gms)].map(([, text = '']) => text)
+const blocks = listBlocks('tutorial/first-race.md')
 const [racyCode = '', testCode = '', report = '', replayOption = '', fixedCode = '', result = ''] = blocks
 
 describe.skipIf(postgresSkipNote !== '')(`the example project${postgresSkipNote}`, () => {
@@ -64,6 +65,17 @@ describe.skipIf(postgresSkipNote !== '')(`the example project${postgresSkipNote}
     const { status, output } = runTests('first.test.js')
     expect(output).toContain(removeIndentation(result))
     expect(status).toBe(0)
+  })
+
+  it('prints the reports of the guide to faults, and passes after its fixes', () => {
+    const [preamble = '', ...rest] = listBlocks('how-to/test-crashes-and-retries.md')
+    const sections = [0, 3, 6].map((at) => rest.slice(at, at + 3) as [code: string, report: string, fix: string])
+    writeFileSync(join(project, 'faults.test.js'), [preamble, ...sections.map(([code]) => code)].join('\n'))
+    const { output } = runTests('faults.test.js')
+    for (const [, shown] of sections) expect(output).toContain(removeIndentation(shown))
+    const fixed = sections.map(([code, , fix]) => code.replace(/^async function.*?^\}\n/ms, () => fix))
+    writeFileSync(join(project, 'faults.test.js'), [preamble, ...fixed].join('\n'))
+    expect(runTests('faults.test.js')).toEqual({ status: 0, output: expect.stringContaining('replicaLag was never injected') })
   })
 })
 

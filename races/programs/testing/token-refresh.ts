@@ -60,7 +60,7 @@ function createClient(url: string, initial: Tokens, variant: ProgramVariant) {
 export const tokenRefresh: RaceProgram = {
   name: 'token refresh',
   servers: [],
-  symptom: /throws.*the session has ended/,
+  symptom: /POST \/token sent 2 times|throws.*the session has ended/,
   async open(variant) {
     let provider = new Provider()
     const server = await listen((request, response) => void provider.handle(request, response))
