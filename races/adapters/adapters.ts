@@ -3,6 +3,7 @@ import { filesAdapter } from './files/files-adapter.ts'
 import { httpAdapter } from './http/http-adapter.ts'
 import { adaptMongodb } from './mongodb/mongodb.ts'
 import { ioredisAdapter } from './redis/ioredis.ts'
+import { adaptResp } from './redis/wire.ts'
 import { adaptMysql2 } from './sql/mysql2.ts'
 import { adaptPg } from './sql/pg.ts'
 import { adaptMysql } from './wire/mysql.ts'
@@ -10,7 +11,7 @@ import { adaptPostgres } from './wire/postgres.ts'
 import type { WireAdapter } from './wire/protocol.ts'
 import { adaptProtocols } from './wire/socket-layer.ts'
 
-const wireAdapters: readonly WireAdapter[] = [adaptPostgres, adaptMysql, adaptMongodb]
+const wireAdapters: readonly WireAdapter[] = [adaptPostgres, adaptMysql, adaptMongodb, adaptResp]
 
 /** The socket layer must precede the HTTP adapter, whose patch of `connect` then hides HTTP connections from it. */
 export const lowLevelAdapters: readonly RaceAdapter[] = [...adaptProtocols(wireAdapters), filesAdapter]

@@ -4,9 +4,9 @@ import { relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rawContext } from './context.ts'
 
-/** Database clients, pools and HTTP stacks. Their timers are not the application's, and outlive a run, so they stay real. */
+/** Database clients, pools, queue workers and HTTP stacks. Their timers are not the application's, and outlive a run, so they stay real. */
 const infrastructure =
-  /^node:|node_modules[\\/](pg|pg-pool|tarn|knex|ioredis|mysql2|undici|generic-pool|sequelize-pool|@redis|postgres|mariadb|mysql|mongodb|avvio|fastify|light-my-request)[\\/]/
+  /^node:|node_modules[\\/](pg|pg-pool|tarn|knex|ioredis|bullmq|mysql2|undici|generic-pool|sequelize-pool|@redis|postgres|mariadb|mysql|mongodb|avvio|fastify|light-my-request)[\\/]/
 
 /** Returns the files of the frames that called `callee`, innermost first. It skips source maps, which are slow. */
 export function listCallerFiles(callee: (...args: never[]) => unknown, limit: number): string[] {
@@ -24,6 +24,11 @@ export function listCallerFiles(callee: (...args: never[]) => unknown, limit: nu
 
 export function isInfrastructure(file: string): boolean {
   return infrastructure.test(file)
+}
+
+/** Returns whether a file's sleeps are random delays before a retry. The search varies the moment of the retry anyway. */
+export function isRetryBackoff(file: string): boolean {
+  return /node_modules[\\/]mongodb[\\/]lib[\\/]sessions\.js$/.test(file)
 }
 
 const ownFolder = fileURLToPath(new URL('..', import.meta.url))

@@ -64,6 +64,8 @@ export interface StepSpec {
   readonly dueMs?: number
   /** Returns whether the run may end while this timer is pending. */
   readonly isOptional?: () => boolean
+  /** Whether the step gives a job to a background consumer. */
+  readonly startsJob?: boolean
   /** Returns whether a step other than a timer can be chosen yet. */
   readonly isReady?: () => boolean
 }
@@ -101,6 +103,8 @@ type RunEvent = 'start' | 'fault' | 'end'
 const ioTimeoutMs = 30_000
 /** The number of timers after which a serial run assumes that a call polls for one that has not started. */
 const maxSerialTimers = 500
+/** The number of timers after which a serial run assumes that a call polls for the result of a job. */
+const maxTimersBeforeJob = 3
 /** The delays between lock queries. They affect only speed: an operation counts as blocked only if its server says so. */
 const pollMs = { first: 1, max: 50 }
 
@@ -160,6 +164,10 @@ export class Run {
   readonly #listeners: Record<RunEvent, (() => void)[]> = { start: [], fault: [], end: [] }
   /** The index from which calls get no faults, which is that of `finalCall`. */
   #faultFreeIndex = 0
+  /** For each job that has started, a function that returns whether it has finished. */
+  readonly #jobs: (() => boolean)[] = []
+  /** The virtual time at which the last call or job finished. */
+  #finishedAtMs: number | undefined
   #wake: () => void = () => {}
 
   constructor(settings: RunSettings) {
@@ -177,6 +185,40 @@ export class Run {
     this.#pending.push(step)
     this.wake()
     return step
+  }
+
+  /**
+   * Adds a step in which a background consumer starts a job. The run then lasts until the job has finished, and a serial run lets it
+   * overlap no call or other job. `start` is also called if the run ends first.
+   */
+  addJob(title: string, hasFinished: () => boolean, start: () => void): void {
+    const fire = (): void => {
+      this.#jobs.push(hasFinished)
+      this.#finishedAtMs = undefined
+      this.record(this.background, `starts ${title}`)
+      start()
+    }
+    this.on('end', start)
+    if (this.phase !== 'running') start()
+    else this.addStep(this.background, { kind: 'send', startsJob: true, footprint: () => this.memoryOf(this.background), fire })
+  }
+
+  get hasStartedJob(): boolean {
+    return this.#jobs.length > 0
+  }
+
+  /** Advances the clock as if the process had been suspended. Its timers keep their remaining time, so that none overtakes a step. */
+  suspendFor(ms: number): void {
+    this.nowMs += ms
+    if (this.#finishedAtMs !== undefined) this.#finishedAtMs += ms
+    for (const step of this.#pending)
+      Object.assign(step, { sinceMs: step.sinceMs + ms }, step.dueMs !== undefined && { dueMs: step.dueMs + ms })
+  }
+
+  /** Records I/O that the run neither orders nor sees the end of. */
+  reportUncontrolled(what: string): void {
+    this.uncontrolled.add(what)
+    this.mayAwaitUnknownIo = true
   }
 
   removeStep(step: PendingStep): void {
@@ -311,7 +353,7 @@ export class Run {
 
   async #loop(strategy: DelegatingStrategy): Promise<void> {
     const { areCallsSeparate, latencyMs, maxSteps } = this.settings
-    let [idleSince, finishedAtMs]: (number | undefined)[] = []
+    let idleSince: number | undefined
     for (;;) {
       await this.#settle()
       if (this.#isOver()) return
@@ -322,14 +364,14 @@ export class Run {
         reply.fire()
         continue
       }
-      if (this.calls.every(({ outcome }) => outcome !== undefined)) {
+      if (this.calls.every(({ outcome }) => outcome !== undefined) && !this.#isJobUnderWay(0)) {
         // Work that the calls left behind still runs, except for timers that are optional or far away, such as uncancelled timeouts.
-        finishedAtMs ??= this.nowMs
-        const horizonMs = finishedAtMs + latencyMs
+        this.#finishedAtMs ??= this.nowMs
+        const horizonMs = this.#finishedAtMs + latencyMs
         if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) {
           if (this.finalCall !== undefined) {
             this.#addCall(this.finalCall, true)
-            this.finalCall = finishedAtMs = undefined
+            this.finalCall = this.#finishedAtMs = undefined
             continue
           }
           this.hasSkippedTimer = this.#pending.some(({ isOptional }) => !isOptional?.())
@@ -395,9 +437,9 @@ export class Run {
       ({ dueMs }) => dueMs,
     )
     const [timer] = timers
-    if (timer === undefined) return ready
     const { latencyMs, isSerial, areCallsSeparate } = this.settings
-    if (isSerial) return this.#isCallWaitingForTimer() || ready.length === 0 ? [...ready, timer] : ready
+    if (isSerial) return this.#listEnabledSerially(ready, timer)
+    if (timer === undefined) return ready
     // The steps of separate calls commute, so the order in which they set timers for one moment must not decide which fires first.
     const tied = timers.filter(({ dueMs }) => dueMs === timer.dueMs)
     const earliest = areCallsSeparate ? sortSteps(uniqBy(tied, ({ call }) => call)) : [timer]
@@ -406,12 +448,36 @@ export class Run {
     return ready
   }
 
-  /** Whether a serial run should fire a timer before it starts the next call. */
-  #isCallWaitingForTimer(): boolean {
+  /** A job starts between calls, or when a call can only be waiting for it. While it runs, nothing else starts. */
+  #listEnabledSerially(ready: PendingStep[], timer: PendingStep | undefined): PendingStep[] {
+    const timers = timer === undefined ? [] : [timer]
+    const work = ready.filter(({ kind, startsJob }) => kind !== 'start' && !startsJob)
+    if (this.#isJobUnderWay(this.settings.latencyMs)) return work.length > 0 ? work : timers
+    const isCallBusy = work.length > 0 || (timer?.isOptional?.() === false && this.#isCallWaitingForTimer(maxTimersBeforeJob))
+    const jobs = ready.filter(({ startsJob }) => startsJob)
+    if (!isCallBusy && jobs.length > 0 && this.#isCallWaitingForTimer(Number.POSITIVE_INFINITY)) return jobs
+    const steps = isCallBusy ? ready.filter(({ startsJob }) => !startsJob) : ready
+    return this.#isCallWaitingForTimer(maxSerialTimers) || steps.length === 0 ? [...steps, ...timers] : steps
+  }
+
+  /**
+   * Whether the background has work to do for a job that has started.
+   * @param marginMs how far away a timer may be that a finished job has left behind; 0 to ignore such work
+   */
+  #isJobUnderWay(marginMs: number): boolean {
+    const isUnfinished = this.#jobs.some((hasFinished) => !hasFinished())
+    if (!isUnfinished && (marginMs === 0 || !this.hasStartedJob)) return false
+    const isWork = ({ call, startsJob, isOptional, dueMs = this.nowMs }: PendingStep): boolean =>
+      call === this.background && !startsJob && !isOptional?.() && (isUnfinished || dueMs - this.nowMs <= marginMs)
+    return (isUnfinished && this.mayAwaitUnknownIo) || this.#pending.some(isWork)
+  }
+
+  /** Whether a call of a serial run is unfinished, and fewer than `maxTimers` timers have fired since it started. */
+  #isCallWaitingForTimer(maxTimers: number): boolean {
     const starts = this.#pending.filter(({ kind }) => kind === 'start').length
     if (this.calls.filter(({ outcome }) => outcome === undefined).length === starts) return false
     const sinceStart = this.trace.slice(this.trace.findLastIndex(({ kind }) => kind === 'start'))
-    return sinceStart.filter(({ kind }) => kind === 'timer').length < maxSerialTimers
+    return sinceStart.filter(({ kind }) => kind === 'timer').length < maxTimers
   }
 
   #shareQueue(a: PendingStep, b: PendingStep): boolean {

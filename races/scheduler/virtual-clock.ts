@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import timerPromises from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { isInfrastructure, listCallerFiles } from './call-sites.ts'
+import { isInfrastructure, isRetryBackoff, listCallerFiles } from './call-sites.ts'
 import { type CallContext, currentContext, rawContext, runInContext, runOutside } from './context.ts'
 import { everything } from './footprint.ts'
 import { Patches } from './patches.ts'
@@ -118,7 +118,7 @@ class RaceTimer extends VirtualTimer {
     super(() => runInContext(context, callback), delay, repeats)
     const { run } = context.call
     this.#call = context.call
-    this.isOptional = repeats || context.call === run.background
+    this.isOptional = repeats || (context.call === run.background && !run.hasStartedJob)
     this.#location = run.settings.locate?.()
     if (run.phase === 'setup') run.on('start', () => this.cancel && this.refresh())
     run.on('end', () => this.close())
@@ -240,6 +240,8 @@ function patchPromiseTimers(patches: Patches): void {
     function sleep<T>(delay?: number, value?: T, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<T> {
       const context = findTimerContext(sleep)
       const { signal } = options
+      if (context === undefined && currentContext() !== undefined && isRetryBackoff(findCallerFile(sleep)))
+        return Promise.resolve(value as T)
       if (context === undefined || signal?.aborted) return original(delay, value as T, options)
       return new Promise((resolve) => {
         const onAbort = (): void => {

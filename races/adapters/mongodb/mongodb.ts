@@ -87,16 +87,17 @@ class MongoProtocol implements WireProtocol {
     // Only a handshake still uses `OP_QUERY`.
     if (readOpCode(bytes) === opCodes.query) return request.pass(measure)
     const command = readOpCode(bytes) === opCodes.message ? parseCommand(decodeMessage(bytes)) : undefined
-    if (command?.kind === 'session') return request.pass(measure, 'maxAwaitTimeMS' in command.body)
+    // A monitor's `hello` is answered whenever the server's state changes.
+    if (command?.kind === 'session') return request.pass('maxAwaitTimeMS' in command.body ? null : measure)
     if (call !== undefined && call.run.phase !== 'running' && command?.name !== 'abortTransaction')
       return countRefusal(call.run) ? Promise.reject(createEndedError()) : new Promise(() => {})
     if (command === undefined) {
-      reportUncontrolled(call, 'compressed MongoDB messages')
+      call?.run.reportUncontrolled('compressed MongoDB messages')
       // Whether there will be a reply is unknown. One that is not due is delivered at once.
       return request.pass(null)
     }
     if (isTailing(command) || (command.name === 'getMore' && !this.#cursors.has(command.body['getMore']))) {
-      reportUncontrolled(call, tailingIo)
+      call?.run.reportUncontrolled(tailingIo)
       this.#tailingCount++
       return request.pass(measure, true).finally(() => this.#tailingCount--)
     }
@@ -177,10 +178,4 @@ function encodeError(error: unknown, { bytes }: WireRequest): Buffer {
   // With a transaction number, the server recognizes the retry of a write.
   const errorLabels = isLost && 'txnNumber' in decodeMessage(bytes) ? ['RetryableWriteError'] : []
   return encodeMessage({ ok: 0, errmsg: thrownText(error), code: errorCodes[isLost ? 'hostUnreachable' : 'unknown'], errorLabels }, bytes)
-}
-
-function reportUncontrolled(call: RunCall | undefined, what: string): void {
-  if (call === undefined) return
-  call.run.uncontrolled.add(what)
-  call.run.mayAwaitUnknownIo = true
 }

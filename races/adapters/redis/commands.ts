@@ -20,6 +20,11 @@ export function keyBytes(key: string): Buffer {
   return Buffer.from(key, 'latin1')
 }
 
+/** Groups the elements of a flat map. */
+export function listPairs<T>(data: readonly T[]): [T, T][] {
+  return data.flatMap((first, i) => (i % 2 === 0 ? [[first, data[i + 1]] as [T, T]] : []))
+}
+
 function nameSet(names: string): ReadonlySet<string> {
   return new Set(names.trim().split(/\s+/))
 }
@@ -51,6 +56,11 @@ export function isScript({ name }: RedisRequest): boolean {
 
 export function isSubscription({ name }: RedisRequest): boolean {
   return subscriptions.has(name)
+}
+
+/** Returns whether a command only gives up what the server releases when a connection ends. */
+export function isRelease({ name }: RedisRequest): boolean {
+  return /^(quit|discard|unwatch|[ps]?unsubscribe)$/.test(name)
 }
 
 export function canPublish(request: RedisRequest): boolean {

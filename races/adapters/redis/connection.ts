@@ -4,7 +4,8 @@ import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
-import type { RunCall, ServerOperation } from '../../scheduler/run.ts'
+import type { PendingStep, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import { type BlockedCommand, type BlockedCommands, createAttempt } from './blocked-commands.ts'
 import {
   canAccessAnyKey,
   canPublish,
@@ -13,29 +14,43 @@ import {
   findTimeout,
   formatRequest,
   isReadOnlyCommand,
+  isRelease,
   isScript,
   type RedisRequest,
   usesRealClock,
 } from './commands.ts'
 import type { RawRedisConnection, RedisDatabase } from './database.ts'
+import { formatQueue, type JobQueues } from './job-queues.ts'
 import type { RunKeyspace, TrackedKey } from './keyspace.ts'
 import { unwrapReply, wrapInClock } from './scripts.ts'
 
 export const pubSubIo = 'Redis pub/sub messages'
 
+/** `other` is any code that is neither `setup` nor a call, such as `check`. */
+type CommandSource = 'setup' | 'call' | 'other'
+
+/** What the connections of a search share. */
+interface SharedState {
+  readonly cancellation: SearchCancellation
+  readonly blocked: BlockedCommands
+  readonly queues: JobQueues
+}
+
 export class ScheduledRedisConnection {
+  /** Returns the database that the connection has selected. */
+  readonly findDatabase: () => RedisDatabase
+  /** The call that last sent WATCH or MULTI. */
+  transactionOwner: RunCall | undefined
   readonly #raw: RawRedisConnection
-  readonly #findDatabase: () => RedisDatabase
-  readonly #cancellation: SearchCancellation
+  readonly #shared: SharedState
   /** The commands since MULTI, or `null` outside a transaction. */
   #queued: { readonly request: RedisRequest; readonly readReply: (reply: unknown) => unknown }[] | null = null
   #watched: RedisRequest[] = []
 
-  /** @param findDatabase returns the database that the connection has selected */
-  constructor(raw: RawRedisConnection, findDatabase: () => RedisDatabase, cancellation: SearchCancellation) {
-    this.#cancellation = cancellation
+  constructor(raw: RawRedisConnection, findDatabase: () => RedisDatabase, shared: SharedState) {
     this.#raw = raw
-    this.#findDatabase = findDatabase
+    this.findDatabase = findDatabase
+    this.#shared = shared
   }
 
   /**
@@ -44,7 +59,7 @@ export class ScheduledRedisConnection {
    * @param requests may grow until the current tick ends
    */
   schedule(call: RunCall, keyspace: RunKeyspace, requests: readonly RedisRequest[]): Promise<unknown[]> {
-    const format = (step: readonly RedisRequest[]): string => step.map(formatRequest).join('; ')
+    const format = (step: readonly RedisRequest[]): string => step.map((request) => this.#format(request)).join('; ')
     const describe = (replies: unknown[]): string => {
       const reply = decodeReply(replies.at(-1))
       return replies.at(-1) instanceof Error || reply === 'OK' ? String(reply) : formatValue(reply)
@@ -56,7 +71,7 @@ export class ScheduledRedisConnection {
           operation.entry.result = describe(replies)
           await pause(format(step), () => this.#computeFootprint(keyspace, step))
         }
-        replies.push(...(await this.#cancellation.track(this.#performStep(operation, keyspace, step))))
+        replies.push(...(await this.#shared.cancellation.track(this.#performStep(operation, keyspace, step))))
       }
       return replies
     }
@@ -67,28 +82,22 @@ export class ScheduledRedisConnection {
       send,
       describe,
       connection: this,
-      locks: this.#findDatabase(),
+      locks: this.#shared.blocked,
+      isRelease: requests.every(isRelease),
+      canLoseReply: () => this.#queued === null,
     })
   }
 
   /**
-   * Sends a command in this tick, with the virtual clock of a run. Resolves to the reply, which is an `Error` if the command failed.
-   * @param source `other` is any code that is neither `setup` nor a call, such as `check`
+   * Sends a command in this tick, with the virtual clock of a run, if any. Resolves to the reply, which is an `Error` if the command failed.
    */
-  async send(request: RedisRequest, keyspace: RunKeyspace, source: 'setup' | 'call' | 'other'): Promise<unknown> {
+  async send(request: RedisRequest, keyspace: RunKeyspace | undefined, source: CommandSource): Promise<unknown> {
     const { name } = request
-    const { nowMs } = keyspace.run
-    const database = this.#findDatabase()
-    const wrapped = wrapInClock(request, () => keyspace.readClock(database, request.keys, source !== 'other'))
-    const canPark = /^(copy|rename(nx)?)$/.test(name) || (wrapped !== null && source !== 'other' && !isReadOnlyCommand(request))
-    const confirm = canPark ? keyspace.expectParking(database, request.keys) : undefined
-    const readReply = (value: unknown): unknown => {
-      confirm?.()
-      if (wrapped === null) return value
-      const { reply, accesses } = unwrapReply(value)
-      if (source !== 'other') keyspace.recordAccesses(database, accesses, source === 'setup', nowMs)
-      return reply
-    }
+    // The locks of a queue are renewed by real timers.
+    const isTimed = keyspace !== undefined && this.#shared.queues.findQueue(request) === undefined
+    const { sent, readReply } = isTimed
+      ? this.#applyClock(request, keyspace, source)
+      : { sent: request, readReply: (reply: unknown) => reply }
     const queued = this.#queued
     if (name === 'exec' || name === 'discard') [this.#queued, this.#watched] = [null, []]
     else if (name === 'multi') this.#queued ??= []
@@ -96,13 +105,27 @@ export class ScheduledRedisConnection {
     else if (queued !== null) queued.push({ request, readReply })
     else if (name === 'unwatch') this.#watched = []
 
-    // The application may follow EVAL with EVALSHA after the search, and the server has seen only the wrapped script.
-    if (source !== 'other' && wrapped !== null && isScript(request)) database.loadScript(String(request.args[0]))
-    const reply = await this.#raw.send((wrapped ?? request).name, (wrapped ?? request).args)
+    const reply = await this.#raw.send(sent.name, sent.args)
     if (queued === null) return readReply(reply)
     if (name !== 'exec' && name !== 'discard') return reply
     const replies = queued.map((command, i) => command.readReply(Array.isArray(reply) ? reply[i] : null))
     return Array.isArray(reply) ? [...replies, ...reply.slice(replies.length)] : reply
+  }
+
+  /** Returns the time for which a command can block, where 0 means forever, or `null` if it cannot. */
+  findTimeoutMs(request: RedisRequest): number | null {
+    return (this.#queued === null ? findTimeout(request)?.ms : null) ?? null
+  }
+
+  /** See `BlockedCommand.attempt`. */
+  createAttempt(request: RedisRequest): () => Promise<unknown> {
+    const attempt = createAttempt(this.#raw, request)
+    return async () => (this.#queued === null ? attempt() : null)
+  }
+
+  /** Lets a command block at the server. */
+  release({ name, args }: RedisRequest): Promise<unknown> {
+    return this.#raw.release?.() ?? this.#raw.send(name, args)
   }
 
   /** Discards the transaction and the watches that the calls have left open. */
@@ -113,6 +136,34 @@ export class ScheduledRedisConnection {
     if (name !== null) await this.#raw.send(name, [])
   }
 
+  /** Returns the command to send in place of one that may use the clock, and a function that converts its reply. */
+  #applyClock(
+    request: RedisRequest,
+    keyspace: RunKeyspace,
+    source: CommandSource,
+  ): { sent: RedisRequest; readReply: (reply: unknown) => unknown } {
+    const { nowMs } = keyspace.run
+    const database = this.findDatabase()
+    const wrapped = wrapInClock(request, () => keyspace.readClock(database, request.keys, source !== 'other'))
+    const canPark = /^(copy|rename(nx)?)$/.test(request.name) || (wrapped !== null && source !== 'other' && !isReadOnlyCommand(request))
+    const confirm = canPark ? keyspace.expectParking(database, request.keys) : undefined
+    // The application may follow EVAL with EVALSHA after the search, and the server has seen only the wrapped script.
+    if (source !== 'other' && wrapped !== null && isScript(request)) database.loadScript(String(request.args[0]))
+    const readReply = (value: unknown): unknown => {
+      confirm?.()
+      if (wrapped === null) return value
+      const { reply, accesses } = unwrapReply(value)
+      if (source !== 'other') keyspace.recordAccesses(database, accesses, source === 'setup', nowMs)
+      return reply
+    }
+    return { sent: wrapped ?? request, readReply }
+  }
+
+  #format(request: RedisRequest): string {
+    const prefix = this.#shared.queues.findQueue(request)
+    return prefix === undefined || !isScript(request) ? formatRequest(request) : `a script of ${formatQueue(prefix)}`
+  }
+
   /** Returns the commands that a step executes or depends on. */
   #expand(step: readonly RedisRequest[]): readonly RedisRequest[] {
     if (!step.some(({ name }) => name === 'exec')) return step
@@ -121,9 +172,9 @@ export class ScheduledRedisConnection {
 
   /** Returns the keys of some commands, each with whether they may write it. */
   #listKeys(keyspace: RunKeyspace, requests: readonly RedisRequest[]): Map<TrackedKey, boolean> {
-    const database = this.#findDatabase()
+    const database = this.findDatabase()
     const keys = new Map<TrackedKey, boolean>()
-    for (const request of requests) {
+    for (const request of requests.filter((one) => !this.#isOnQueue(one))) {
       // Some scripts take keys as plain arguments.
       const undeclared = isScript(request) ? request.args.slice(2).map(encodeKey) : []
       for (const name of [...request.keys, ...undeclared.filter((arg) => keyspace.hasTtl(database, arg))]) {
@@ -134,14 +185,20 @@ export class ScheduledRedisConnection {
     return keys
   }
 
+  #isOnQueue(request: RedisRequest): boolean {
+    return this.#shared.queues.findQueue(request) !== undefined
+  }
+
   #computeFootprint(keyspace: RunKeyspace, step: readonly RedisRequest[]): Footprint {
-    const { resource, serverResource, waiters } = this.#findDatabase()
+    const { resource, serverResource } = this.findDatabase()
     const requests = this.#expand(step)
     const keys = [...this.#listKeys(keyspace, requests)]
     // An early expiry advances the clock, which any step may read.
     if (keys.some(([key]) => keyspace.canExpireEarly(key))) return everything
+    // A consumer runs its own code within the step that wakes it.
+    if (keys.some(([{ hasConsumer }]) => hasConsumer) || requests.some((request) => this.#isOnQueue(request))) return everything
     // A write can wake a blocked command, which then accesses its own keys within the same step.
-    if (waiters.size > 0 || requests.some((request) => canAccessAnyKey(request) || findTimeout(request) !== null))
+    if (this.#shared.blocked.hasOperations || requests.some((request) => canAccessAnyKey(request) || findTimeout(request) !== null))
       return { reads: [], writes: [serverResource] }
     const [reads, writes]: [string[], string[]] = [[], []]
     for (const [{ name }, isWritten] of keys) (isWritten ? writes : reads).push(`${resource}${name}/`)
@@ -162,55 +219,68 @@ export class ScheduledRedisConnection {
 
     if (run.isFenced) throw createEndedError()
     const [first] = step as [RedisRequest]
-    const timeout = this.#queued === null ? findTimeout(first) : null
-    if (timeout !== null) return [await this.#sendBlocking(operation, first, timeout)]
-    const send = (): Promise<unknown[]> => Promise.all(step.map((request) => this.send(request, keyspace, 'call')))
-    const opaque = requests.find(usesRealClock)
+    const { blocked, queues } = this.#shared
+    const timeoutMs = this.findTimeoutMs(first)
+    if (timeoutMs !== null) return [await this.#sendBlocking(operation, first, timeoutMs)]
+    if (step.some(({ name }) => name === 'watch' || name === 'multi')) this.transactionOwner = call
+    const sendAll = (): Promise<unknown[]> => Promise.all(step.map((request) => this.send(request, keyspace, 'call')))
+    const isOnQueue = requests.some((request) => this.#isOnQueue(request))
+    const send = async (): Promise<unknown[]> => (isOnQueue ? (await queues.observe(this.findDatabase(), sendAll))[0] : sendAll())
+    const opaque = isOnQueue ? undefined : requests.find(usesRealClock)
     const replies = await (opaque === undefined ? send() : keyspace.withRealTtls([...keys.keys()], send))
+    if (!requests.every(isReadOnlyCommand)) await blocked.retry()
 
     if (opaque !== undefined && !String(replies.at(-1)).includes('NOSCRIPT')) {
       run.uncontrolled.add(`the expiry of keys in Redis ${opaque.name.toUpperCase()}`)
       if (opaque.name.startsWith('evalsha'))
         run.notes.add('A Redis script ran with the real clock, because it was loaded before the search began; load it in setup.')
     }
-    if (requests.some(canPublish) && (await this.#findDatabase().hasSubscribers())) {
-      run.uncontrolled.add(pubSubIo)
-      run.mayAwaitUnknownIo = true
-    }
+    if (requests.some(canPublish) && (await this.findDatabase().hasSubscribers())) run.reportUncontrolled(pubSubIo)
     if (requests.some(({ name }) => /^(flushdb|flushall|swapdb)$/.test(name)))
       run.notes.add('A call replaced a whole Redis database, but only the keys that the calls named were compared.')
     return replies
   }
 
-  /** Sends a blocking command without its timeout, and unblocks it when a virtual timer fires. */
-  async #sendBlocking(operation: ServerOperation, request: RedisRequest, timeout: { index: number; ms: number }): Promise<unknown> {
+  #sendBlocking(operation: ServerOperation, request: RedisRequest, timeoutMs: number): Promise<unknown> {
     const { call } = operation
-    const { run } = call
-    const database = this.#findDatabase()
-    const reply = await this.#raw.send('client', ['id'])
-    if (reply instanceof Error) return reply
-    if (run.isFenced) throw createEndedError()
-    const id = String(reply)
-    const timer =
-      timeout.ms > 0 &&
-      run.addStep(call, {
-        kind: 'timer',
-        dueMs: run.nowMs + timeout.ms,
-        isOptional: () => call === run.background,
-        footprint: () => everything,
-        fire: () => {
-          run.record(call, `${request.name.toUpperCase()} times out, at ${run.nowMs} ms`)
-          void run.holdUntil(database.send('client', 'unblock', id), 'CLIENT UNBLOCK')
-        },
-      })
-    database.waiters.set(operation, id)
-    try {
-      return await this.#raw.send(request.name, request.args.with(timeout.index, '0'))
-    } finally {
-      database.waiters.delete(operation)
-      if (timer) run.removeStep(timer)
-    }
+    const { blocked } = this.#shared
+    return new Promise((resolve) => {
+      const settle = (reply: unknown): void => {
+        if (timer) call.run.removeStep(timer)
+        resolve(reply)
+      }
+      const command: BlockedCommand = { operation, timeoutMs, attempt: this.createAttempt(request), settle }
+      const timer =
+        timeoutMs > 0 &&
+        addTimeout(
+          call,
+          request,
+          timeoutMs,
+          () => false,
+          () => blocked.end(command, null),
+        )
+      void call.run.holdUntil(
+        blocked.add(command).then(() => blocked.retry()),
+        'a blocking Redis command',
+      )
+    })
   }
+}
+
+/** Adds the virtual timer of a blocking command. */
+export function addTimeout(
+  call: RunCall,
+  { name }: RedisRequest,
+  ms: number,
+  isOptional: () => boolean,
+  end: () => Promise<void>,
+): PendingStep {
+  const { run } = call
+  const fire = (): void => {
+    run.record(call, `${name.toUpperCase()} times out, at ${run.nowMs} ms`)
+    void run.holdUntil(end(), 'a blocking Redis command')
+  }
+  return run.addStep(call, { kind: 'timer', dueMs: run.nowMs + ms, isOptional, footprint: () => everything, fire })
 }
 
 /** Groups the commands from MULTI to EXEC, and leaves every other command by itself. */

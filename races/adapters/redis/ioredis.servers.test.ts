@@ -47,7 +47,8 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       ['with', { check }],
       ['without', {}],
     ])('is told from its fix %s check', async (_, options) => {
-      const search = (allow: () => Promise<boolean>) => checkRaces({ setup: flush, calls: { a: allow, b: allow, c: allow }, ...options })
+      const search = (allow: () => Promise<boolean>) =>
+        checkRaces({ setup: flush, calls: { a: allow, b: allow, c: allow }, schedules: 2000, ...options })
       await expect(search(allowRacily)).rejects.toMatchObject({ replay: expect.not.stringContaining('!') })
       const { exhausted, notes } = await search(allowAtomically)
       expect(exhausted).toBe(true)

@@ -4,12 +4,12 @@ import { currentCall, currentContext, rawContext, runOutside } from '../../sched
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { everything } from '../../scheduler/footprint.ts'
 import { scheduleOperation } from '../../scheduler/operation.ts'
-import type { Run, RunCall } from '../../scheduler/run.ts'
+import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
-import { encodeKey, findTimeout, isSubscription, type RedisArgument, type RedisRequest } from './commands.ts'
-import { pubSubIo, ScheduledRedisConnection } from './connection.ts'
-import { type RawRedisConnection, RedisDatabase } from './database.ts'
-import { RunKeyspace } from './keyspace.ts'
+import { encodeKey, findTimeout, isRelease, isSubscription, type RedisArgument, type RedisRequest } from './commands.ts'
+import { pubSubIo, type ScheduledRedisConnection } from './connection.ts'
+import type { RawRedisConnection, RedisDatabase } from './database.ts'
+import { findRedisScheduler, type RedisScheduler } from './redis-scheduler.ts'
 import { resolveScript } from './scripts.ts'
 
 interface IoredisCommand {
@@ -55,22 +55,18 @@ const ownOptions = {
 }
 
 export function ioredisAdapter(environment: AdapterEnvironment): AdapterSession {
-  return new IoredisSession(environment)
+  return new IoredisPatch(environment).scheduler
 }
 
-class IoredisSession implements AdapterSession {
+class IoredisPatch {
+  readonly scheduler: RedisScheduler
   readonly #environment: AdapterEnvironment
-  readonly #servers: Map<string, Map<number, RedisDatabase>> = new Map()
   readonly #connections: WeakMap<IoredisClient, ScheduledRedisConnection> = new WeakMap()
   /** The commands that go straight to the client. It submits them again after it has connected. */
   readonly #unscheduled: WeakSet<IoredisCommand> = new WeakSet()
-  readonly #pipelines: WeakMap<object, { commands: IoredisCommand[]; requests: RedisRequest[] }> = new WeakMap()
-  /** The clients that the current run's calls have used, each with its number of unanswered operations. */
-  readonly #pending: Map<IoredisClient, number> = new Map()
-  /** The keys of the latest run. They stay parked until the next one, so that they cannot expire while `check` or the snapshot reads them. */
-  #keyspace: RunKeyspace | undefined
 
   constructor(environment: AdapterEnvironment) {
+    this.scheduler = findRedisScheduler(environment)
     this.#environment = environment
     environment.onModule<IoredisModule>('ioredis', (ioredis) => this.#patch(ioredis))
     // An automatic pipeline would mix the commands of several calls. It keeps their order, so sending them singly is equivalent.
@@ -82,35 +78,6 @@ class IoredisSession implements AdapterSession {
         }),
       'built/autoPipelining.js',
     )
-  }
-
-  async beginRun(run: Run): Promise<void> {
-    this.#keyspaceOf(run)
-  }
-
-  async endRun(run: Run): Promise<void> {
-    const clients = [...this.#pending.keys()]
-    this.#pending.clear()
-    // After a mere timeout, a call that is stuck would block its connection again.
-    for (const database of this.#listDatabases()) await database.unblockAll(run.phase === 'aborted' ? 'error' : 'timeout')
-    for (const client of clients) await this.#connections.get(client)?.reset()
-    await this.#keyspaceOf(run).expireDueKeys()
-  }
-
-  snapshot(run: Run): Promise<Record<string, unknown>> {
-    return this.#keyspaceOf(run).snapshot()
-  }
-
-  async restore(): Promise<void> {
-    await this.#keyspace?.release()
-  }
-
-  async close(): Promise<void> {
-    try {
-      await this.restore()
-    } finally {
-      for (const database of this.#listDatabases()) database.close()
-    }
   }
 
   #patch(ioredis: IoredisModule): void {
@@ -153,12 +120,15 @@ class IoredisSession implements AdapterSession {
         const close = (): void => {
           runOutside(() => original.apply(this, args))
           if (call !== undefined) holdUntilClosed(call.run, this)
+          if (connection !== undefined) session.scheduler.noteClosure()
         }
         const send = async (): Promise<void> => close()
         const isBlocked = [...(call?.run.inFlight ?? [])].some((operation) => operation.connection === connection)
-        if (call === undefined || connection === undefined || isBlocked || !session.#pending.get(this)) return close()
+        if (call === undefined || connection === undefined || isBlocked || !session.scheduler.hasPendingOperations(connection))
+          return close()
         // Without the scheduler, the earlier commands would already have been written.
-        void scheduleOperation(call, { text: () => 'disconnects', footprint: () => everything, send, describe: () => '', connection })
+        const text = (): string => 'disconnects'
+        void scheduleOperation(call, { text, footprint: () => everything, send, describe: () => '', connection, isRelease: true })
       }
     })
   }
@@ -170,7 +140,7 @@ class IoredisSession implements AdapterSession {
     if (!isFenced && barrier === undefined) return false
     this.#unscheduled.add(command)
     if (!isFenced) void barrier?.then(() => void send())
-    else if (/^(quit|discard|unwatch|[ps]?unsubscribe)$/i.test(command.name)) runOutside(send)
+    else if (isRelease(toRequest(command))) runOutside(send)
     else refuseIfFenced()?.catch((error: Error) => command.reject(error))
     return true
   }
@@ -181,64 +151,24 @@ class IoredisSession implements AdapterSession {
       this.#sendUncontrolled(command, pubSubIo, () => client.sendCommand(command))
       return
     }
-    const connection = this.#connectionOf(ioredis, client)
     const call = currentCall()
-    if (call !== undefined) {
-      this.#schedule(call, client, command, request, pipeline)
-      return
-    }
-    const run = rawContext()?.call.run
-    const isSetup = run?.phase === 'setup'
-    const keyspace = isSetup ? this.#keyspaceOf(run) : this.#keyspace
-    if (keyspace?.run.phase === 'running' && run === undefined) keyspace.run.uncontrolled.add('Redis commands from event listeners')
-    const reply = runOutside(() =>
-      keyspace === undefined
-        ? this.#createRawConnection(ioredis, client).send(request.name, request.args)
-        : connection.send(request, keyspace, isSetup ? 'setup' : 'other'),
-    )
-    let isAnswered = false
-    void reply.then((value) => {
-      isAnswered = true
-      settle(client, command, value)
+    void this.scheduler.submit(this.#connectionOf(ioredis, client), request, call, pipeline).then((reply) => {
+      if (call !== undefined && request.name === 'quit') holdUntilClosed(call.run, client)
+      settle(client, command, reply)
     })
-    if (run !== undefined && findTimeout(request) === null) void this.#environment.cancellation.track(reply)
-    if (!isSetup) return
-    if (findTimeout(request) === null) void run.holdUntil(reply, 'a Redis command from setup')
-    else run.on('start', () => isAnswered || reportUncontrolled(run, 'a blocking Redis command from setup'))
-  }
-
-  #schedule(call: RunCall, client: IoredisClient, command: IoredisCommand, request: RedisRequest, pipeline: object | undefined): void {
-    const batch = getOrMake(this.#pipelines, pipeline ?? command, () => ({ commands: [], requests: [] }))
-    batch.commands.push(command)
-    if (batch.requests.push(request) > 1) return
-    const connection = this.#connections.get(client) as ScheduledRedisConnection
-    this.#pending.set(client, (this.#pending.get(client) ?? 0) + 1)
-    const deliver = (replies: unknown): void => {
-      if (call.run.phase === 'running') this.#pending.set(client, (this.#pending.get(client) as number) - 1)
-      if (request.name === 'quit') holdUntilClosed(call.run, client)
-      for (const [i, one] of batch.commands.entries()) settle(client, one, Array.isArray(replies) ? replies[i] : replies)
-    }
-    connection.schedule(call, this.#keyspaceOf(call.run), batch.requests).then(deliver, deliver)
   }
 
   #sendUncontrolled(command: IoredisCommand, what: string, send: () => unknown): unknown {
     const run = (rawContext()?.call ?? currentCall())?.run
     this.#unscheduled.add(command)
-    if (run !== undefined) reportUncontrolled(run, what)
+    run?.reportUncontrolled(what)
     if (findTimeout(toRequest(command)) === null) void run?.holdUntil(command.promise, what)
     return runOutside(send)
   }
 
   #connectionOf(ioredis: IoredisModule, client: IoredisClient): ScheduledRedisConnection {
-    return getOrMake(
-      this.#connections,
-      client,
-      () =>
-        new ScheduledRedisConnection(
-          this.#createRawConnection(ioredis, client),
-          () => this.#findDatabase(ioredis, client),
-          this.#environment.cancellation,
-        ),
+    return getOrMake(this.#connections, client, () =>
+      this.scheduler.createConnection(this.#createRawConnection(ioredis, client), () => this.#findDatabase(ioredis, client)),
     )
   }
 
@@ -256,30 +186,14 @@ class IoredisSession implements AdapterSession {
   }
 
   #findDatabase(ioredis: IoredisModule, client: IoredisClient): RedisDatabase {
-    const { host = '', port = 0, path, name, db } = client.options
-    const address = path || name || `${/^(localhost|::1)$/.test(host) ? '127.0.0.1' : host}:${port}`
-    if (this.#servers.size === 0) this.#environment.cancellation.delayTermination(() => void this.restore().catch(() => {}))
-    const databases = getOrMake(this.#servers, address, () => new Map<number, RedisDatabase>())
+    const { host, port, path, name, db } = client.options
     const index = client.condition?.select ?? db ?? 0
-    return getOrMake(databases, index, () => {
-      const [firstAddress] = this.#servers.keys()
-      const suffix = `${index === 0 ? '' : ` in database ${index}`}${address === firstAddress ? '' : ` on ${address}`}`
-      return new RedisDatabase(port, index, suffix, () => {
-        const own = client.duplicate({ ...ownOptions, db: index })
-        // A failure is reported by the next command.
-        own.on('error', () => {})
-        return this.#createRawConnection(ioredis, own)
-      })
+    return this.scheduler.findDatabase({ host, port, path: path || name }, index, () => {
+      const own = client.duplicate({ ...ownOptions, db: index })
+      // A failure is reported by the next command.
+      own.on('error', () => {})
+      return this.#createRawConnection(ioredis, own)
     })
-  }
-
-  #listDatabases(): RedisDatabase[] {
-    return [...this.#servers.values()].flatMap((databases) => [...databases.values()])
-  }
-
-  #keyspaceOf(run: Run): RunKeyspace {
-    if (this.#keyspace?.run !== run) this.#keyspace = new RunKeyspace(run, this.#environment.maxPauseMs, this.#keyspace)
-    return this.#keyspace
   }
 }
 
@@ -298,9 +212,4 @@ function settle(client: IoredisClient, command: IoredisCommand, reply: unknown):
 /** Closing a connection emits events and fails its blocked command, which must not happen during a later step. */
 function holdUntilClosed(run: Run, client: IoredisClient): void {
   run.holdWhile(() => client.status === 'ready', 'closing a connection to Redis')
-}
-
-function reportUncontrolled(run: Run, what: string): void {
-  run.uncontrolled.add(what)
-  run.mayAwaitUnknownIo = true
 }

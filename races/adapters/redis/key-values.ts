@@ -1,5 +1,6 @@
 /** Converts the contents of keys to the values of a snapshot. */
 import { isUtf8 } from 'node:buffer'
+import { listPairs } from './commands.ts'
 
 /** Converts a reply of `readKeyScript`. An absent key is `null`. */
 export function parseKeyContent(content: unknown): unknown {
@@ -29,10 +30,6 @@ function parseData(type: string, data: Buffer & Buffer[]): unknown {
 
 function parseFields(data: Buffer[]): Record<string, unknown> {
   return Object.fromEntries(listPairs(data).map(([field, value]) => [String(field), parseString(value)]))
-}
-
-function listPairs(data: Buffer[]): [Buffer, Buffer][] {
-  return data.flatMap((first, i) => (i % 2 === 0 ? [[first, data[i + 1]] as [Buffer, Buffer]] : []))
 }
 
 /** Parses JSON documents, so that one generated field does not make the oracle ignore the others. */

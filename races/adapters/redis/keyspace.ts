@@ -25,6 +25,8 @@ export interface TrackedKey {
   parkingCommands?: number
   /** Whether it had a real time to live when a call first accessed it. */
   hasRealTtl?: boolean
+  /** Whether a background consumer takes its jobs from it. */
+  hasConsumer?: boolean
 }
 
 /** A real time to live has run down a little when it is read, so it is rounded up to a multiple of this. */
@@ -110,6 +112,12 @@ export class RunKeyspace {
   /** Call it before a key may change. */
   async saveInitialValue(key: TrackedKey): Promise<void> {
     key.initial ??= { value: parseKeyContent(await key.database.readKey(key.name)) }
+  }
+
+  /** Call it before a background consumer may take a job from a key. */
+  noteConsumer(key: TrackedKey): Promise<void> {
+    key.hasConsumer = true
+    return this.saveInitialValue(key)
   }
 
   /** Deletes the keys whose virtual deadline has passed. It covers all keys, because a script or SCAN can see any of them. */
@@ -199,7 +207,7 @@ export class RunKeyspace {
       const dueMs = await this.#readDeadline(key)
       if (dueMs !== null && !this.run.isFenced) await this.#park(key, dueMs + leapMs)
     }
-    this.run.nowMs += leapMs
+    this.run.suspendFor(leapMs)
     await this.expireDueKeys()
   }
 

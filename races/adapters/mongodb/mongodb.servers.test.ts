@@ -1,0 +1,124 @@
+import { type ClientSession, type Collection, MongoClient, type MongoClientOptions } from 'mongodb'
+import mongoose from 'mongoose'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { checkRaces } from '../../../api/races.ts'
+import { mongodbSkipNote, startTestMongodb } from '../../testing/mongodb.ts'
+
+describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, () => {
+  let server: Awaited<ReturnType<typeof startTestMongodb>>
+  let client: MongoClient
+  let wallets: Collection
+  const clients: MongoClient[] = []
+  const connect = (options: MongoClientOptions = {}) => clients[clients.push(new MongoClient(server.url, options)) - 1] as MongoClient
+  const ann = { owner: 'ann' }
+  const passed = { exhausted: true, uncontrolled: [] }
+
+  beforeAll(async () => {
+    server = await startTestMongodb('wallets')
+    client = await connect().connect()
+    wallets = client.db().collection('wallets')
+  })
+  afterAll(async () => {
+    await Promise.all(clients.map((one) => one.close()))
+    await server?.stop()
+  })
+
+  async function setup(): Promise<void> {
+    await wallets.deleteMany()
+    await wallets.insertOne({ ...ann, credits: 0 })
+  }
+  async function readAndWrite(options: { session?: ClientSession } = {}, collection = wallets): Promise<void> {
+    const wallet = await collection.findOne(ann, options)
+    await collection.updateOne(ann, { $set: { credits: wallet?.['credits'] + 1 } }, options)
+  }
+  async function increment(options: { session?: ClientSession } = {}): Promise<void> {
+    await wallets.updateOne(ann, { $inc: { credits: 1 } }, options)
+  }
+  const transact = (body: (options: { session: ClientSession }) => Promise<void>) => () =>
+    client.withSession((session) => session.withTransaction(() => body({ session })))
+  const search = (call: () => Promise<unknown>) => checkRaces({ setup, calls: { a: () => call(), b: () => call() }, separate: true })
+
+  it('tells a lost update from an atomic one, on a connection that authenticated before the search', async () => {
+    await expect(search(readAndWrite)).rejects.toThrow(/wallets\.find\({ filter: { owner: 'ann' }.*collection test\.wallets/s)
+    expect(await search(increment)).toMatchObject(passed)
+  })
+
+  it('tells a duplicate from an upsert in Mongoose, whose IDs and timestamps are generated', async () => {
+    const connection = await mongoose.createConnection(server.url).asPromise()
+    clients.push(connection.getClient() as MongoClient)
+    const Wallet = connection.model('Wallet', new mongoose.Schema({ owner: String }, { timestamps: true }))
+    const bob = { owner: 'bob' }
+    await expect(search(async () => (await Wallet.findOne(bob)) ?? Wallet.create(bob))).rejects.toThrow('wallets.insert(')
+    const upsert = () => Wallet.findOneAndUpdate(bob, bob, { upsert: true, returnDocument: 'after' })
+    expect(await checkRaces({ setup, calls: { a: upsert, b: upsert } })).toMatchObject(passed)
+  })
+
+  it.each<[string, (count: number) => Promise<unknown>]>([
+    ['an upsert', (count) => wallets.updateOne({ count }, { $set: { count } }, { upsert: true })],
+    ['a deletion', (count) => (count === 1 ? wallets.insertOne({ count }) : wallets.deleteOne(ann))],
+    ['an ID from the server', (count) => wallets.insertOne({ count }, { forceServerObjectId: true })],
+    ['an unacknowledged write', (count) => wallets.insertOne({ count }, { writeConcern: { w: 0 } })],
+    ['a bulk write', (count) => client.bulkWrite([{ namespace: 'test.wallets', name: 'insertOne', document: { count } }])],
+    ['$merge', (count) => wallets.aggregate([{ $limit: 1 }, { $project: { _id: `${count}` } }, { $merge: 'wallets' }]).toArray()],
+  ])('compares the effect of %s', async (_, store) => {
+    await expect(search(async () => void (await store(await wallets.countDocuments())))).rejects.toThrow('collection test.wallets')
+  })
+
+  it('reorders commands on a view and its collection, but not on different collections', async () => {
+    const view = await client.db().createCollection('balances', { viewOn: 'wallets', pipeline: [] })
+    const look = async (collection: Collection) => [await collection.distinct('credits'), await collection.distinct('credits')]
+    const searchIn = (collection: Collection) =>
+      checkRaces({ setup, calls: { look: () => look(collection), add: () => increment() }, separate: true })
+    await expect(searchIn(view)).rejects.toThrow('balances.distinct(')
+    expect(await searchIn(client.db().collection('others'))).toMatchObject({ ...passed, schedules: 1 })
+  })
+
+  it('reads only the documents that a write selects', async () => {
+    const events = client.db().collection<{ _id: number; seen?: boolean }>('events')
+    await events.insertMany(Array.from({ length: 5000 }, (_, _id) => ({ _id })))
+    const countReturned = async () => Number((await client.db().command({ serverStatus: 1 }))['metrics'].document.returned)
+    const before = await countReturned()
+    const mark = (seen: boolean) => async () => void (await events.updateOne({ _id: 7 }, { $set: { seen } }))
+    expect(await checkRaces({ setup: mark(false), calls: { a: mark(true), b: mark(true) } })).toMatchObject(passed)
+    expect((await countReturned()) - before).toBeLessThan(5000)
+  })
+
+  it('passes transactions that are retried after a write conflict', async () => {
+    expect(await search(transact(readAndWrite))).toMatchObject(passed)
+  })
+
+  it('makes a plain write wait for a transaction', async () => {
+    const searchWith = (add: () => Promise<void>) =>
+      checkRaces({ setup, calls: { a: transact(readAndWrite), b: () => add() }, separate: true })
+    await expect(searchWith(readAndWrite)).rejects.toThrow('collection test.wallets')
+    expect(await searchWith(increment)).toMatchObject(passed)
+  })
+
+  it('aborts a transaction that a call leaves open, and reports the call that waits for it', async () => {
+    async function leaveOpen(): Promise<void> {
+      const session = client.startSession()
+      session.startTransaction()
+      await increment({ session })
+    }
+    await expect(checkRaces({ setup, calls: { a: leaveOpen, b: () => increment() } })).rejects.toThrow('b did not finish')
+    await increment()
+    expect(await wallets.distinct('credits')).toEqual([1])
+  })
+
+  it('controls a client that a call connects', async () => {
+    const add = () => readAndWrite({}, connect().db().collection('wallets'))
+    await expect(search(add)).rejects.toThrow('collection test.wallets')
+  })
+
+  it('names change streams and compression as uncontrolled', async () => {
+    const compressed = (await connect({ compressors: ['zlib'] }).connect()).db().collection('wallets')
+    async function watch(): Promise<void> {
+      const stream = wallets.watch([], { maxAwaitTimeMS: 1 })
+      await stream.tryNext()
+      await stream.close()
+      await compressed.findOne()
+      await increment()
+    }
+    expect((await checkRaces({ setup, calls: { watch } })).uncontrolled.join()).toMatch(/change stream.*compressed/)
+  })
+})

@@ -1,0 +1,78 @@
+/** Encodes and decodes the messages of RESP 2 and 3, the protocol of Redis. */
+import type { RedisArgument } from './commands.ts'
+
+/** By type, the number of elements per counted item of an aggregate. */
+const aggregates: Readonly<Record<string, number>> = { '*': 1, '~': 1, '>': 1, '%': 2 }
+/** The types that a length precedes. */
+const blobs = '$=!'
+
+/** The encoding of each decoded object, which keeps the distinctions that its value lacks, as between a map and an array. */
+const encodings = new WeakMap<object, Buffer>()
+
+export function isRequest(bytes: Buffer): boolean {
+  return /^\*[1-9]\d*\r\n\$\d+\r\n/.test(bytes.toString('latin1', 0, 32))
+}
+
+/** Returns the length of the first message, or 0 if it is incomplete. */
+export function measureMessage(bytes: Buffer): number {
+  let at = 0
+  for (let remaining = 1; remaining > 0; remaining--) {
+    const header = readHeader(bytes, at)
+    if (header === undefined || header.end > bytes.length) return 0
+    remaining += header.elementCount
+    at = header.end
+  }
+  return at
+}
+
+/** Returns a message as buffers, numbers, nulls, errors and arrays. A map is a flat array. */
+export function decodeMessage(bytes: Buffer): unknown {
+  let at = 0
+  const decode = (): unknown => {
+    const start = at
+    const { type, number, data, elementCount, end } = readHeader(bytes, at) as Header
+    at = end
+    if (type === '_' || (number === -1 && '$*'.includes(type))) return null
+    if (type === ':' && Number.isSafeInteger(number)) return number
+    const value = type in aggregates ? Array.from({ length: elementCount }, decode) : '-!'.includes(type) ? new Error(String(data)) : data
+    encodings.set(value, bytes.subarray(start, at))
+    return value
+  }
+  return decode()
+}
+
+export function encodeRequest(name: string, args: readonly RedisArgument[]): Buffer {
+  const parts = [name, ...args].flatMap((arg) => [`$${Buffer.byteLength(arg)}\r\n`, arg, '\r\n'])
+  return Buffer.concat([`*${args.length + 1}\r\n`, ...parts].map((part) => (typeof part === 'string' ? Buffer.from(part) : part)))
+}
+
+/** Encodes a value of `decodeMessage`, an array of such values, or any error. */
+export function encodeReply(reply: unknown, version: number): Buffer {
+  const encoding = encodings.get(reply as object)
+  if (encoding !== undefined) return encoding
+  if (Array.isArray(reply)) return Buffer.concat([Buffer.from(`*${reply.length}\r\n`), ...reply.map((one) => encodeReply(one, version))])
+  if (reply instanceof Error) return Buffer.from(`-ERR ${reply.message.replace(/\s+/g, ' ')}\r\n`)
+  return Buffer.from(typeof reply === 'number' ? `:${reply}\r\n` : version === 2 ? '$-1\r\n' : '_\r\n')
+}
+
+interface Header {
+  readonly type: string
+  /** The first line as a number, if it is one. */
+  readonly number: number
+  /** The content of a blob, or else the first line. */
+  readonly data: Buffer
+  readonly elementCount: number
+  /** The offset after `data` and its line end, which may lie beyond the bytes. */
+  readonly end: number
+}
+
+/** Reads a value up to its elements. Returns `undefined` if its first line is incomplete. */
+function readHeader(bytes: Buffer, at: number): Header | undefined {
+  const lineEnd = bytes.indexOf('\r\n', at)
+  if (lineEnd < 0) return undefined
+  const type = String.fromCharCode(bytes[at] as number)
+  const number = Number(bytes.toString('latin1', at + 1, lineEnd))
+  const [from, to] = blobs.includes(type) && number >= 0 ? [lineEnd + 2, lineEnd + 2 + number] : [at + 1, lineEnd]
+  const elementCount = number > 0 ? number * (aggregates[type] ?? 0) : 0
+  return { type, number, data: bytes.subarray(from, to), elementCount, end: to + 2 }
+}
