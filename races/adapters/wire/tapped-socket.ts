@@ -216,7 +216,10 @@ export class TappedSocket implements Wire {
       context,
       call: isScheduled ? context?.call : undefined,
       followsReply: context !== undefined && claimed.has(context),
-      claim: (call) => claimed.add((request.context = { call })),
+      claim: (call) => {
+        request.context = { call }
+        claimed.add(request.context)
+      },
       resource: run?.settings.locate && new AsyncResource('WireRequest'),
       state: 'new',
       isSent: false,
