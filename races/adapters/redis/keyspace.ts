@@ -52,7 +52,7 @@ export class RunKeyspace {
 
   constructor(run: Run, maxPauseMs: number, previous: RunKeyspace | undefined) {
     this.#expectedDeadlines = previous === undefined ? [] : previous.#deadlines
-    this.#isCompared = previous !== undefined && previous.#isCompared
+    this.#isCompared = previous === undefined ? false : previous.#isCompared
     this.run = run
     this.#maxPauseMs = maxPauseMs
   }
