@@ -18,6 +18,9 @@ type SearchAgain = (instance: Program, options: CheckOptions) => Generator<Progr
 /** The approximate number of action instances that are evaluated again without caches. */
 const revisitedInstances = 20_000
 
+/** Stale caches are evicted at this number of states, and whenever it has grown by this factor. */
+const eviction = { from: 2048, factor: 4 }
+
 const incompleteWarning =
   'The slots of the model hold shared objects or keys in varying order, and the second search, which shows whether a result depends on that, ' +
   'did not finish. Use plain fields, raise the limits, or declare `valueSemantics: true` if slots are meant to hold values.'
@@ -27,13 +30,17 @@ export class SemanticsReview {
   readonly #options: CheckOptions
   readonly #searchAgain: SearchAgain
   readonly #findings: SemanticsFindings | undefined
+  #evictionDue: number = eviction.from
 
   constructor(search: Search, options: CheckOptions, searchAgain: SearchAgain) {
     this.#search = search
     this.#options = options
     this.#searchAgain = searchAgain
     this.#findings = search.space.machine.memo.semantics?.findings
-    if (this.#findings !== undefined) this.#findings.countStates = () => search.space.table.size
+    const findings = this.#findings
+    if (findings === undefined) return
+    findings.countStates = () => search.space.table.size
+    search.caches.claimEviction = () => this.#claimEviction(findings)
   }
 
   restore(saved: Checkpoint | undefined): void {
@@ -50,14 +57,30 @@ export class SemanticsReview {
     return findings?.warnings ?? []
   }
 
-  /** Like `listWarnings`, but repeats as much of a large search as is needed before it may hold without a warning. */
+  /** Like `listWarnings`, but repeats as much of the search as is needed before it may hold without a warning. */
   *conclude({ verdict, generated, distinct, symmetry, strategy }: CheckResult): Generator<Progress, string[], void> {
     const findings = this.#findings
-    const states = findings?.statesToRepeat ?? 0
-    const warnings = this.listWarnings(generated)
-    if (findings === undefined || states === 0 || findings.isExhaustive || warnings.length > 0 || verdict !== 'holds') return warnings
-    const limit = yield* this.#repeat({ strategy, symmetry: symmetry !== null, maxStates: Math.min(states, distinct) + 1 })
-    return limit === null || limit === 'states' ? findings.warnings : [...findings.warnings, incompleteWarning]
+    if (findings === undefined || verdict !== 'holds') return this.listWarnings(generated)
+    // A repeated search makes calls that the caches had answered before, so it can learn further facts.
+    for (let checked = -1; findings.warnings.length === 0; ) {
+      const { version, statesToRepeat } = findings
+      if (statesToRepeat === 0 || version === checked) return []
+      checked = version
+      const limit = yield* this.#repeat({ strategy, symmetry: symmetry !== null, maxStates: Math.min(statesToRepeat, distinct) + 1 })
+      if (limit !== null && limit !== 'states') return [...findings.warnings, incompleteWarning]
+    }
+    return this.listWarnings(generated)
+  }
+
+  /** Most aliases are learned early. After an eviction, only the states before it need a second search. */
+  #claimEviction(findings: SemanticsFindings): boolean {
+    const states = findings.countStates()
+    if (states < this.#evictionDue) return false
+    this.#evictionDue = eviction.factor * states
+    if (!findings.hasStaleCaches) return false
+    findings.aliasesInCaches = findings.aliases.version
+    findings.statesBeforeFacts = states
+    return true
   }
 
   /** Searches the first states without caches, and returns whether that reached a verdict. */

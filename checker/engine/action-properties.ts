@@ -63,6 +63,7 @@ export class ActionPropertyChecker {
       sameBefore: (slot, value, part) => values.sameBefore(slot % count, value, part),
       ...pairValues,
     })
+    memo.probes.dependents.push(this.#probes)
     const tracker = new Tracker(pairValues, this.#probes, memo.tracker.missing, count)
     const direct = memo.direct && createDirectAccess(pairValues, tracker, count)
     const semantics = memo.semantics && new SemanticsCheck(memo.semantics.findings, pairValues, tracker, count)

@@ -7,6 +7,7 @@ import type { Json } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import { Combinations } from '../language/combinations.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
+import { savedBuiltInsOf } from '../language/outer-variables.ts'
 import { initialValues, type Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
@@ -84,7 +85,18 @@ export class Machine {
     const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
     // Only `checkPurity` permits extra calls of model functions.
     const semantics = checkPurity ? createSemanticsCheck(given, this.values, tracker) : null
-    this.memo = { tiers, probes, tracker, direct, semantics, isDirect: false, checkPurity, hasCatch: catches, runs: 0 }
+    this.memo = {
+      tiers,
+      probes,
+      tracker,
+      direct,
+      semantics,
+      isDirect: false,
+      checkPurity,
+      hasCatch: catches,
+      savedBuiltIns: savedBuiltInsOf(given),
+      runs: 0,
+    }
     this.memoizes = tiers.memoizes
     this.evaluator = given.direct?.(this.values) ?? null
     this.actions = new ActionTable(this, memoize)

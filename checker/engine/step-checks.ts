@@ -150,6 +150,7 @@ function createStepCheck(
     sameBefore: () => -1,
     ...values,
   })
+  memo.probes.dependents.push(probes)
   const tracker = new Tracker(values, probes, memo.tracker.missing, after)
   const direct = memo.direct && createDirectAccess(values, tracker, after)
   const semantics = memo.semantics && new SemanticsCheck(memo.semantics.findings, values, tracker, after)

@@ -15,7 +15,6 @@ const tlaTerms: readonly (readonly [RegExp, string])[] = [
 
 const hints: readonly (readonly [RegExp, string])[] = [
   [/not extensible|read only property|Cannot delete property/, 'an object is frozen once it has been part of a state; change a copy'],
-  [/[>\]] could not be cloned/, 'to clone a slot, call the global structuredClone instead of a reference that was saved earlier'],
 ]
 
 const maxAssertionLength = 300

@@ -13,7 +13,7 @@ export interface ModelCall {
   /** Whether sets are native `Set` objects, which cost a read of the whole slot, instead of lazy proxies. */
   isNative: boolean
   needsNative: boolean
-  /** Whether cells are real objects too, because one has reached a `structuredClone` that the model saved before it was wrapped. */
+  /** Whether all parts of the state are real objects, because one can reach a `structuredClone` that the model saved before it was wrapped. */
   isCloning: boolean
   /**
    * Set once the checker has interrupted the function by throwing. If the model catches that and continues, its later errors are ignored.
@@ -28,6 +28,8 @@ export interface ModelCall {
   shifted: unknown
   /** Runs after the function has returned, and throws if it has changed objects that it may only read. */
   verify: (() => void) | null
+  /** These run after each operation on a slot. */
+  readonly afterOperation: (() => void)[]
   /** Set by a run that must be compared with another. The call discards its writes and repeats it, with this value in `previousRun`. */
   repeatWith: object | null
   previousRun: object | null
@@ -42,6 +44,8 @@ interface Pick {
 export interface CallHost<T> {
   /** Whether the first attempt already uses native sets. */
   readonly isNative: boolean
+  /** Whether it already uses real objects for everything. Requires `isNative`. */
+  readonly isCloning?: boolean
   run(): T
   /** Discards the writes of the previous attempt. Its reads still count. */
   rollBack(): void
@@ -72,6 +76,7 @@ function createCall(): ModelCall {
     nextPick: 0,
     shifted: undefined,
     verify: null,
+    afterOperation: [],
     repeatWith: null,
     previousRun: null,
   }
@@ -86,7 +91,7 @@ export function callModel<T>(host: CallHost<T>): T {
   const call = outer === null ? outermost : createCall()
   call.isNative = host.isNative
   call.needsNative = false
-  call.isCloning = false
+  call.isCloning = host.isCloning === true
   call.failure = null
   call.shifted = undefined
   if (call.picks.length > 0) call.picks.length = 0
@@ -111,6 +116,7 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
     call.isAborted = false
     call.nextPick = 0
     call.verify = null
+    if (call.isCloning) call.afterOperation.length = 0
     call.previousRun = call.repeatWith
     call.repeatWith = null
     let result: T | undefined

@@ -112,6 +112,10 @@ abstract class ListHandle extends View {
     return readUnknown(key, this.get, () => unknownMemberText(key, [...this.members.slice(0, 1), 'length', ...this.members.slice(1)]))
   }
 
+  protected override hiddenKeys(): readonly (string | symbol)[] {
+    return [...this.members, ...arrayMutators, domain, accessKey, Symbol.iterator]
+  }
+
   protected override readSymbol(key: symbol): unknown {
     if (key === domain) return { slot: this.slot, query: this.#queries[0] }
     if (key === accessKey) return this.access
@@ -174,7 +178,7 @@ class FifoHandle extends ListHandle {
     if (name === 'first') return this.#first()
     if (name === 'shift') return () => this.#shift()
     if (name === 'push') return (...elements: unknown[]) => this.#push(elements)
-    this.#front ??= new FrontHandle(this.access, this.slot, frontQueries).proxy
+    this.#front ??= new FrontHandle(this.access, this.slot, frontQueries).expose()
     return this.#front
   }
 
@@ -377,6 +381,6 @@ class SetHandle implements ProxyHandler<object> {
 /** `util.inspect` bypasses traps and looks at the target. */
 const lazySetTarget: object = Object.create({ [inspect.custom]: requireNative })
 
-export const bagHandle = (access: SlotAccess, slot: number): object => new BagHandle(access, slot, bagQueries).proxy
-export const fifoHandle = (access: SlotAccess, slot: number): object => new FifoHandle(access, slot, fifoQueries).proxy
+export const bagHandle = (access: SlotAccess, slot: number): object => new BagHandle(access, slot, bagQueries).expose()
+export const fifoHandle = (access: SlotAccess, slot: number): object => new FifoHandle(access, slot, fifoQueries).expose()
 export const setHandle = (access: SlotAccess, slot: number): object => new SetHandle(access, slot).exposed

@@ -98,8 +98,8 @@ it('restores the built-in functions at each yield and after an error', () => {
   expect(listBuiltIns()).toEqual(before)
 })
 
-it('explains why a saved reference to structuredClone fails on a slot', () => {
-  expect(() => check(compileModel({ effect: 'savedClone(s.family)' }))).toThrow('call the global structuredClone')
+it('clones a family with a saved reference to structuredClone', () => {
+  expect(() => check(compileModel({ effect: 'savedClone(s.family)' }))).not.toThrow()
 })
 
 it('reports a failed assertion with its line, its values and a trace', async () => {

@@ -1,6 +1,6 @@
 /**
  * The access to the slots of a model that also has plain fields. Slots hold values, so an object that passes between the two is copied. That
- * is the nature of a network or monitor. For a cell or collection it differs from JavaScript if the object stays in both places.
+ * is the nature of a network or a history. For a cell, a collection or a custom monitor it differs from JavaScript if the object stays in both places.
  */
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import type { Json } from '../../core/json.ts'
@@ -9,7 +9,7 @@ import { findReachable, isReference } from '../values/classes.ts'
 import type { GraphEncoder } from '../values/encoder.ts'
 import type { ValueRegistry } from '../values/registry.ts'
 import { errorWithCallers } from './call.ts'
-import type { SlotAccess } from './collections.ts'
+import { type SlotAccess, valueQuery } from './collections.ts'
 import { modelLocation } from './source-location.ts'
 
 /** An action whose effect is running. */
@@ -23,10 +23,12 @@ export interface RunningAction {
 
 export interface BoundaryRules {
   readonly registry: ValueRegistry
-  /** The names of the cells and collections to warn about, by slot. */
+  /** The names of the cells, collections and custom monitors to warn about, by slot. */
   readonly watched: ReadonlyMap<number, string>
   /** The slots in which networks keep their messages. These are encoded, so that a receiver gets an exact copy. */
   readonly inboxes: ReadonlySet<number>
+  /** The custom monitors. Only in a shadow run does the value of one hold the objects that its events received. */
+  readonly monitors: ReadonlySet<number>
   readonly codec: CellCodec
   readonly warnings: Set<string>
 }
@@ -56,7 +58,7 @@ export class SlotBoundary implements SlotAccess {
   }
 
   operate(slot: number, operation: string, argument: unknown): void {
-    if (operation === 'add' || operation === 'push') this.#record(slot, 'added', argument)
+    if (operation === 'add' || operation === 'push' || this.#rules.monitors.has(slot)) this.#record(slot, 'added', argument)
     else this.#uses = this.#uses.filter((use) => use.slot !== slot || use.kind !== 'listed')
     const { inboxes, codec, watched } = this.#rules
     const copy = inboxes.has(slot) ? codec.encodeCopy(argument, 'sent', false) : copyArgument(argument)
@@ -83,9 +85,10 @@ export class SlotBoundary implements SlotAccess {
 
   /** Warns about each object that the effect has left in both a slot and the fields that `encoder` has encoded. */
   reportSharing(encoder: GraphEncoder): void {
-    const { registry, watched, warnings } = this.#rules
+    const { registry, watched, monitors, warnings } = this.#rules
     for (const { slot, kind, value } of this.#uses) {
-      for (const part of findReachable(kind === 'cell' ? this.#access.get(slot) : value, registry.classes)) {
+      const held = monitors.has(slot) ? this.#access.query(slot, valueQuery, null) : kind === 'cell' ? this.#access.get(slot) : value
+      for (const part of findReachable(held, registry.classes)) {
         const field = encoder.findOwner(part)
         if (field === undefined) continue
         const location = this.action?.locations.get(slot) || modelLocation(this.action?.definition)

@@ -42,7 +42,7 @@ export class StateObjects implements SlotAccess {
 
   /** @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined` */
   createRoot(nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean): Record<string, unknown> {
-    const root = new StateHandle(this, nodes, isOptional).proxy as Record<string, unknown>
+    const root = new StateHandle(this, nodes, isOptional).expose() as Record<string, unknown>
     if (this.heap !== undefined) this.heap.root = root
     return root
   }
@@ -86,6 +86,7 @@ export class StateObjects implements SlotAccess {
     try {
       this.#access.operate(slot, operation, argument)
       calls.version++
+      if (calls.current?.isCloning) for (const update of calls.current.afterOperation) update()
     } catch (error) {
       rethrow(error)
     }
@@ -109,10 +110,10 @@ export class StateObjects implements SlotAccess {
 
   #create(node: SlotNode): object {
     const { slot } = node
-    if (slot.kind === 'family') return new FamilyHandle(this, node).proxy
+    if (slot.kind === 'family') return new FamilyHandle(this, node).expose()
     if (slot.kind === 'accumulator') return (slot as AccumulatorSlot<unknown, unknown>).handle(this, node.from)
     return (slot as CompositeSlot<unknown, unknown>).view(
-      new StateHandle(this, node.parts, isAlwaysOptional).proxy as Record<string, unknown>,
+      new StateHandle(this, node.parts, isAlwaysOptional).expose() as Record<string, unknown>,
     )
   }
 }
@@ -140,6 +141,10 @@ class StateHandle extends View {
 
   override getPrototypeOf(): object {
     return this.#objects.heap?.fields.prototype ?? Object.prototype
+  }
+
+  protected override hiddenKeys(): readonly symbol[] {
+    return [heapKey, slotAccessKey]
   }
 
   protected override readSymbol(key: symbol): unknown {
@@ -219,6 +224,10 @@ class FamilyHandle extends View {
     if (resizers.has(key)) return () => this.#rejectResizing(`calls ${key}()`)
     if (key in Array.prototype || !Number.isNaN(Number(key))) return Reflect.get(Array.prototype, key)
     return readUnknown(key, this.get, () => `${name} is a family of slots: unknown member "${key}"; did you mean ${name}[i].${key}?`)
+  }
+
+  protected override hiddenKeys(): readonly string[] {
+    return ['count', ...resizers]
   }
 
   protected owns(key: string): boolean {

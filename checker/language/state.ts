@@ -64,13 +64,16 @@ function createPlainFields(
   const slotsByName = new Map<string, number>()
   const watched = new Map<number, string>()
   const inboxes = new Set<number>()
+  const monitors = new Set<number>()
   for (const [at, { family, slot }] of slots.entries()) {
     if (slot.kind === 'cell' && slot.isPlain) slotsByName.set(family, at)
     // The parts of a network are not in the layout.
     else if (!(family in layout) && slot.kind === 'accumulator') inboxes.add(at)
-    else if (!valueSemantics && family in layout && (slot.kind === 'cell' || isCollection(slot.type))) watched.set(at, family)
+    else if (!valueSemantics && family in layout && (slot.kind === 'cell' || isCollection(slot.type) || slot.type.isModelCode))
+      watched.set(at, family)
+    if (slot.kind === 'accumulator' && slot.type.isModelCode) monitors.add(at)
   }
-  return new PlainFields({ ...rules, watched, inboxes, codec: new CellCodec(rules.registry) }, prototype, slotsByName)
+  return new PlainFields({ ...rules, watched, inboxes, monitors, codec: new CellCodec(rules.registry) }, prototype, slotsByName)
 }
 
 /**

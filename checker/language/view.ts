@@ -4,7 +4,7 @@
  */
 import { inspect } from 'node:util'
 import { viewKey } from '../values/classes.ts'
-import { fail } from './call.ts'
+import { calls, fail, verifyAfterCall } from './call.ts'
 import { isSetHandle } from './collections.ts'
 
 // `util.inspect` bypasses traps and looks at the proxy's target, so targets have a hook that leads it back to the proxy.
@@ -31,7 +31,7 @@ function isMirrored(target: object): boolean {
 export abstract class View implements ProxyHandler<object> {
   // `declare` and no private members: V8 initializes the fields of a class with this many subclasses on a slow path.
   /** The object that model functions receive. */
-  declare readonly proxy: object
+  declare proxy: object
   declare readonly isArray: boolean
 
   constructor(isArray: boolean) {
@@ -51,6 +51,43 @@ export abstract class View implements ProxyHandler<object> {
   protected abstract keys(): string[]
   protected abstract write(key: string, value: unknown): void
   protected abstract remove(key: string): void
+
+  /** The keys that can be read but are not listed. */
+  protected hiddenKeys(): readonly (string | symbol)[] {
+    return []
+  }
+
+  /**
+   * Returns the object for the model. A saved `structuredClone` rejects a proxy, so a call that uses one gets a stand-in instead: a real array or
+   * record whose members are accessors. Call it once, after construction.
+   */
+  expose(): object {
+    const call = calls.current
+    if (call === null || !call.isCloning) return this.proxy
+    const { proxy } = this
+    const standIn: object = this.isArray ? [] : Object.create(this.getPrototypeOf())
+    const forward = (key: string | symbol, enumerable: boolean): void => {
+      const set = (value: unknown): void => void Reflect.set(proxy, key, value)
+      Object.defineProperty(standIn, key, { get: () => Reflect.get(proxy, key), set, enumerable, configurable: true })
+    }
+    const describeKeys = (): string => `${Object.keys(standIn)} ${Array.isArray(standIn) && standIn.length}`
+    let keys = describeKeys()
+    const requireSameKeys = (): void => {
+      if (describeKeys() !== keys) fail('bad-operation', 'adds or deletes a member of the state, a family or a collection; change a copy')
+    }
+    const update = (): void => {
+      requireSameKeys()
+      if (Array.isArray(standIn)) standIn.length = 0
+      for (const key of this.keys()) if (!this.isArray || key !== 'length') forward(key, true)
+      keys = describeKeys()
+    }
+    for (const key of [viewKey, ...this.hiddenKeys()]) forward(key, false)
+    update()
+    call.afterOperation.push(update)
+    verifyAfterCall(requireSameKeys)
+    this.proxy = standIn
+    return standIn
+  }
 
   /** The current contents as data that `plain` accepts. Members may still be proxies. */
   snapshot(): object {

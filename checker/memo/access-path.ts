@@ -13,6 +13,7 @@ export class AccessPath {
   readonly id: number
   readonly slot: number
   readonly path: readonly string[]
+  readonly parent: AccessPath | null
   /** The probe ID for each kind of read, or -1 before the first such read. */
   peek: number = unknown
   keys: number = unknown
@@ -26,9 +27,10 @@ export class AccessPath {
   readonly #count: { places: number }
   readonly #members: Map<string, AccessPath> = new Map()
 
-  constructor(slot: number, path: readonly string[] = [], count: { places: number } = { places: 0 }) {
-    this.id = count.places++
-    this.#count = count
+  constructor(slot: number, path: readonly string[] = [], parent: AccessPath | null = null) {
+    this.#count = parent === null ? { places: 0 } : parent.#count
+    this.id = this.#count.places++
+    this.parent = parent
     this.slot = slot
     this.path = path
   }
@@ -42,7 +44,7 @@ export class AccessPath {
   member(key: string): AccessPath {
     const known = this.#members.get(key)
     if (known !== undefined) return known
-    const made = new AccessPath(this.slot, [...this.path, key], this.#count)
+    const made = new AccessPath(this.slot, [...this.path, key], this)
     this.#members.set(key, made)
     return made
   }

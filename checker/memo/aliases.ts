@@ -57,8 +57,13 @@ export class AliasClass {
     return this.shared.size + this.stored.size + this.constants.size > 0
   }
 
+  /** Whether there are too many shared values to list. */
+  get isFull(): boolean {
+    return this.shared.size >= valuesMax
+  }
+
   isShared(key: string): boolean {
-    return this.shared.size >= valuesMax || this.shared.has(key)
+    return this.isFull || this.shared.has(key)
   }
 }
 

@@ -26,12 +26,15 @@ export class KeyOrders {
   readonly #movable: Set<string> = new Set()
   #lists = 0
 
-  /** Returns the order in which the model always creates these keys, or `null` if there is none. */
-  orderOf(names: readonly string[]): readonly string[] | null {
+  /**
+   * Returns the order in which the model always creates these keys, or `null` if there is none.
+   * @param assumed the order to record if none has been seen
+   */
+  orderOf(names: readonly string[], assumed: readonly string[] | null = null): readonly string[] | null {
     if (names.length < 2) return names
     const keySet = this.#find(names)?.keySet
     if (!keySet) return null
-    keySet.order ??= null
+    if (keySet.order === undefined) keySet.order = assumed
     return keySet.order
   }
 

@@ -16,6 +16,7 @@ import { isUserError, UserError } from '../../core/errors.ts'
 import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { blameModel } from '../language/blame.ts'
 import { type CallHost, callModel } from '../language/call.ts'
+import type { SavedBuiltIns } from '../language/outer-variables.ts'
 import { recordFailedCall } from './failed-call.ts'
 import { commonRanks, reverseRank } from './permutations.ts'
 import type { Probes } from './projections.ts'
@@ -38,6 +39,7 @@ export interface MemoContext {
   readonly checkPurity: boolean
   /** Whether the model's code visibly catches errors. Every input is then checked for writes to frozen objects, not only a sample. */
   readonly hasCatch: boolean
+  readonly savedBuiltIns: SavedBuiltIns
   /** The number of calls of model functions. */
   runs: number
 }
@@ -162,7 +164,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
     this.#policy = useful
     this.#where = where
     this.#host = {
-      isNative: false,
+      ...memo.savedBuiltIns,
       run,
       rollBack: () => accessOf(memo).rollBack(),
       isSame: (a, b) => (memo.isDirect && route !== null ? route.agree(a, b, this.#state as Int32Array) : isEquivalent(a, b)),
@@ -374,7 +376,8 @@ export class MemoizedFunction<T> implements ReleasableCache {
     try {
       const result = callModel(this.#host)
       if (semantics === null) return result
-      if (semantics.uncacheable.has(this.#where)) tracker.readAll()
+      const extra = semantics.extraReads.get(this.#where)
+      if (extra !== undefined) tracker.readSlots(extra)
       if (tracker.longestList > 1) this.#readPermuted(reverseRank)
       if (tracker.longestList > 2) for (const rank of commonRanks) this.#readPermuted(rank)
       return result

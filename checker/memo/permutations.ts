@@ -29,6 +29,11 @@ export class OrderSchedule {
   readonly #spent: number[] = []
   #seed = 0
 
+  /** Whether any run has got only a sample of the orders. */
+  get hasSampled(): boolean {
+    return this.#seed > 0
+  }
+
   /** @param lengths by ID, the lengths of the lists that a run has enumerated */
   select(lengths: ReadonlyMap<number, number>): Order[] {
     const strides = new Map<number, number>()

@@ -75,6 +75,8 @@ export interface ProbeContext {
 }
 
 export class Probes {
+  /** The probes of step properties into the same values, which `clear` frees too. */
+  readonly dependents: Probes[] = []
   readonly #context: ProbeContext
   readonly #probes: Probe[] = []
   /** The hot fields of each probe, packed as triples: its slot, the index of its matrix or -1, and its column. */
@@ -106,8 +108,9 @@ export class Probes {
     return this.#context.isDistinct(slot, term)
   }
 
-  /** Frees the cached values of probes. They are recomputed to the same numbers, so other caches remain valid. */
+  /** Frees the cached values of probes. They are recomputed to the same numbers unless a term has become distinct, so other caches remain valid. */
   clear(): void {
+    for (const probes of this.dependents) probes.clear()
     for (const matrix of this.#matrices) matrix.clear()
     this.#readSets.clear()
   }

@@ -78,6 +78,10 @@ const examples: readonly Example[] = [
   ['order 2', 'x: cell([{ b: 1, a: 2 }])', ['s.n = Object.keys(choose(s.x))[0]']],
   ['order 3', 'x: cell({})', ['{ each: [A], then(s, u) { s.x = { ...u } } }'], avoid('Object.keys(s.x)', 'nid')],
   ['order 3', 'x: set()', ['s.x.add(choose([A]))'], avoid('[...s.x].map((u) => Object.keys(u)[0])', 'n')],
+  ['order 2', 'x: cell({ b: 1, a: 1 })', ['{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['order 3', 'x: cell({})', [fill, '{ over: (s) => [[{ ...s.x }]], when: (s, [u]) => Object.keys(u).join("") === "bac", then() {} }']],
+  ['', 'x: cell({ a: 1, b: 1 })', ['{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['', 'x: cell({})', [fill, '{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u).length } }']],
   ['', '', ['{ each: [A], then(s, u) { s.n = new Map([[A, [1]]]).get(u).length + Object.keys(u).length } }', 's.n = choose([A]) === A']],
 
   ['order 1', log('{}', '({ ...v, [x]: 1 })', `Object.keys(v).join() !== 'b,a'`), [see], isOk],
@@ -162,6 +166,43 @@ describe('beyond the states that are searched again', { tags: 'slow' }, () => {
     expect(summarize(check(model))).toBe(expected)
   })
 
+  const count = 'if (s.x.n < 301) s.x.n++'
+  const never = (condition: string): string => `always((s) => !(${condition} && s.x.n > 300))`
+  const bothFull = 'a: fifo([{}]), b: fifo([{}])'
+  it.each<Example>([
+    ['same object 4', 'x: cell({ l: A, n: 0 })', [count], never('s.x.l === A')],
+    ['same object 4', 'x: cell({ l: A, n: 0 }), p: 0', [count], never('s.x.l === A')],
+    ['same object 4', 'x: cell({ l: A, n: 0 })', [count], `step('p', (a, b) => !(a.x.n >= 0 && b.x.l === A && b.x.n > 300))`],
+    ['same object 5', 'x: cell({ l: {}, k: null, n: 0 })', ['s.x.k = s.x.l', count], never('s.x.l === s.x.k')],
+    ['same object 4', `x: cell({ n: 0 }), ${bothFull}`, [count], never('s.x && s.a.first !== s.b.first')],
+    [
+      'same object 4',
+      'x: cell(A), k: set([0])',
+      ['if (s.n < 301) s.k.add(++s.n)'],
+      'always((s) => !(s.k.has(0) && s.x === A && s.k.has(300)))',
+    ],
+    ['order 4', 'x: cell({ r: { b: 1, c: 1, d: 1, a: 1 }, n: 0 })', [count], never(`Object.keys(s.x.r).join('') === 'bcda'`)],
+    ['order 3', 'x: cell({ n: 0 })', [count, '{ each: [A], when: (s, u) => s.x && Object.keys(u)[0] === "n" && s.x.n > 300, then() {} }']],
+    ['same object 3', 'x: cell({ l: A, n: 0 })', [`${count}; else s.n = 1`, 'if (s.x.l === A) s.n = 0']],
+    ['same object 3', 'x: cell({ l: A, n: 0, m: 0 })', [`${count}; else s.x.m = 1`, 'if (s.x.l !== A) s.x.m = 0']],
+    ['same object 3', 'x: cell({ l: A, n: 0 }), k: set([1])', [`${count}; else s.k.delete(1)`, 'if (s.x.l === A) s.k.add(1)']],
+    ['', 'x: cell({ l: A, n: 0 })', [count], never('s.x.l.id === 2')],
+  ])('warns of "%s" if only a shadow run uses the part that changes late: %s %j', (...example) => {
+    const [expected, state, actions, property] = example as unknown as Example
+    expect(summarize(check(compileModel(`n: cell(0), ${state}`, [...actions, idle], property)))).toBe(expected)
+  })
+
+  it.each([
+    ['always((s) => s.x !== B)', 10],
+    ['always((s) => s.x !== B)', 2500],
+    [`step('p', (a, b) => a.x !== B)`, 10],
+  ])('checks %s after its cache is evicted, if a constant is first stored at step %i', (property, first) => {
+    // The constant returns only after the eviction, and only then is it in the slot that the property reads.
+    const effect = `if (s.n < 3000) s.n++; if (s.n === ${first}) { s.y = B; s.y = s.z = s.x; s.x = { id: 0 }; s.z = B }; if (s.n === 2900) s.x = s.z`
+    const model = compileModel('n: cell(0), x: cell({ id: 0 }), y: cell(null), z: cell(null)', [effect], property)
+    expect(summarize(check(model))).toBe('same object 3')
+  })
+
   it.each([
     ['s.x.id = Object.keys(s.y)[0]', 's.y = { b: 1, a: 1 }', 'order 2'],
     ['s.x = s.y', 'if (s.n === 300) s.y.id = 2', 'changes 3'],
@@ -179,6 +220,54 @@ it('warns once of a cell that holds an object with a codec, unless the model dec
   const model = { ...base, spec: { ...base.spec, codecs } }
   expect(check(model).warnings).toEqual([expect.stringMatching(/user\.js:2:\d+: slot x holds an object with a codec.* not checked/)])
   expect(check(declareValueSemantics(model)).warnings).toEqual([])
+})
+
+describe('the cases that a pass did not test', () => {
+  const sum = 'always((s) => [...s.x].reduce((a, b) => a + b) > 0)'
+
+  it.each<Example>([
+    ['orders of keys or elements were not compared with plain JavaScript in property p.', 'x: set(ids(7))', [], sum],
+    ['by its name', '', ['{ each: [A], then(s) { s.n = Object.keys(A)[0] } }']],
+    ['by its name', '', ['{ each: [A], then(s, u) { if (u === A) s.n = Object.keys(u)[0] } }']],
+    ['by its name', '', ['{ over: () => [{ c: A }], then(s) { s.n = Object.keys(A)[0] } }']],
+    ['by its name', '', ['choose([A]); s.n = Object.keys(A)[0]']],
+    ['several equal objects', 'x: cell(null), l: cell(ids(6).map(() => ({})))', ['s.x = s.l[5]'], 'always((s) => s.l[5] !== s.x)'],
+    ['identities of some constants', 'x: cell(B)', ['s.x = (Box.twin ??= { ...B })'], 'always((s) => s.x !== Box.twin)'],
+  ])('include "%s", without a warning: %s %j', (...example) => {
+    const [expected, state, actions, property] = example as unknown as Example
+    const create = (): Model => compileModel(`n: cell(0), ${state}`, actions, property)
+    const result = check(create())
+    expect(summarize(result)).toBe('')
+    expect(result.untested).toContainEqual(expect.stringContaining(expected))
+    expect(check(declareValueSemantics(create())).untested).toBeUndefined()
+  })
+
+  it.each<Example>([
+    ['every order is tried', 'x: set(ids(5))', [], sum],
+    ['an argument is new in each call', '', ['{ over: () => [{ b: 1, a: 1 }], then(s, u) { s.n = u.a } }']],
+    ['a property is violated', 'x: set(ids(7))', [], 'always((s) => [...s.x].length < 0)'],
+  ])('are absent if %s', (...example) => {
+    const [, state, actions, property] = example as unknown as Example
+    expect(check(compileModel(`n: cell(0), ${state}`, actions, property)).untested).toBeUndefined()
+  })
+
+  it('survive a checkpoint', { tags: 'slow' }, () => {
+    const create = (): Model => compileModel('n: cell(0), x: set(ids(7))', ['if (s.n < 9) s.n += s.n === 0 ? [...s.x].length - 6 : 1'])
+    const journal = new MemoryJournal()
+    check(create(), withSettings({ checkpointIntervalMs: 0 }, { journal, maxDepth: 5 }))
+    expect(check(create(), { journal }).untested).toEqual([expect.stringContaining('in action a0.')])
+  })
+})
+
+it.each([
+  ['(v, x) => x', 's.m.see(s.p)', 1],
+  ['(v, x) => v', 's.p = s.m.all', 1],
+  ['(v, x) => [...x]', 's.m.see(s.p)', 0],
+  ['(v, x) => v', 's.p = s.m.copy', 0],
+])('with the event %s, gives `%s` %i warnings about an object in a monitor and a field', (event, effect, count) => {
+  const slot = `monitor({ name: 'log', initial: [1], events: { see: ${event} }, questions: { all: (v) => v, copy: (v) => [...v] } })`
+  const { warnings } = check(compileModel(`p: [2], m: ${slot}`, [effect]))
+  expect(warnings).toEqual(Array(count).fill(expect.stringContaining('both the field p and the slot m')))
 })
 
 it('reports the warnings of walks on other threads', () => {

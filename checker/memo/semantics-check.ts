@@ -14,7 +14,8 @@ import { modelLocation } from '../language/source-location.ts'
 import type { FlatSlot } from '../language/state.ts'
 import { View } from '../language/view.ts'
 import type { Place } from './aliases.ts'
-import { OrderSchedule } from './permutations.ts'
+import { Footprint } from './footprint.ts'
+import { type Order, OrderSchedule } from './permutations.ts'
 import { type Cause, SemanticsFindings } from './semantics-findings.ts'
 import { baseline, type Interpretation, type Part, ShadowAccess, type Use } from './shadow-access.ts'
 import type { DirectAccess, StateAccess } from './state-access.ts'
@@ -42,22 +43,28 @@ const alternativesMax = 4
 
 const findingsByProgram: WeakMap<Program, SemanticsFindings> = new WeakMap()
 
+/** Whether a program has slots whose meaning could differ from JavaScript's by mistake. */
+export function needsSemanticsCheck({ model, tlc, shape }: Program): boolean {
+  return model.spec.valueSemantics !== true && tlc === null && !shape.slots.every(isHiddenCell)
+}
+
 /** Returns the check for a new machine, or `null` if the program needs none. */
 export function createSemanticsCheck(program: Program, values: TrackedValues, tracker: Tracker): SemanticsCheck | null {
-  if (program.model.spec.valueSemantics === true || program.tlc !== null || program.shape.slots.every(isHiddenCell)) return null
+  if (!needsSemanticsCheck(program)) return null
   const known = findingsByProgram.get(program)
   const check = new SemanticsCheck(known ?? new SemanticsFindings(program), values, tracker, null)
   findingsByProgram.set(program, check.findings)
   if (known !== undefined) return check
   check.learnInitial(program)
-  check.findings.initialAliases = check.findings.aliases.version
+  check.findings.aliasesInCaches = check.findings.aliases.version
   return check
 }
 
 export class SemanticsCheck {
   readonly findings: SemanticsFindings
-  /** A snapshot of `findings.uncacheable`, because the read set of a function must depend only on the state. */
-  readonly uncacheable: ReadonlySet<string>
+  /** A snapshot of `findings.extraReads`, because the read set of a function must depend only on the state. */
+  readonly extraReads: ReadonlyMap<string, ReadonlySet<string>>
+  readonly #tracker: Tracker
   readonly #values: TrackedValues
   readonly #shadow: ShadowAccess
   readonly #schedules: Map<string, OrderSchedule> = new Map()
@@ -73,8 +80,11 @@ export class SemanticsCheck {
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
   constructor(findings: SemanticsFindings, values: TrackedValues, tracker: Tracker, afterOffset: number | null) {
     this.findings = findings
-    this.uncacheable = new Set(findings.uncacheable)
-    tracker.readsMonitors = true
+    this.extraReads = structuredClone(findings.extraReads)
+    tracker.isShadowed = true
+    // Shadow runs then have no proxies with which to observe the parts that they read.
+    tracker.readsWholeCells = findings.hasPlainFields
+    this.#tracker = tracker
     this.#values = values
     this.#shadow = new ShadowAccess(values, tracker, findings, afterOffset)
     this.#isStep = afterOffset !== null
@@ -123,36 +133,45 @@ export class SemanticsCheck {
     if (this.findings.hasWarned(subject.where)) return
     const run = { subject, state, result, access }
     const shadow = this.#shadow
+    const { orderVersion } = this.findings
     const lengths = new Map<number, number>()
-    shadow.enumerated = lengths
-    const isSame = this.#agrees(run, baseline)
-    shadow.enumerated = null
-    const { hasSortedArguments } = shadow
+    const isSame = this.#agrees(run, baseline, lengths)
+    const { hasSortedArguments, hasSortedConstants } = shadow
     const aliased = shadow.listAliased()
-    const { version } = this.findings.orders
     const changed = shadow.isFinished ? this.#learnEffect(access.storedObjects) : []
     if (shadow.isFinished && this.#checkChanges(run, changed)) return
     if (!isSame) this.#explainDifference(run)
     else if (!this.#checkOrders(run, lengths)) this.#checkAliases(run, aliased, changed)
     if (isSame && hasSortedArguments) this.#checkArguments(run)
-    if (this.findings.orders.version > version) this.findings.statesBeforeOrders = this.findings.countStates()
+    if (hasSortedConstants) this.findings.addGap('constantKeys', subject.where)
+    if (this.findings.orderVersion > orderVersion) this.findings.statesBeforeFacts = this.findings.countStates()
   }
 
-  #agrees<T>({ subject, state, result, access }: Run<T>, interpretation: Interpretation): boolean {
-    this.#shadow.interpretation = interpretation
+  /** @param enumerated receives the lists that the shadow run enumerates */
+  #agrees<T>(
+    { subject, state, result, access }: Run<T>,
+    interpretation: Interpretation,
+    enumerated: Map<number, number> | null = null,
+  ): boolean {
+    const shadow = this.#shadow
+    const footprint = access === this.#tracker && interpretation.trace === undefined ? new Footprint(this.#tracker) : null
+    shadow.interpretation = interpretation
+    shadow.enumerated = enumerated
+    shadow.footprint = footprint
     this.#error = null
     try {
-      this.#result = subject.runWith(this.#shadow, state)
-      // Copies of arguments have another identity, and may take a branch that the model never takes.
-      if (interpretation.argumentKeys === undefined)
-        for (const slot of this.#shadow.reads) if (access.hasRead?.(slot) === false) this.findings.uncacheable.add(subject.where)
+      this.#result = subject.runWith(shadow, state)
+      for (const slot of footprint?.uncovered ?? []) this.findings.addExtraRead(subject.where, this.#values.slotAt(slot).name)
       return subject.isEquivalent(result, this.#result as T, state)
     } catch (error) {
       throwIfHalted()
       this.#error = error
       return false
     } finally {
-      this.#shadow.restoreConstants()
+      if (footprint !== null) footprint.isRecording = false
+      shadow.footprint = null
+      shadow.enumerated = null
+      shadow.restoreConstants()
     }
   }
 
@@ -183,23 +202,33 @@ export class SemanticsCheck {
 
   /** Tries further orders of the lists that the baseline has enumerated. Returns whether it warned. */
   #checkOrders<T>(run: Run<T>, lengths: ReadonlyMap<number, number>): boolean {
-    if (lengths.size === 0) return false
-    const schedule = getOrMake(this.#schedules, run.subject.where, () => new OrderSchedule())
-    const order = schedule.select(lengths).find((order) => !this.#agrees(run, { order }))
+    const order = this.#selectOrders(run, lengths).find((order) => !this.#agrees(run, { order }))
     return order !== undefined && this.#warnOfOrder(run, { order })
+  }
+
+  #selectOrders<T>({ subject: { where } }: Run<T>, lengths: ReadonlyMap<number, number>): Order[] {
+    if (lengths.size === 0) return []
+    const schedule = getOrMake(this.#schedules, where, () => new OrderSchedule())
+    const orders = schedule.select(lengths)
+    if (schedule.hasSampled) this.findings.addGap('orders', where)
+    return orders
   }
 
   /** Repeats a run with the original key order of its arguments. They are frozen, so it gets copies. */
   #checkArguments<T>(run: Run<T>): void {
     const shadow = this.#shadow
-    const original = { ...baseline, argumentKeys: 'original' } as const
-    const isSame = this.#agrees(run, original)
+    const lengths = new Map<number, number>()
+    const isSame = this.#agrees(run, { ...baseline, argumentKeys: 'original' }, lengths)
     if (shadow.isFinished) shadow.forEachResult((value, place) => this.#walk(value, place, (object) => this.#learnOrder(object)))
-    if (isSame) return
-    // Sorted copies have lost their identity too, so they differ from the others only in their order.
-    this.#agrees(run, { ...baseline, argumentKeys: 'sorted' })
-    const control = { ...run, result: this.#result as T }
-    if (this.#error === null && !this.#agrees(control, original)) this.#warnOfOrder(control, original)
+    for (const order of [...(isSame ? [] : [baseline.order]), ...(shadow.hasVaryingArguments ? this.#selectOrders(run, lengths) : [])]) {
+      // Sorted copies have lost their identity too, so they differ from the others only in their order.
+      this.#agrees(run, { order, argumentKeys: 'sorted' })
+      const control = { ...run, result: this.#result as T }
+      const original = { order, argumentKeys: 'original' } as const
+      if (this.#error !== null || this.#agrees(control, original)) continue
+      this.#warnOfOrder(control, original)
+      return
+    }
   }
 
   #warnOfOrder<T>(run: Run<T>, interpretation: Interpretation): true {
@@ -219,8 +248,10 @@ export class SemanticsCheck {
     for (const part of aliased) {
       const { place, key } = part
       const equal = byKey.get(key) as Part[]
-      if (!place.aliasClass.constants.has(key as string) && !equal.some((other) => (this.#isStep ? other !== part : mayAlias(part, other))))
-        continue
+      const others = equal.filter((other) => (this.#isStep ? other !== part : mayAlias(part, other))).length
+      const candidates = others + Number(place.aliasClass.constants.has(key as string))
+      if (candidates === 0) continue
+      if (candidates > 1 && place.aliasClass.hasAliases) this.findings.addGap('aliases', run.subject.where)
       places.add(place)
       occurrences = Math.max(occurrences, place.isTarget ? 1 : equal.filter((other) => other.place === place).length)
     }
@@ -318,6 +349,7 @@ export class SemanticsCheck {
     aliases.join(one, other)
     one.isTarget ||= one === other
     if (aliases.addValue(one, 'shared', key)) aliasedValues.push(key)
+    if (one.aliasClass.isFull) this.findings.addGap('aliases', `slot ${one.path[0]}`)
   }
 
   #learnConstant(object: object, place: Place, isStored: boolean): void {
@@ -326,6 +358,7 @@ export class SemanticsCheck {
     const isComputed = this.#shadow.computed?.has(object) === true
     if (aliases.addConstant(place, key, object)) aliasedValues.push(key)
     if (isComputed) return
+    if (place.aliasClass.constants.get(key) !== object) this.findings.addGap('constants', `slot ${place.path[0]}`)
     aliases.constants.add(object)
     place.isTarget ||= isStored
     if (isStored) aliases.addValue(place, 'stored', key)

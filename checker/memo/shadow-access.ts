@@ -19,7 +19,9 @@ import type { StateObject, StateShape } from '../language/state.ts'
 import { isEncoded } from '../values/cell-codec.ts'
 import { isReference } from '../values/classes.ts'
 import { noTerm, setMember } from '../values/terms.ts'
+import type { AccessPath } from './access-path.ts'
 import type { AliasClass, Place } from './aliases.ts'
+import type { Footprint } from './footprint.ts'
 import { type Order, permute, reverseRank } from './permutations.ts'
 import { createDirectAccess } from './plain-access.ts'
 import type { SemanticsFindings } from './semantics-findings.ts'
@@ -30,7 +32,7 @@ import type { RecordedEffect, TrackedValues, Tracker } from './tracking.ts'
 export interface Interpretation {
   /** The order of sets, bags and records whose order varies. Unless it is `sorted`, other records have the order in which they are created. */
   readonly order: 'sorted' | Order
-  /** If present, arguments whose keys were sorted in place are replaced by copies with this key order. `sorted` applies to events too. */
+  /** If present, arguments whose keys were sorted are replaced by copies with this key order. `sorted` applies to events too. */
   readonly argumentKeys?: 'sorted' | 'original'
   /** If present, equal objects that may be aliases are one object. Otherwise every position has its own. */
   readonly merge?: {
@@ -65,6 +67,8 @@ interface OpenSlot {
   readonly slot: number
   /** The current value of a cell. */
   value: unknown
+  /** The object that the function received for it. */
+  received: unknown
   /** For a collection, the object of each interned element. */
   elements: Map<unknown, unknown> | null
   readonly parts: Part[]
@@ -94,15 +98,20 @@ export class ShadowAccess implements DirectAccess {
   sent: SentElement[] = []
   /** If set, receives the ID and length of each list with a varying order that the model enumerates. */
   enumerated: Map<number, number> | null = null
-  /** Whether the last run received an argument whose keys were sorted in place. */
+  /** Whether the last run received an argument whose keys may have another order in JavaScript. */
   hasSortedArguments = false
-  /** The slots that the last run has read, with repetitions. */
-  reads: number[] = []
+  /** Whether that order varies. Only a run with copies of the arguments detects it. */
+  hasVaryingArguments = false
+  /** Whether such an argument is a constant, which the model can also reach without receiving it. */
+  hasSortedConstants = false
+  /** If set, receives the reads and writes of the run. */
+  footprint: Footprint | null = null
   /** Whether the last run was an effect that ran to its end. */
   isFinished = false
   /** The objects in an argument that `over` computed. They are reused across calls, but may be new in each call of `over`. */
   computed: ReadonlySet<object> | null = null
   readonly #values: TrackedValues
+  readonly #tracker: Tracker
   readonly #findings: SemanticsFindings
   /** Applies operations and collects writes. */
   readonly #inner: DirectAccess
@@ -116,6 +125,8 @@ export class ShadowAccess implements DirectAccess {
   #reusable: Map<number, OpenSlot> = new Map()
   #version = -1
   #argumentCopies: Map<unknown, object> | null = null
+  /** Whether `over` creates any record in `computed` with unsorted keys. */
+  #isComputedUnsorted = false
   #removed: { readonly slot: number; readonly element: unknown }[] = []
   /** The interned element that is the function's argument, and its object, which stands for it in every collection. */
   #argument: readonly [unknown, unknown] | null = null
@@ -128,13 +139,14 @@ export class ShadowAccess implements DirectAccess {
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
   constructor(values: TrackedValues, tracker: Tracker, findings: SemanticsFindings, afterOffset: number | null) {
     this.#values = values
+    this.#tracker = tracker
     this.#findings = findings
     this.#inner = createDirectAccess(values, tracker, afterOffset)
     const terms = this.#inner.terms as TermAccess
     this.terms = {
       ...terms,
       get: (slot) => {
-        this.reads.push(slot)
+        this.footprint?.read('whole', tracker.rootPathOf(slot))
         return terms.get(slot)
       },
     }
@@ -151,7 +163,6 @@ export class ShadowAccess implements DirectAccess {
       this.#version = this.#findings.version
       this.#reusable = new Map()
     }
-    this.reads = []
     this.#inner.begin(state)
     this.rollBack()
   }
@@ -159,6 +170,7 @@ export class ShadowAccess implements DirectAccess {
   rollBack(): void {
     this.restoreConstants()
     this.#inner.rollBack()
+    this.footprint?.rollBack()
     this.open = new Map()
     this.sent = []
     this.isFinished = false
@@ -167,6 +179,9 @@ export class ShadowAccess implements DirectAccess {
     this.#isEncodedStep = false
     this.storedObjects = []
     this.hasSortedArguments = false
+    this.hasVaryingArguments = false
+    this.hasSortedConstants = false
+    this.#isComputedUnsorted = false
     this.#argumentCopies = null
     this.#removed = []
     this.#argument = null
@@ -192,49 +207,54 @@ export class ShadowAccess implements DirectAccess {
     return shape.buildStep(this, this.#after, (slot) => this.#twinOf(slot + (this.#afterOffset as number)) === slot)
   }
 
-  readonly prepareArgument = (value: unknown): unknown => {
-    const original = originalKeysOf(value)
-    if (original === undefined) return value
-    this.hasSortedArguments = true
-    const { argumentKeys, trace } = this.interpretation
-    if (argumentKeys === undefined) return value
-    this.#argumentCopies ??= new Map()
-    return getOrMake(this.#argumentCopies, value, () => {
-      if (Array.isArray(value)) return value.map(this.prepareArgument)
-      const sorted = Object.keys(value as object)
-      const names = argumentKeys === 'sorted' ? sorted : original
-      const copy = Object.fromEntries(names.map((name) => [name, this.prepareArgument(Reflect.get(value as object, name))]))
-      return trace ? this.#watch(copy, this.#findings.aliases.root, sorted) : copy
+  /** Learns the key orders of the records that `over` lists, because its guard and effect receive sorted ones. */
+  readonly prepareArgument = (element: unknown): unknown => {
+    if (!isObject(element)) return element
+    const { order, argumentKeys, trace } = this.interpretation
+    const isLearning = !this.#isWriting && order !== 'sorted' && argumentKeys !== 'sorted' && trace === undefined
+    this.#runUnobserved(() => {
+      for (const object of findObjects([element])) {
+        // The real run has sorted it, so it has outlived that run.
+        this.hasSortedConstants ||= originalKeysOf(object) !== undefined
+        if (isLearning && !Array.isArray(object) && !Object.isFrozen(object)) this.#findings.listedOrders.record(Object.keys(object))
+      }
     })
+    return this.#restoreKeys(element)
   }
 
   wrapArguments(given: readonly unknown[]): readonly unknown[] {
-    const args = given.map(this.prepareArgument)
-    const last = args.at(-1)
-    if (!isObject(last) || this.#findings.aliases.constants.has(last)) return args
+    const { constants } = this.#findings.aliases
+    for (const one of given) this.hasSortedConstants ||= originalKeysOf(one) !== undefined && constants.has(one as object)
+    const last = given.at(-1)
+    if (!isObject(last) || constants.has(last)) return given.map(this.#restoreKeys)
     this.#collections ??= [...this.#state.keys()].filter((at) => this.#collectionKind(at) !== null)
     const slot = this.#collections.find((at) => this.#elementsOf(at).includes(last))
-    if (slot === undefined) {
-      this.computed = findObjects([last])
-      return args
+    if (slot !== undefined) {
+      this.#argument = [last, this.#copyElement(slot, last)]
+      return [...given.slice(0, -1).map(this.#restoreKeys), this.#argument[1]]
     }
-    this.#argument = [last, this.#copyElement(slot, last)]
-    return args.with(-1, this.#argument[1])
+    this.computed = this.#runUnobserved(() => findObjects([last]))
+    for (const object of this.computed)
+      if (Object.isFrozen(object) && !Array.isArray(object)) this.#isComputedUnsorted ||= !isSameOrder(this.#listedOrderOf(object), object)
+    return given.map(this.#restoreKeys)
   }
 
   get(at: number): unknown {
     const slot = this.#twinOf(at)
     let open = this.open.get(slot)
     if (open === undefined) {
-      this.reads.push(at)
-      const isReusable = !this.#isWriting && this.interpretation === baseline && this.#afterOffset === null && this.#allowsProxies
+      this.footprint?.read('peek', this.#tracker.rootPathOf(at))
+      const path = this.#pathIfWatched(this.#tracker.rootPathOf(slot))
+      const isReusable =
+        path === null && !this.#isWriting && this.interpretation === baseline && this.#afterOffset === null && this.#allowsProxies
       open = isReusable ? this.#reusable.get(slot) : undefined
       if (open === undefined) {
         const data = this.#values.valueOf(slot, this.#state[slot] as number)
         if (!isObject(data) || isHiddenCell(this.#values.slotAt(slot))) return data
         this.#isEncodedStep ||= isEncoded(data) && this.#afterOffset !== null
         open = createOpenSlot(slot)
-        open.value = this.#copy(isEncoded(data) ? this.#values.cellCodec.decode(data).value : data, this.placeOf(slot), open)
+        open.value = this.#copy(isEncoded(data) ? this.#values.cellCodec.decode(data).value : data, this.placeOf(slot), open, path)
+        open.received = open.value
         if (isReusable) this.#reusable.set(slot, open)
       }
       this.open.set(slot, open)
@@ -256,7 +276,7 @@ export class ShadowAccess implements DirectAccess {
     if (event !== undefined) {
       const before = this.get(slot) as Json
       this.storedObjects.push(event(this.terms.table.value(this.termOf(before)), data))
-      this.set(slot, event(before, this.interpretation.argumentKeys === 'sorted' ? data : (argument as Json)))
+      this.set(slot, event(before, this.interpretation.argumentKeys === 'sorted' ? data : (original as Json)))
       this.#note('read', this.placeOf(slot))
       return
     }
@@ -271,8 +291,9 @@ export class ShadowAccess implements DirectAccess {
   query(slot: number, query: string, argument: unknown): Json {
     const question = checkedMonitorOf(this.#values.slotAt(slot))?.queries[query]
     if (question !== undefined) return question(this.get(slot) as Json, null)
-    this.reads.push(slot)
-    const answer = this.#inner.query(slot, query, isObject(argument) ? this.reveal(argument) : argument)
+    const asked = isObject(argument) ? this.reveal(argument) : argument
+    const answer = this.#inner.query(slot, query, asked)
+    this.footprint?.query(slot, query, asked)
     if (!isObject(answer)) return answer
     const kind = this.#collectionKind(slot)
     // A monitor's answer may be cached, and would then look like a constant.
@@ -286,6 +307,18 @@ export class ShadowAccess implements DirectAccess {
   }
 
   finish(): RecordedEffect {
+    const { footprint } = this
+    if (footprint === null) return this.#collectWrites()
+    for (const [slot, { value, received, elements }] of this.open)
+      if (elements === null && (value !== received || value === undefined)) footprint.write(this.#tracker.rootPathOf(slot), value)
+    // The footprint observes this traversal.
+    findObjects(footprint.listStored())
+    const effect = this.#runUnobserved(() => this.#collectWrites())
+    footprint.finish(effect.operations)
+    return effect
+  }
+
+  #collectWrites(): RecordedEffect {
     const monitors: (readonly [slot: number, value: number])[] = []
     for (const [slot, { value }] of this.open) {
       if (checkedMonitorOf(this.#values.slotAt(slot))) monitors.push([slot, this.#values.intern(slot, value, this.reveal)])
@@ -307,7 +340,7 @@ export class ShadowAccess implements DirectAccess {
   readonly reveal: Reveal = (value) => this.terms.table.value(this.termOf(value))
 
   readonly locate = (value: object): CellPath | undefined => {
-    this.#paths ??= new Map([...this.open].flatMap(([slot, open]) => [...locateParts(slot, open.value)]))
+    this.#paths ??= this.#runUnobserved(() => new Map([...this.open].flatMap(([slot, open]) => [...locateParts(slot, open.value)])))
     return this.#paths.get(value)
   }
 
@@ -356,6 +389,54 @@ export class ShadowAccess implements DirectAccess {
     for (const { slot, object } of this.sent) visit(object, this.placeOf(slot))
   }
 
+  /** Runs code of the checker, whose use of the objects does not count as the model's. */
+  #runUnobserved<T>(run: () => T): T {
+    const { enumerated, footprint } = this
+    const wasRecording = footprint?.isRecording === true
+    this.enumerated = null
+    if (footprint !== null) footprint.isRecording = false
+    try {
+      return run()
+    } finally {
+      this.enumerated = enumerated
+      if (footprint !== null) footprint.isRecording = wasRecording
+    }
+  }
+
+  #pathIfWatched(path: AccessPath): AccessPath | null {
+    return this.footprint?.isPartlyRead(path) && this.#allowsProxies ? path : null
+  }
+
+  /** Returns an argument, or a copy with the key order that the interpretation selects. */
+  readonly #restoreKeys = (value: unknown): unknown => {
+    if (!isObject(value)) return value
+    const isComputed = this.#isComputedUnsorted && this.computed?.has(value) === true && Object.isFrozen(value)
+    if (!isComputed && originalKeysOf(value) === undefined) return value
+    this.hasSortedArguments = true
+    const { argumentKeys, trace } = this.interpretation
+    if (argumentKeys === undefined) return value
+    this.#argumentCopies ??= new Map()
+    return getOrMake(this.#argumentCopies, value, () => {
+      if (Array.isArray(value)) return value.map(this.#restoreKeys)
+      const sorted = Object.keys(value)
+      const names = argumentKeys === 'sorted' ? sorted : isComputed ? this.#listedOrderOf(value) : originalKeysOf(value)
+      const list = hashPair(-1, this.#argumentCopies?.size ?? 0)
+      const entries = (names ?? this.#permute(sorted, list)).map((name) => [name, this.#restoreKeys(Reflect.get(value, name))])
+      const copy = Object.fromEntries(entries)
+      this.hasVaryingArguments ||= names === null
+      if (trace) return this.#watch(copy, this.#findings.aliases.root, sorted)
+      return names === null ? this.#watchKeys(copy, list, sorted.length) : copy
+    })
+  }
+
+  /** Returns the order in which `over` creates the keys of a record, or `null` if it varies. */
+  #listedOrderOf(record: object): readonly string[] | null {
+    const sorted = Object.keys(record)
+    const original = originalKeysOf(record)
+    if (original !== undefined) this.#findings.listedOrders.record(original)
+    return this.#findings.listedOrders.orderOf(sorted, sorted)
+  }
+
   /** Returns the slot before a step if the given one is the same slot after it, unchanged. Otherwise returns the given slot. */
   #twinOf(slot: number): number {
     const before = slot - (this.#afterOffset ?? 0)
@@ -391,7 +472,8 @@ export class ShadowAccess implements DirectAccess {
     return getOrMake(open.elements, element, () => this.#copy(element, this.placeOf(slot), open))
   }
 
-  #copy(source: unknown, place: Place, open: OpenSlot): unknown {
+  /** @param path set if the footprint must watch the copy */
+  #copy(source: unknown, place: Place, open: OpenSlot, path: AccessPath | null = null): unknown {
     if (!isReference(source)) return source
     if (this.#findings.isOpaque(source)) {
       const where = `slot ${place.path[0]}`
@@ -400,22 +482,22 @@ export class ShadowAccess implements DirectAccess {
     }
     // An interned element can be, or contain, the very object that the model added.
     if (open.elements !== null && (this.#findings.aliases.constants.has(source) || this.computed?.has(source)))
-      return this.prepareArgument(source)
+      return this.#restoreKeys(source)
     const key = this.#keyIfAliased(source, place.aliasClass)
     const { merge } = this.interpretation
-    if (key === null || merge === undefined) return this.#create(source, place, key, open)
+    if (key === null || merge === undefined) return this.#create(source, place, key, open, path)
     this.#merged ??= new Map()
     const byKey = getOrMake(this.#merged, place.aliasClass, () => new Map())
     const group = getOrMake(byKey, key, () => ({ object: undefined, places: [] }))
     const occurrence = group.places.filter((other: Place) => other === place).length
     group.places.push(place)
-    if (!place.isTarget && !this.#isEncodedStep && occurrence !== merge.occurrence) return this.#create(source, place, key, open)
+    if (!place.isTarget && !this.#isEncodedStep && occurrence !== merge.occurrence) return this.#create(source, place, key, open, path)
     const constant = place.aliasClass.constants.get(key)
     if (constant === undefined) {
-      group.object ??= this.#create(source, place, key, open)
+      group.object ??= this.#create(source, place, key, open, path)
       return group.object
     }
-    if (merge.changed.has(place)) return this.#create(source, place, key, open)
+    if (merge.changed.has(place)) return this.#create(source, place, key, open, path)
     for (const object of findObjects([constant])) this.#lent.push([object, contentsOf(object)])
     return constant
   }
@@ -428,12 +510,16 @@ export class ShadowAccess implements DirectAccess {
     return mayHaveMoved || aliasClass.isShared(key) || aliasClass.stored.has(key) || aliasClass.constants.has(key) ? key : null
   }
 
-  #create(source: object, place: Place, key: string | null, open: OpenSlot): object {
+  #create(source: object, place: Place, key: string | null, open: OpenSlot, path: AccessPath | null): object {
     const sorted = contentsOf(source)
     const fixed = sorted.names && this.interpretation.order !== 'sorted' ? this.#findings.orders.orderOf(sorted.names) : sorted.names
     let names = fixed ?? sorted.names
     const originals = fixed?.map((name) => (source as Record<string, unknown>)[name]) ?? sorted.members
-    let members = originals.map((member, i) => (isReference(member) ? this.#copy(member, place.child(names?.[i]), open) : member))
+    let members = originals.map((member, i) =>
+      isReference(member)
+        ? this.#copy(member, place.child(names?.[i]), open, path && this.#pathIfWatched(path.member(names?.[i] ?? String(i))))
+        : member,
+    )
     // Members are copied before they are permuted, so that a list has the same ID in every run.
     const list = hashPair(open.slot, open.parts.length)
     if (names !== null && fixed === null) [names, members] = [this.#permute(names, list), this.#permute(members, list)]
@@ -444,6 +530,7 @@ export class ShadowAccess implements DirectAccess {
       for (let i = 0; i < names.length; i++) setMember(object as Record<string, unknown>, names[i] as string, members[i])
     if (this.interpretation.trace && isPlainContainer(object)) object = this.#watch(object, place, sorted.names ?? [])
     else if (names !== null && fixed === null && this.interpretation === baseline) object = this.#watchKeys(object, list, names.length)
+    if (path !== null) object = (this.footprint as Footprint).watch(object, path)
     open.parts.push({ object, place, key, names, members })
     return object
   }
@@ -509,6 +596,10 @@ export class ShadowAccess implements DirectAccess {
   }
 }
 
+function isSameOrder(names: readonly string[] | null, record: object): boolean {
+  return names !== null && Object.keys(record).every((name, i) => name === names[i])
+}
+
 function createOpenSlot(slot: number): OpenSlot {
-  return { slot, value: undefined, elements: null, parts: [] }
+  return { slot, value: undefined, received: undefined, elements: null, parts: [] }
 }

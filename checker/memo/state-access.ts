@@ -14,8 +14,6 @@ export interface StateAccess extends SlotAccess {
   readonly locate: Tracker['locate']
   /** Replaces `sortKeys` for the elements that `over` and `choose` list. */
   readonly prepareArgument?: (element: unknown) => unknown
-  /** Present if reads are recorded. */
-  hasRead?(slot: number): boolean
   rollBack(): void
   write(): void
   finish(): RecordedEffect

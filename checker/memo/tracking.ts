@@ -135,8 +135,12 @@ export class Tracker implements SlotAccess {
   longestList = 0
   /** Permutes such lists until the next `begin`. See `permute`. */
   rank = 0
-  /** Whether any use of a custom monitor reads all of it, as it does in a shadow run. */
-  readsMonitors = false
+  /** Whether shadow runs repeat the runs. Any use of a custom monitor then reads all of it, as it does there, and `writes` is kept. */
+  isShadowed = false
+  /** Whether any use of an object in a cell reads the whole cell. */
+  readsWholeCells = false
+  /** The paths that the last effect assigned or deleted, and its operations (see `pathOfOperation`). Permuted runs do not count. */
+  writes: readonly AccessPath[] = []
   #decodedCells: DecodedCells | null = null
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
@@ -239,18 +243,45 @@ export class Tracker implements SlotAccess {
     return this.#reads
   }
 
-  /** Whether the read set has any part of a slot. */
-  hasRead(slot: number): boolean {
-    return this.#seen.has(slot) || this.#partsPerSlot.has(slot)
+  /** Whether the read set determines the result of a read. */
+  covers(kind: 'peek' | 'keys' | 'whole', place: AccessPath): boolean {
+    if (this.#coversOwn(kind, place)) return true
+    if (this.#stepPlaces === null) return false
+    // Objects that a step leaves unchanged are read on only one side of it.
+    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) {
+      const probe = (outer.twin && outer.equalities?.get(outer.twin)) ?? -1
+      if (this.#hasProbe(probe) && this.#probes.value(probe, this.#state) === 1)
+        return this.#coversOwn(kind, this.#stepPlaces.twinOf(place))
+    }
+    return false
   }
 
-  /** Adds the whole state to the read set. */
-  readAll(): void {
-    for (const slot of this.#state.keys()) this.#readWhole(slot)
+  /** Whether the read set determines the answer to a query. `argument` must be plain data. */
+  coversQuery(slot: number, name: string, argument: unknown): boolean {
+    return (
+      this.#seen.has(slot) ||
+      this.#seen.has(this.#probes.of(slot, { kind: 'query', name, argument: this.#values.argument(argument as Json) }))
+    )
+  }
+
+  /** Adds the slots with these names to the read set. */
+  readSlots(names: ReadonlySet<string>): void {
+    for (const slot of this.#state.keys()) if (names.has(this.#values.slotAt(slot).name)) this.#readWhole(slot)
+  }
+
+  rootPathOf(slot: number): AccessPath {
+    this.#rootPaths[slot] ??= new AccessPath(slot)
+    return this.#rootPaths[slot]
+  }
+
+  /** Returns the path that stands for an operation in `writes`. */
+  pathOfOperation([slot, operation]: readonly [number, number]): AccessPath {
+    return this.rootPathOf(slot).member(String(operation))
   }
 
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
   finish(): RecordedEffect {
+    if (this.isShadowed && this.rank === 0) this.writes = this.#listWrites()
     const writes = this.#wholeWrites.filter(([slot, id]) => id !== this.#state[slot] || !this.#seen.has(slot))
     const operations = [...this.#operations]
     const altered: number[] = []
@@ -320,7 +351,7 @@ export class Tracker implements SlotAccess {
   /** In a step property, whether a slot has the same value before and after. */
   readonly isUnchanged = (slot: number): boolean => {
     const { twinOf, areEqual } = this.#stepPlaces as StepPaths
-    return areEqual(this.#rootPathOf(slot), twinOf(this.#rootPathOf(slot)))
+    return areEqual(this.rootPathOf(slot), twinOf(this.rootPathOf(slot)))
   }
 
   /** Whether two effects lead to the same state from the current one. */
@@ -359,7 +390,7 @@ export class Tracker implements SlotAccess {
   get(slot: number): unknown {
     if (this.#drafts.size > 0 && this.#drafts.has(slot)) return this.#drafts.get(slot)
     if (this.#coarse.has(slot)) this.#readWhole(slot)
-    else this.#readPath('peek', this.#rootPathOf(slot))
+    else this.#readPath('peek', this.rootPathOf(slot))
     const known = this.#writing || this.#readers.size === 0 ? undefined : this.#readers.get(slot)
     if (known !== undefined) return known.proxy
     const value = this.#values.valueOf(slot, this.#state[slot] as number)
@@ -369,6 +400,7 @@ export class Tracker implements SlotAccess {
       return value
     }
     this.hasObjects = true
+    if (this.readsWholeCells) this.#readWhole(slot)
     if (this.#values.isEncoded(slot, this.termOf(slot, this.#state[slot] as number))) return this.#decode(slot, value)
     if (calls.current?.isCloning) return this.#decode(slot, this.#values.cellCodec.encode(structuredClone(value), 'value'))
     return this.#writing ? this.#draft(slot, value) : this.#reader(slot, value)
@@ -426,7 +458,7 @@ export class Tracker implements SlotAccess {
   }
 
   #readMonitor(slot: number): void {
-    if (!this.readsMonitors || checkedMonitorOf(this.#values.slotAt(slot)) === null) return
+    if (!this.isShadowed || checkedMonitorOf(this.#values.slotAt(slot)) === null) return
     this.hasObjects = true
     this.#readWhole(slot)
   }
@@ -466,7 +498,7 @@ export class Tracker implements SlotAccess {
   }
 
   #twinOf(place: AccessPath, offset: number): AccessPath {
-    place.twin ??= place.path.reduce((outer, name) => outer.member(name), this.#rootPathOf((place.slot + offset) % (2 * offset)))
+    place.twin ??= place.path.reduce((outer, name) => outer.member(name), this.rootPathOf((place.slot + offset) % (2 * offset)))
     return place.twin
   }
 
@@ -501,14 +533,14 @@ export class Tracker implements SlotAccess {
   }
 
   #draft(slot: number, value: object): object {
-    const draft = this.#parts.open(this.#rootPathOf(slot), value)
+    const draft = this.#parts.open(this.rootPathOf(slot), value)
     this.#opened.set(slot, draft)
     this.#drafts.set(slot, draft)
     return draft
   }
 
   #reader(slot: number, value: object): unknown {
-    const reader = this.#open(this.#rootPathOf(slot), value)
+    const reader = this.#open(this.rootPathOf(slot), value)
     this.#readers.set(slot, reader)
     return reader.proxy
   }
@@ -534,9 +566,22 @@ export class Tracker implements SlotAccess {
     this.#reads.push(slot)
   }
 
-  #rootPathOf(slot: number): AccessPath {
-    this.#rootPaths[slot] ??= new AccessPath(slot)
-    return this.#rootPaths[slot]
+  #hasProbe(probe: number): boolean {
+    return probe >= 0 && this.#seen.has(probe)
+  }
+
+  #coversOwn(kind: 'peek' | 'keys' | 'whole', place: AccessPath): boolean {
+    if (this.#seen.has(place.slot) || this.#hasProbe(place[kind])) return true
+    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) if (this.#hasProbe(outer.whole)) return true
+    return false
+  }
+
+  #listWrites(): AccessPath[] {
+    const paths = this.#operations.map((operation) => this.pathOfOperation(operation))
+    for (const [slot, draft] of this.#drafts) if (this.#opened.get(slot) !== draft || draft === undefined) paths.push(this.rootPathOf(slot))
+    for (const { place, assigned } of this.#parts.touched)
+      if (place.slot !== noSlot) for (const key of assigned) paths.push(place.member(key))
+    return paths
   }
 
   #readPath(kind: 'peek' | 'keys' | 'whole', place: AccessPath): void {

@@ -147,6 +147,11 @@ export interface CheckResult {
   readonly guarantee: Guarantee | null
   /** The searches of the option `probeBounds`, with the findings first and the easiest of them leading. Absent if there were none. */
   readonly probes?: readonly BoundProbe[]
+  /**
+   * If the verdict is `holds`: complete sentences about the cases that the checks of the model's own code did not cover. Unlike `warnings`,
+   * they are no sign of a mistake. Absent if there are none.
+   */
+  readonly untested?: readonly string[]
   /** Complete sentences about anything that may make the verdict mean less than it seems, such as an option that had no effect. */
   readonly warnings: readonly string[]
 }

@@ -134,6 +134,10 @@ describe('the summary of a check', () => {
     expect(summary({ levels }, true).replace(/\s+/g, ' ')).toContain(' 39 40 ... 486 487 ')
   })
 
+  it('prints the cases that were not tested', () => {
+    expect(summary({ untested: ['Some orders were not compared.'] })).toContain('\nnot tested: Some orders were not compared.\n')
+  })
+
   it('prints the guarantee with its numbers', () => {
     const guarantee = { bugDepth: 2, probabilityPerRun: 0.1, probability: 0.9, explanation: 'at least 90 % of bugs of depth 2' }
     expect(summary({ guarantee })).toContain('\nguarantee: at least 90 % of bugs of depth 2\n')

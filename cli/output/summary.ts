@@ -86,9 +86,10 @@ export function summaryText(
   // The probability of finding a bug qualifies only a search that found none.
   const guarantee = verbose || result.verdict !== 'violated' ? result.guarantee : null
   const bound = guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]
+  const untested = (result.untested ?? []).map((text) => [span('not tested: ', 'bold'), span(visible(text))])
   const blocks = [
     properties.length === 0 ? '' : renderLines(properties, colour),
-    render([[span(statisticsText(result))], ...qualifierLines(result, program, stopped), ...unused, ...bound], 2),
+    render([[span(statisticsText(result))], ...qualifierLines(result, program, stopped), ...unused, ...bound, ...untested], 2),
     ...(verbose
       ? [
           render(shapeLines(result, program), 2),

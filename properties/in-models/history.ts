@@ -12,7 +12,17 @@ import { operationName } from '../operation-text.ts'
 import type { Spec } from '../spec.ts'
 import { ConfigurationSpace, isLinearized, type MonitorConfiguration } from './configurations.ts'
 import { type CallOutcome, EffectEvaluator, type MonitoredCall, operationOf } from './effects.ts'
-import { type Answer, findByProcess, type Plain, type Process, plainOf, throwMalformed, withEntry, withoutProcess } from './monitor.ts'
+import {
+  type Answer,
+  describeUncheckedCode,
+  findByProcess,
+  type Plain,
+  type Process,
+  plainOf,
+  throwMalformed,
+  withEntry,
+  withoutProcess,
+} from './monitor.ts'
 
 export interface HistoryOptions {
   /** The meaning of `fail`: the operation had no effect (the default), or it ran and returned a failure that the specification defines. */
@@ -39,6 +49,7 @@ export interface OperationEvents<V> {
 export interface HistoryMonitor<V = HistoryValue> {
   readonly name: string
   readonly valueSemantics?: boolean
+  readonly uncheckedCode?: string
   readonly initial: V
   readonly events: OperationEvents<V>
   readonly questions: {
@@ -90,6 +101,7 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
   return {
     name: `history of ${spec.name}`,
     valueSemantics: true,
+    ...describeUncheckedCode(spec),
     initial: { open: [], possible: [{ state: initial ?? plainOf(spec.initial), placed: [], crashed: [], steps: [] }] },
     events: {
       invoke: (value, process, f, input = null) => {

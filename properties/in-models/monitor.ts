@@ -4,6 +4,8 @@
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { showValue, type Value } from '../../core/value.ts'
+import type { Spec } from '../spec.ts'
+import { specs } from '../specs/index.ts'
 
 /** A JSON-like value, as stored in the state of a model. */
 export type Plain = null | boolean | number | string | readonly Plain[] | { readonly [key: string]: Plain }
@@ -38,6 +40,11 @@ export function findByProcess<T extends ProcessEntry>(open: readonly T[], proces
  */
 export function throwMalformed(process: Process, problem: string): never {
   throw new HistoryError('history-events', `process ${showValue(process)} ${problem}`)
+}
+
+/** Returns the option of `monitor` that names a specification of the user's. Monitors cache its results by value, so a check cannot compare them. */
+export function describeUncheckedCode<S extends Value>({ name, operations }: Spec<S>): { readonly uncheckedCode?: string } {
+  return specs.get(name)?.operations === (operations as unknown) ? {} : { uncheckedCode: `specification ${name}` }
 }
 
 function comesBefore(a: Process, b: Process): boolean {

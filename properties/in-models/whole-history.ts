@@ -8,7 +8,7 @@ import type { HistoryEvent } from '../history.ts'
 import type { Spec } from '../spec.ts'
 import { verify } from '../verify.ts'
 import type { HistoryMonitor } from './history.ts'
-import type { Plain, Process } from './monitor.ts'
+import { describeUncheckedCode, type Plain, type Process } from './monitor.ts'
 
 /** A history event without its index. A completion repeats the `f` of its invocation. */
 export interface WholeEvent {
@@ -27,6 +27,7 @@ export function wholeHistory<S extends Value>(spec: Spec<S>): HistoryMonitor<rea
   return {
     name: `whole history of ${spec.name}`,
     valueSemantics: true,
+    ...describeUncheckedCode(spec),
     initial: [],
     events: {
       invoke: (value, process, f, input = null) => [...value, { process, type: 'invoke', f, value: input }],
