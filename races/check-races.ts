@@ -180,7 +180,7 @@ class RaceSearch {
       ...(hasEarlyExpiry
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),
-      ...(problem.kind === 'outcome' && run.trace.some(({ kind, call }) => kind === 'timer' && call < 0)
+      ...(problem.kind === 'outcome' && !run.hasStartedJob && run.trace.some(({ kind, call }) => kind === 'timer' && call < 0)
         ? ['A background timer fires here, and the serial orders may lack its effect. If it is unrelated to the calls, stop it in setup.']
         : []),
       ...this.#oracle.notes,

@@ -1,9 +1,9 @@
 /** Collects what the runs of a search have covered, and turns that into the result of a pass. */
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
-import { type FaultKind, faultKinds } from './scheduler/faults.ts'
+import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
 import type { Run } from './scheduler/run.ts'
 
-const missingOpportunities: Readonly<Record<FaultKind, string>> = {
+const missingOpportunities: Readonly<Record<RaceFaultKind, string>> = {
   crash: 'no operation fits it',
   lostReply: 'no operation outside a transaction fits it',
   duplicate: 'no call fits it',
@@ -15,7 +15,7 @@ export class SearchCoverage {
   readonly #options: AnyRaceOptions
   readonly #uncontrolled: Set<string> = new Set()
   readonly #unseen: Set<string> = new Set()
-  readonly #offeredFaults: Set<FaultKind> = new Set()
+  readonly #offeredFaults: Set<RaceFaultKind> = new Set()
   readonly #reached: Run['reached'] = new Set()
   #hasSkippedTimer = false
   #hasSeveralRequests = false

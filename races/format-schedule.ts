@@ -7,7 +7,7 @@ import type { RaceLogEntry } from './scheduler/types.ts'
 
 const maxWidths = { whole: { text: 300, result: 300 }, brief: { text: 160, result: 80 } }
 /** The size of a schedule that fits on a screen beside the outcomes. */
-const maxBrief = { lines: 20, characters: 3000 }
+const maxBrief = { lines: 20, characters: 2500, selectedLines: 14 }
 
 /** Returns one numbered line per step, with its call, result and source location. */
 export function formatSchedule(log: readonly RaceLogEntry[]): string[] {
@@ -25,11 +25,13 @@ export function formatBriefSchedule(log: readonly RaceLogEntry[], differing: rea
   const steps = listSteps(log)
   const subjects = differing.map((name) => name.replace(/^\S+ (\w+\.)?/, '').toLowerCase())
   const scores = new Map(steps.map((entry) => [entry, scoreStep(entry, steps, subjects)]))
-  const ranked = sortBy(steps, (entry) => -(scores.get(entry) as number))
-  const relevant = steps.length <= maxBrief.lines ? steps : ranked.filter((entry) => (scores.get(entry) as number) > 0)
-  const shown = new Set((relevant.length > 0 ? relevant : steps).slice(0, maxBrief.lines))
+  const relevant = steps.filter((entry) => (scores.get(entry) as number) > 0)
+  const ranked = sortBy(relevant.length > 0 ? relevant : steps, (entry) => -(scores.get(entry) as number))
+  // The calls take turns, so that the steps of one cannot displace those with which they conflict.
+  const turns = sortBy(ranked, (entry) => ranked.filter(({ call }) => call === entry.call).indexOf(entry))
+  const shown = new Set(turns.slice(0, maxBrief.selectedLines))
   const lines = steps.flatMap((entry) =>
-    shown.has(entry) ? [formatStep({ ...entry, text: omitColumns(entry.text) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
+    shown.has(entry) ? [formatStep({ ...entry, text: shortenSql(entry.text) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
   )
   const omitted = steps.length - shown.size
   return omitted === 0 ? lines : [...lines, `      and ${plural(omitted, 'other step')}; the option html saves all of them`]
@@ -61,7 +63,7 @@ function formatStep(
 /** Ranks faults, errors and waits first, then writes and reads of the differing data, and then other conflicts between calls. */
 function scoreStep(entry: RaceLogEntry, steps: readonly RaceLogEntry[], subjects: readonly string[]): number {
   const { call, footprint, result = '', isBlocked, replyTo } = entry
-  const text = omitColumns(entry.text).toLowerCase()
+  const text = shortenSql(entry.text).toLowerCase()
   const isFault = /^(crashes|loses)\b| expires early\b/.test(text) || steps.some((one) => one.replyTo === entry && /^loses/.test(one.text))
   if (isFault || isBlocked || result.startsWith('error: ')) return 10
   if (text === 'starts' || replyTo !== undefined) return 0
@@ -69,11 +71,14 @@ function scoreStep(entry: RaceLogEntry, steps: readonly RaceLogEntry[], subjects
   const isOnSubject = subjects.some((subject) => (/^\w+$/.test(subject) ? words.has(subject) : text.includes(subject)))
   const isConflict = steps.some((other) => other.call !== call && footprint && other.footprint && conflicts(footprint, other.footprint))
   const isRepeated = steps.find((other) => other.call === call && other.text === entry.text && other.result === entry.result) !== entry
-  const isWrite = !/^(select|find|get|begin|start)\b/.test(text)
+  const isWrite = !/^(select|find|get|read|begin|start)\b/.test(text)
   return isOnSubject || isConflict ? (isOnSubject ? 5 : 1) + Number(isWrite) * 2 + Number(isConflict) - Number(isRepeated) : 0
 }
 
-/** The columns that an ORM lists would push the table and the condition off the line. */
-function omitColumns(text: string): string {
-  return text.replace(/\b(select(?: distinct)?) (?:(?!\bfrom\b).){60,}(?= from\b)/gi, '$1 …').replace(/ returning .{60,}$/i, ' returning …')
+/** The columns and joins that an ORM lists would push the table and the condition off the line. */
+function shortenSql(text: string): string {
+  return text
+    .replace(/\b(select(?: distinct)?) (?:(?!\bfrom\b).){60,}(?= from\b)/gi, '$1 …')
+    .replace(/ (?:left|inner) join (?:(?!\bwhere\b).){60,}(?= where\b)/gi, ' …')
+    .replace(/ returning .{60,}$/i, ' returning …')
 }

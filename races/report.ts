@@ -10,12 +10,12 @@ import { formatDifference } from './oracle/format-outcome.ts'
 import { errorOf, type RaceOutcome } from './oracle/outcome.ts'
 import type { OutcomeDifference } from './oracle/outcome-pattern.ts'
 import type { RaceProblem, SerialOutcome } from './oracle/serial-oracle.ts'
-import type { FaultKind } from './scheduler/faults.ts'
+import type { RaceFaultKind } from './scheduler/faults.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
 
 export interface RaceReport {
   readonly problem: RaceProblem
-  readonly fault: FaultKind | undefined
+  readonly fault: RaceFaultKind | undefined
   readonly log: readonly RaceLogEntry[]
   readonly outcome: RaceOutcome
   readonly serial: readonly SerialOutcome[]
@@ -49,9 +49,9 @@ export interface RaceSummary {
 
 const maxSerialLines = 6
 /** Outcomes with more characters are compared with one serial order, in this many parts of this width. */
-const maxBrief = { characters: 1200, parts: 6, width: 240 }
+const maxBrief = { characters: 1200, parts: 6, width: 340 }
 
-const faultPhrases: Readonly<Record<FaultKind, string>> = {
+const faultPhrases: Readonly<Record<RaceFaultKind, string>> = {
   crash: 'after a crash',
   lostReply: 'after a lost reply',
   duplicate: 'after a duplicate call',

@@ -230,3 +230,12 @@ describe('a correct system passes', () => {
     expect(await checkCounter(system, {}, 3)).toBe('passed')
   })
 })
+
+it('warns once if no operation reaches a scheduling point', async () => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  const property = linearizable(register, { commands: { read: nothing }, system: () => ({ read: () => null }) })
+  await fc.assert(property, { numRuns: 12, seed: 1 })
+  const warnings = [...warn.mock.calls]
+  warn.mockRestore()
+  expect(warnings).toEqual([[expect.stringContaining('no operation reached a scheduling point')]])
+})

@@ -91,7 +91,11 @@ function formatData(
   if (shown.size === 0 && Array.isArray(value) && rows.length > 0) return formatJson(value)
   const kept = rows.filter((_, i) => shown.has(i))
   const tables = counterparts.map((other) => elementsOf(other) ?? [])
-  const text = formatJson(isShort(kept) ? kept : kept.map((row) => abridgeRow(row, tables, name, isGenerated, true)))
+  const text = formatJson(
+    isShort(value) || (rows.length > maxWhole.rows && isShort(kept))
+      ? kept
+      : kept.map((row) => abridgeRow(row, tables, name, isGenerated, true)),
+  )
   return shown.size === rows.length ? text : `${text} and ${plural(rows.length - shown.size, 'equal row')}`
 }
 

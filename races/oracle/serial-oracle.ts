@@ -27,6 +27,8 @@ export interface SerialOutcome {
 interface SerialSamples {
   /** It lacks a call if a fault may leave that call undone. */
   readonly order: readonly string[]
+  /** Whether no key expires and no job is postponed. */
+  readonly isPlain: boolean
   readonly hasExpiry: boolean
   readonly outcomes: RaceOutcome[]
   /** The outcomes of the runs that skipped some IDs. Their IDs do not coincide by chance, so they become the patterns. */
@@ -36,7 +38,7 @@ interface SerialSamples {
 
 interface SerialRun {
   readonly execution: RaceExecution
-  /** The times to live of the keys that could have expired between calls. */
+  /** The times to live of the keys that could have expired between calls, and 0 for each job that could have started later. */
   readonly ttls: readonly number[]
 }
 
@@ -73,8 +75,8 @@ export class SerialOracle {
 
   /** The latest outcome of each order in which no key expires. */
   get serialOutcomes(): SerialOutcome[] {
-    return [...this.#samples.values()].flatMap(({ order, hasExpiry, patterns }) =>
-      hasExpiry || this.#findOmitted(order) !== undefined ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
+    return [...this.#samples.values()].flatMap(({ order, isPlain, patterns }) =>
+      !isPlain || this.#findOmitted(order) !== undefined ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
     )
   }
 
@@ -213,14 +215,14 @@ export class SerialOracle {
    * Repeats a serial run to find its generated values, and rebuilds the patterns of its order from all runs so far.
    * @throws Error if the runs differ in anything else
    */
-  async #learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome): Promise<void> {
-    const create = (): SerialSamples => ({ order, hasExpiry: answers.length > 0, outcomes: [], varied: [], patterns: [] })
+  async #learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, hasExpiry = false): Promise<void> {
+    const create = (): SerialSamples => ({ order, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
     const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
     const hasCheck = this.#options.check !== undefined
     const isCompared = !hasCheck || Object.values(outcome.results).some((result) => errorOf(result) !== undefined)
     if (isCompared && !this.#executor.tracksIds) {
       this.#executor.tracksIds = true
-      return this.#learn(order, answers, (await this.#runInOrder(order, answers)).execution.outcome)
+      return this.#learn(order, answers, (await this.#runInOrder(order, answers)).execution.outcome, hasExpiry)
     }
     samples.outcomes.push(outcome)
     if (!isCompared) {
@@ -257,7 +259,7 @@ export class SerialOracle {
     }
   }
 
-  /** Runs an order once for each way in which keys can expire between its calls. `ttls` are the opportunities of the plain run. */
+  /** Runs an order once for each way in which keys can expire between its calls, and jobs can be postponed. `ttls` are the opportunities of the plain run. */
   async #runWithExpiries(order: readonly string[], ttls: readonly number[]): Promise<void> {
     const extend = (answers: readonly boolean[], all: readonly number[]): { answers: boolean[]; ttlMs: number }[] =>
       all.flatMap((ttlMs, at) =>
@@ -268,21 +270,28 @@ export class SerialOracle {
       if (ttlMs >= this.expiryLimitMs) continue
       // An expiry whose serial outcome is unknown could be mistaken for a race.
       const next = i < maxExpiryRunsPerOrder ? await this.#runInOrder(order, answers) : null
-      if (next === null || next.execution.stuck.length > 0 || next.execution.checkFailure !== null) this.expiryLimitMs = ttlMs
+      if (next === null || next.execution.stuck.length > 0 || next.execution.checkFailure !== null)
+        this.expiryLimitMs = ttlMs || this.expiryLimitMs
       else {
-        await this.#learn(order, answers, next.execution.outcome)
+        const hasExpiry = answers.some((answer, at) => answer && next.ttls[at] !== 0)
+        await this.#learn(order, answers, next.execution.outcome, hasExpiry)
         queue.push(...extend(answers, next.ttls))
       }
     }
   }
 
-  /** @param answers whether each key expires that could have expired since the previous call; no by default */
+  /** @param answers whether each key expires that could have expired since the previous call, or each job is postponed; no by default */
   async #runInOrder(order: readonly string[], answers: readonly boolean[], avoidedIds?: readonly number[]): Promise<SerialRun> {
     const ttls: number[] = []
     const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))
+    const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
     const strategy: SchedulingStrategy = {
-      choose: (steps) => chooseSerially(steps, positions),
-      decide: (question) => question.kind !== 'fault' && !question.isWithinCall && answers[ttls.push(question.ttlMs) - 1] === true,
+      choose: (steps) => {
+        const hasAlternative = (job: number): boolean => steps.some(({ kind, startsJob }, i) => kind === 'start' || (startsJob && i > job))
+        const job = steps.findIndex(({ startsJob }, i) => startsJob && !(hasAlternative(i) && ask(0)))
+        return job < 0 ? chooseSerially(steps, positions) : job
+      },
+      decide: (question) => question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
     }
     const execution = await this.#executor.execute(strategy, { avoidedIds, isSerial: true, omitted: this.#findOmitted(order) })
     return { execution: { ...execution, outcome: this.restrict(execution.outcome) }, ttls }
@@ -294,11 +303,13 @@ export class SerialOracle {
 }
 
 /**
- * Prefers the steps of calls that have started, then their timers, and only then starts the next call.
+ * Prefers the steps of calls that have started, then their timers, and only then starts the next call or, last, a job.
  * @param positions by call, its position in the order
  */
 export function chooseSerially(steps: readonly StepChoice[], positions: readonly number[]): number {
-  const ranks = steps.map(({ kind, call }) => (kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0))
+  const ranks = steps.map(({ kind, call, startsJob }) =>
+    startsJob ? Number.POSITIVE_INFINITY : kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0,
+  )
   return ranks.indexOf(Math.min(...ranks))
 }
 

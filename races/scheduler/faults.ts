@@ -1,7 +1,7 @@
 /** The faults that a run can inject into its calls. */
 
 export const faultKinds = ['crash', 'lostReply', 'duplicate', 'replicaLag'] as const
-export type FaultKind = (typeof faultKinds)[number]
+export type RaceFaultKind = (typeof faultKinds)[number]
 
 /** The faults to inject, at most one per schedule. A pattern selects operations by their text in reports. */
 export interface RaceFaults {

@@ -6,7 +6,7 @@
  * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
-import type { FaultKind, RaceFaults } from './faults.ts'
+import type { RaceFaultKind, RaceFaults } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from './real-time.ts'
 import type { DelegatingStrategy, IdRange, OutgoingEffect, RaceLogEntry, RaceStepKind, RunQuestion, StepChoice } from './types.ts'
@@ -132,9 +132,9 @@ export class Run {
   /** The errors with which servers have answered operations. */
   readonly serverErrors: string[] = []
   /** The kinds of fault that the run could have injected. */
-  readonly offeredFaults: Set<FaultKind> = new Set()
+  readonly offeredFaults: Set<RaceFaultKind> = new Set()
   /** The fault that the run has injected. */
-  fault: { readonly kind: FaultKind; readonly call: RunCall } | undefined
+  fault: { readonly kind: RaceFaultKind; readonly call: RunCall } | undefined
   /** By generator, the IDs that it issued. */
   readonly idRanges: Map<string, IdRange> = new Map()
   /** The operations at servers. Between steps, all of them are blocked. */
@@ -246,7 +246,7 @@ export class Run {
   }
 
   /** Whether a fault of this kind is enabled, and the run has had no fault yet. */
-  mayInject(kind: FaultKind): boolean {
+  mayInject(kind: RaceFaultKind): boolean {
     return this.phase === 'running' && this.fault === undefined && Boolean(this.settings.faults?.[kind])
   }
 
@@ -254,7 +254,7 @@ export class Run {
    * Asks the strategy whether a fault strikes a call now. If it does, the caller must carry it out and log it.
    * @param text the operation, or the name of the call, to which the user's pattern applies
    */
-  injectFault(call: RunCall, kind: FaultKind, text: string): boolean {
+  injectFault(call: RunCall, kind: RaceFaultKind, text: string): boolean {
     const scope = this.settings.faults?.[kind]
     if (!this.mayInject(kind) || call.index < 0 || call.index >= this.#faultFreeIndex) return false
     if (typeof scope === 'object' && text.search(scope) < 0) return false
@@ -493,6 +493,7 @@ export class Run {
       id,
       kind,
       ...(label && { label }),
+      ...(step.startsJob && { startsJob: true }),
       call: call.index,
       isDetached: call.index < 0 || call.outcome !== undefined,
       causes: [cause, predecessor].filter((index) => index >= 0),

@@ -103,7 +103,7 @@ export class HttpExchange {
     if (socket === undefined || this.#socket !== undefined || this.#isReleased) return
     // A socket without a handle is a mock, which transfers nothing.
     if (!internalsOf(socket)._handle) {
-      if (!socket.destroyed) this.context.call.run.unseen.add('HTTP requests that a mock of node:http answers')
+      if (!socket.destroyed) this.context.call.run.uncontrolled.add('HTTP requests that a mock of node:http answers')
       return
     }
     if (this.context.call.run.isFenced) {

@@ -58,6 +58,11 @@ describe.skipIf(redisSkipNote !== '')(`races with queue workers${redisSkipNote}`
     expect(await search(increment, calls, concurrencies)).toMatchObject(passed)
   })
 
+  it('accepts a job that runs after a later call', async () => {
+    const append = (letter: string) => async () => void (await redis.append('n', letter))
+    expect(await search(append('j'), { a: () => append('a')().then(enqueue()), b: append('b') })).toMatchObject(passed)
+  })
+
   it('does not overlap the jobs of one worker without concurrency', async () => {
     expect(await search(readAndWrite, { a: enqueue(), b: enqueue() })).toMatchObject(passed)
   })

@@ -17,7 +17,7 @@ export interface IdGenerator extends QualifiedName {
 
 /** A function, a procedure or a relation. */
 export interface SqlObject extends QualifiedName {
-  /** Its definition, or those of its rules, triggers and defaults. It is `null` if the server withholds it. */
+  /** A text with the names that its code, rules, triggers and defaults use. It is `null` if the server withholds their definitions. */
   readonly source: string | null
 }
 

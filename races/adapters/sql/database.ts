@@ -18,10 +18,10 @@ export interface SqlSessionSettings {
 }
 
 /** The role and the settings that decide which rows and columns a connection sees, by name. */
-export type SqlIdentity = Readonly<Record<string, string>>
+export type SqlViewpoint = Readonly<Record<string, string>>
 
 /** The part of a table that one identity sees. */
-export interface VisibleRows {
+export interface TableSlice {
   readonly rows: object[]
   /** Whether row security applies. */
   readonly isFiltered: boolean
@@ -75,7 +75,7 @@ export interface SqlSession {
   /** Also brings `SqlClient.isInTransaction` up to date. */
   readSettings(): Promise<SqlSessionSettings>
   /** @param settingNames see `SqlCatalog` */
-  readIdentity(settingNames: readonly string[]): Promise<SqlIdentity>
+  readIdentity(settingNames: readonly string[]): Promise<SqlViewpoint>
   /** Returns the temporary tables among the targets of a statement, and those that its code can write. Call `readSettings` first. */
   findTemporaryTables(targets: readonly TableName[], runsCode: boolean): Promise<QualifiedName[]>
   /** Runs a query of a monitor, and leaves the connection's transaction as it was, even if the query fails. */
@@ -106,7 +106,7 @@ export interface SqlMonitor {
   readCatalog(): Promise<SqlCatalog>
   /** Returns the rows of each table, up to a limit. */
   readTables(tables: readonly SqlRelation[], limit?: number): Promise<object[][]>
-  readTableAs(table: SqlRelation, identity: SqlIdentity): Promise<VisibleRows>
+  readTableAs(table: SqlRelation, identity: SqlViewpoint): Promise<TableSlice>
   /** Returns a function that reads the changes since its previous call, without transferring the other rows. At first, all rows are new. */
   followTable(table: SqlRelation): () => Promise<TableChanges>
   /** Returns the next ID of each generator, without consuming it. */

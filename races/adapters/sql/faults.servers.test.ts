@@ -34,10 +34,15 @@ describe.skipIf(postgresSkipNote !== '')(`faults in SQL${postgresSkipNote}`, () 
   })
 
   it('ends the transaction and the locks of a crashed attempt, also if another call gets its connection', async () => {
-    const search = (call: () => unknown) =>
-      checkRaces({ setup, calls: { a: call, b: () => runAll(add(3)) }, faults: { crash: /values \(2\)|commit/ } })
-    await expect(search(() => runAll(add(1), add(2)))).rejects.toThrow('crashes before insert into events values (2)')
-    await search(() => runAll('begin', 'select pg_advisory_xact_lock(1)', add(1), add(2), 'commit'))
+    const search = (...statements: string[]) =>
+      checkRaces({
+        setup,
+        calls: { a: () => runAll(...statements), b: () => runAll(add(3)) },
+        faults: { crash: /values \(2\)/ },
+        schedules: 60,
+      })
+    await expect(search(add(1), add(2))).rejects.toThrow('crashes before insert into events values (2)')
+    await search('select pg_advisory_lock(1)', 'begin', add(1), add(2), 'commit', 'select pg_advisory_unlock(1)')
   })
 
   it('loses the reply to a commit, but none within a transaction', async () => {

@@ -189,7 +189,8 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     connectPostgres,
     `${commonSchema} create role visitor login noinherit; ${grants('visitor')} ${createCounter('wallets')}
     insert into wallets values (2, 0, 'south'); create table audit (note text); grant all on wallets, audit to visitor;
-    alter table wallets enable row level security; create policy own on wallets using (${isOwn});
+    alter table wallets enable row level security; create policy own on wallets for select using (${isOwn});
+    create policy change on wallets for update using (${isOwn});
     alter table audit enable row level security; create policy append on audit for insert with check (true);
     create function forward() returns trigger language plpgsql as $$ begin update internal.pages set n = new.n + 1; return new; end $$;
     create trigger forward after insert on inbox for each row execute function forward();
@@ -221,9 +222,9 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     await expectUnseen(checkRaces({ setup: () => admin('delete from audit'), calls: { a: call, b: call } }), 'row-level security')
   })
 
-  it('sees a table that exists only in the transaction of a test', async () => {
+  it('sees a table that exists only in the transaction of a test, which has locked others', async () => {
     const query = await logIn('postgres')
-    const setup = () => query(`begin; ${createCounter('fleeting')}`)
+    const setup = () => query(`begin; truncate internal.pages, inbox, wallets; ${createCounter('fleeting')}`)
     await expectToTellFromFix({ table: 'fleeting', connections: [query, query], setup, teardown: () => query('rollback') })
   })
 

@@ -1,7 +1,7 @@
 /** The adapter's own queries to MariaDB and MySQL. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
-import type { RunningStatement, SideConnection, SqlMonitor, TableChanges, VisibleRows } from './database.ts'
+import type { RunningStatement, SideConnection, SqlMonitor, TableChanges, TableSlice } from './database.ts'
 
 type Row = Readonly<Record<string, string | number | null>>
 
@@ -95,8 +95,8 @@ export class MysqlMonitor implements SqlMonitor {
     return Promise.all(tables.map((table) => this.#query(`select * from ${quoteTable(table)}${limit ? ` limit ${limit}` : ''}`)))
   }
 
-  async readTableAs(table: SqlRelation): Promise<VisibleRows> {
-    const read = async (columns: string): Promise<VisibleRows> => {
+  async readTableAs(table: SqlRelation): Promise<TableSlice> {
+    const read = async (columns: string): Promise<TableSlice> => {
       const rows = await this.#query(`select ${columns} from ${quoteTable(table)}`)
       return { rows, isFiltered: false, lacksColumns: columns !== '*' }
     }
@@ -112,7 +112,7 @@ export class MysqlMonitor implements SqlMonitor {
     const known = new Map<number, { readonly digest: unknown; readonly rows: readonly Row[] }>()
     let checksum: string | undefined
     return async () => {
-      checksum ??= `crc32(concat(${(await this.#listReadableColumns(table)).map((column) => `ifnull(md5(${column}), '-')`)}))`
+      checksum ??= `crc32(concat_ws(' ', ${(await this.#listReadableColumns(table)).map((column) => `ifnull(crc32(${column}), '-')`)}))`
       const bucket = `${key === undefined ? checksum : `ifnull(crc32(${quoteIdentifier(key)}), 0)`} % ${bucketCount}`
       const sums = await this.#query(`select ${bucket} as id, concat(count(*), ' ', sum(${checksum})) as digest from ${name} group by 1`)
       const digests = new Map(sums.map(({ id, digest }) => [Number(id), String(digest)]))

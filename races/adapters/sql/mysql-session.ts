@@ -1,7 +1,7 @@
 /** The adapter's own queries on one of the application's MariaDB or MySQL connections. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { QualifiedName } from './catalog.ts'
-import type { SqlClient, SqlIdentity, SqlQuery, SqlSession, SqlSessionSettings } from './database.ts'
+import type { SqlClient, SqlQuery, SqlSession, SqlSessionSettings, SqlViewpoint } from './database.ts'
 import { listLockRequests, mysqlIdentity, quoteTable } from './mysql-monitor.ts'
 import { parseSql, type TableName } from './statement.ts'
 
@@ -43,7 +43,7 @@ export class MysqlSession implements SqlSession {
     }
   }
 
-  async readIdentity(): Promise<SqlIdentity> {
+  async readIdentity(): Promise<SqlViewpoint> {
     return {}
   }
 

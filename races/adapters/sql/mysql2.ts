@@ -10,7 +10,7 @@ import type { Patches } from '../../scheduler/patches.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient } from './database.ts'
-import { bindToCaller, findSqlScheduler, reportUncontrolled, type SqlScheduler } from './sql-scheduler.ts'
+import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -110,7 +110,7 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
       // Listeners are added after the command has been queued.
       isStream = command.onResult === undefined && command.listenerCount('result') > 0
       if (isStream) {
-        reportUncontrolled(call.run, 'a MySQL result stream')
+        call.run.reportUncontrolled('a MySQL result stream')
         command.emit = emitInCaller
         addCommand.call(connection, command)
         return []

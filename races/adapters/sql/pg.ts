@@ -8,7 +8,7 @@ import type { Patches } from '../../scheduler/patches.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient } from './database.ts'
 import { fillParameters, findPostgresParser } from './postgres-values.ts'
-import { bindToCaller, findSqlScheduler, reportUncontrolled, type SqlScheduler } from './sql-scheduler.ts'
+import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -84,7 +84,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
       if (typeof options.submit === 'function') {
         const send = async (): Promise<void> => void query.call(this, config, values, callback)
         if (call === undefined) return barrier?.then(send) === undefined ? query.call(this, config, values, callback) : config
-        reportUncontrolled(call.run, /^\s*copy\b/i.test(sql) ? 'a PostgreSQL COPY stream' : 'a PostgreSQL cursor or stream')
+        call.run.reportUncontrolled(/^\s*copy\b/i.test(sql) ? 'a PostgreSQL COPY stream' : 'a PostgreSQL cursor or stream')
         scheduler.submit(call, client, { sql: sql || 'fetch', text, send, describe: () => '', isStream: true }).catch(() => {})
         return config
       }

@@ -1,6 +1,6 @@
 /** The adapter's own queries to PostgreSQL. */
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlObject, type SqlRelation } from './catalog.ts'
-import type { RunningStatement, SideConnection, SqlIdentity, SqlMonitor, SqlQuery, TableChanges, VisibleRows } from './database.ts'
+import type { RunningStatement, SideConnection, SqlMonitor, SqlQuery, SqlViewpoint, TableChanges, TableSlice } from './database.ts'
 
 interface PostgresSequence extends IdGenerator {
   readonly start: number
@@ -16,26 +16,36 @@ interface LockWaits {
 const isUserSchema = "nspname !~ '^pg_' and nspname <> 'information_schema'"
 
 /** Functions in C, such as those of `pgcrypto`, are assumed not to access tables. */
-const userFunctions = `select p.oid, nspname::text as schema, proname::text as name from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
+const userFunctions = `select p.oid, nspname::text as schema, proname::text as name, prosrc, proconfig, prosecdef
+  from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
   where ${isUserSchema} and provolatile <> 'i' and lanname not in ('c', 'internal')`
 
 /** An expression that does not depend on the session's settings. */
 export const postgresIdentity = 'floor(extract(epoch from pg_postmaster_start_time()) * 1000)::int8::text'
 
-/** Matches the argument of `current_setting`, and literals that a function could pass to it. */
-const settingNamesQuery = `select distinct coalesce(m[1], m[2]) as name
-  from (select concat(pg_get_expr(polqual, polrelid), pg_get_expr(polwithcheck, polrelid)) from pg_policy
-    union all select source from (select pg_get_functiondef(p.oid) from pg_proc p join pg_namespace n on n.oid = pronamespace
-      where ${isUserSchema} and prokind = 'f' offset 0) f(source) where source ~* 'current_setting') s(source),
-  regexp_matches(source, $$current_setting[( ]+'([[:alnum:]_.]+)'|'([[:alpha:]_]+[.][[:alnum:]_.]+)'$$, 'gi') m`
+/** The code that can read a setting: the parse trees of policies and of functions in standard SQL, and the texts of other functions. */
+const settingUsesQuery = `select concat(polqual, polwithcheck) as code from pg_policy
+  union all select concat(prosrc, to_jsonb(p) ->> 'prosqlbody') from pg_proc p join pg_namespace n on n.oid = pronamespace
+  where ${isUserSchema} and (prosrc = '' or prosrc ~* 'current_setting')`
 
-/** Whether some policy admits writes under a condition that no policy for reading has. */
+const omitPositions = (tree: string): string => `regexp_replace(${tree}::text, ':[a-z_]*(location|_len|_start|_end) -?[0-9]+', '', 'g')`
+
+/** Whether some policy admits writes under a condition that no policy for reading has, unless one of those is `true`. */
 const allowsBlindWrites = `exists (select from pg_policy w where polrelid = c.oid and case when polcmd = 'r' then not polpermissive
   else polpermissive and not exists (select from pg_policy r where r.polrelid = c.oid and r.polpermissive and r.polcmd in ('r', '*')
     and (r.polroles @> w.polroles or r.polroles = '{0}')
-    and pg_get_expr(r.polqual, c.oid) in ('true', pg_get_expr(coalesce(w.polwithcheck, w.polqual), c.oid))) end)`
+    and (r.polqual::text like '{CONST %:constvalue 1 [ 1 %'
+      or ${omitPositions('r.polqual')} = ${omitPositions('coalesce(w.polwithcheck, w.polqual)')})) end)`
 
-/** Without a search path, the server qualifies every name in a definition. */
+/** Returns an expression for the names of the relations and functions that an object uses. */
+const listDependencies = (catalog: string, id: string): string =>
+  `(select string_agg(case refclassid when 'pg_class'::regclass then refobjid::regclass::text
+    when 'pg_proc'::regclass then refobjid::regproc::text end, ' ') from pg_depend where classid = '${catalog}'::regclass and objid = ${id})`
+
+/**
+ * Without a search path, the server qualifies every name. Functions such as `pg_get_ruledef` are avoided, because they lock tables, and
+ * would wait for a transaction that has truncated one.
+ */
 const catalogQuery = `select set_config('search_path', '', true);
   with functions as (${userFunctions}),
   defaults as (select adrelid, adnum, refclassid, refobjid from pg_attrdef a join pg_depend on classid = 'pg_attrdef'::regclass and objid = a.oid),
@@ -52,9 +62,10 @@ const catalogQuery = `select set_config('search_path', '', true);
     relkind in ('r', 'p') and not relispartition as "isStored", relkind = 'f' as "isForeign",
     not has_table_privilege(c.oid, 'select') or not has_schema_privilege(n.oid, 'usage') or row_security_active(c.oid) as "isRestricted",
     ${allowsBlindWrites} as "allowsBlindWrites",
-    array_to_string(array(select pg_get_ruledef(oid) from pg_rewrite where ev_class = c.oid
-      union all select pg_get_triggerdef(oid) from pg_trigger where tgrelid = c.oid and not tgisinternal
-      union all select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = c.oid
+    array_to_string(array(select 'rule ' || ${listDependencies('pg_rewrite', 'r.oid')} from pg_rewrite r where ev_class = c.oid
+      union all select tgfoid::regproc || ' ' || replace(encode(tgargs, 'escape'), chr(92) || '000', ' ') from pg_trigger
+        where tgrelid = c.oid and not tgisinternal
+      union all select refobjid::regproc::text from defaults where adrelid = c.oid and refclassid = 'pg_proc'::regclass
       union all select inhparent::regclass::text from pg_inherits where inhrelid = c.oid), ' ') as source,
     relkind <> 'r' or relhasrules or relrowsecurity or relhassubclass or exists (select from pg_inherits where inhrelid = c.oid) as "isIndirect",
     exists (select from pg_trigger where tgrelid = c.oid and not tgisinternal)
@@ -70,8 +81,9 @@ const catalogQuery = `select set_config('search_path', '', true);
     to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;
-  select schema, name, pg_get_functiondef(oid) as source from (${userFunctions}) f;
-  ${settingNamesQuery}`
+  select schema, name, concat_ws(' ', prosrc, proconfig, case when prosecdef then 'security definer' end,
+    ${listDependencies('pg_proc', 'f.oid')}) as source from (${userFunctions}) f;
+  ${settingUsesQuery}`
 
 const insufficientPrivilege = '42501'
 
@@ -98,24 +110,19 @@ export class PostgresMonitor implements SqlMonitor {
   }
 
   async readCatalog(): Promise<SqlCatalog> {
-    const [, relations, functions, settings] = (await this.#query(catalogQuery)) as [
-      unknown,
-      SqlRelation[],
-      SqlObject[],
-      { name: string }[],
-    ]
-    return new SqlCatalog(relations, functions, { settingNames: settings.map(({ name }) => name) })
+    const [, relations, functions, uses] = (await this.#query(catalogQuery)) as [unknown, SqlRelation[], SqlObject[], { code: string }[]]
+    return new SqlCatalog(relations, functions, { settingNames: [...new Set(uses.flatMap(({ code }) => listSettingNames(code)))] })
   }
 
   readTables(tables: readonly SqlRelation[], limit?: number): Promise<object[][]> {
     return this.#query(tables.map((table) => `select * from ${quoteRelation(table)} limit ${limit ?? 'all'}`).join(';'))
   }
 
-  async readTableAs(table: SqlRelation, identity: SqlIdentity): Promise<VisibleRows> {
+  async readTableAs(table: SqlRelation, identity: SqlViewpoint): Promise<TableSlice> {
     // The statements of one text share a transaction, with which these settings end.
     const assume = `select set_config(key, value, true) from json_each_text(${quoteText(JSON.stringify(identity))})
       where current_setting(key, true) is distinct from value`
-    const read = async (columns: string): Promise<VisibleRows> => {
+    const read = async (columns: string): Promise<TableSlice> => {
       const text = `${assume}; select row_security_active(${toRegclass(table)}) as active; select ${columns} from ${quoteRelation(table)}`
       const [, [{ active }], rows] = (await this.#query(text)) as [unknown, [{ active: boolean }], object[]]
       return { rows, isFiltered: active, lacksColumns: columns !== '*' }
@@ -208,6 +215,14 @@ export class PostgresMonitor implements SqlMonitor {
   async #queryIds(text: string): Promise<number[]> {
     return ((await this.#query(text)) as { id: unknown }[][]).flat().map(({ id }) => Number(id))
   }
+}
+
+/** Returns the literals that can name a custom setting. A parse tree lists the bytes of each, after four for its length. */
+function listSettingNames(code: string): string[] {
+  const constants = [...code.matchAll(/:constvalue \d+ \[ ([-\d ]+) \]/g)].map(([, bytes = '']) =>
+    Buffer.from(bytes.split(' ').slice(4).map(Number)).toString(),
+  )
+  return [...constants, ...code.split("'")].filter((text) => /^([a-z_]\w*(\.\w+)+|application_name)$/i.test(text))
 }
 
 function quoteName(name: string): string {

@@ -1,6 +1,6 @@
 /** The adapter's own queries on one of the application's PostgreSQL connections. */
 import type { QualifiedName } from './catalog.ts'
-import type { SqlClient, SqlIdentity, SqlQuery, SqlSession, SqlSessionSettings } from './database.ts'
+import type { SqlClient, SqlQuery, SqlSession, SqlSessionSettings, SqlViewpoint } from './database.ts'
 import { postgresIdentity, quoteText } from './postgres-monitor.ts'
 import type { TableName } from './statement.ts'
 
@@ -32,11 +32,11 @@ export class PostgresSession implements SqlSession {
     return settings
   }
 
-  async readIdentity(settingNames: readonly string[]): Promise<SqlIdentity> {
-    const [text = ''] = await this.#readValues(`select json_strip_nulls(json_object_agg(name,
-      case name when 'role' then current_user::text else current_setting(name, true) end))::text as value
+  async readIdentity(settingNames: readonly string[]): Promise<SqlViewpoint> {
+    const rows = await this.queryAside(`select json_strip_nulls(json_object_agg(name,
+      case name when 'role' then current_user::text else current_setting(name, true) end)) as identity
       from unnest(array[${['search_path', ...settingNames, 'role'].map(quoteText)}]) name`)
-    return JSON.parse(text) as SqlIdentity
+    return (rows as [[{ identity: SqlViewpoint }]])[0][0].identity
   }
 
   async findTemporaryTables(targets: readonly TableName[], runsCode: boolean): Promise<QualifiedName[]> {

@@ -4,8 +4,9 @@
  */
 import { thrownText } from '../../../core/errors.ts'
 import type { RunCall } from '../../scheduler/run.ts'
-import type { SideConnection, SqlClient, SqlSessionSettings } from './database.ts'
-import type { SqlDialectName } from './statement.ts'
+import type { ConnectionState } from './connection-state.ts'
+import type { SideConnection, SqlClient } from './database.ts'
+import type { ParsedSql, SqlDialectName } from './statement.ts'
 
 interface ReplicaState {
   readonly snapshot: string
@@ -13,12 +14,17 @@ interface ReplicaState {
   readonly nextCommit: string
 }
 
+interface ReplicaLag {
+  /** The state at which the replica rests. */
+  readonly state: ReplicaState
+  /** The queries that have seen it, without their parameters. */
+  readonly queries: Set<string>
+}
+
 /** Each state needs a connection, since a snapshot ends with the transaction that exported it. */
 const maxStates = 20
-/** The number of different queries that one lag can last. */
-const maxLaggingReads = 4
 
-export class Replica {
+export class LaggingReplica {
   readonly #dialect: SqlDialectName
   /** The connections that can hold snapshots, and those that hold none now. */
   readonly #keepers: SideConnection[] = []
@@ -27,8 +33,7 @@ export class Replica {
   #states: ReplicaState[] = []
   /** Why some state is missing. */
   #obstacle: string | undefined
-  /** The state at which the replica rests, and the queries that have seen it. */
-  #lag: { readonly state: ReplicaState; readonly queries: Set<string> } | undefined
+  #lag: ReplicaLag | undefined
 
   constructor(dialect: SqlDialectName) {
     this.#dialect = dialect
@@ -49,36 +54,26 @@ export class Replica {
     }
   }
 
-  /**
-   * Decides whether a query on a read-only connection lags. If so, it returns the statements that give a new transaction the earlier state.
-   * @param sql the query without its parameters. A call that repeats it is waiting for the replica, which then catches up.
-   */
-  chooseLag(call: RunCall, { isReadOnly, isStandby }: SqlSessionSettings, sql: string, text: string): string | undefined {
+  /** Decides whether a statement is a query that lags. If so, it gives the connection's transaction, or a new one, the earlier state. */
+  async prepareQuery(call: RunCall, connection: ConnectionState, sql: ParsedSql, text: string): Promise<boolean> {
+    const { client, session, settings, ownsTransaction, hasQueried } = connection
     const { run } = call
     const scope = run.settings.faults?.replicaLag
-    if (!scope || !(isReadOnly || isStandby) || (scope !== true && text.search(scope) < 0)) return undefined
-    const obstacle = this.#dialect === 'mysql' ? 'MySQL cannot share a snapshot' : isStandby ? 'it is a real standby' : this.#obstacle
+    if (!scope || !(settings?.isReadOnly || settings?.isStandby) || (scope !== true && text.search(scope) < 0)) return false
+    if (sql.isSessionOnly || !sql.verbs.every((verb) => /^(select|with|table)$/.test(verb)) || !ownsTransaction || hasQueried) return false
+    const obstacle =
+      this.#dialect === 'mysql' ? 'MySQL cannot share a snapshot' : settings.isStandby ? 'it is a real standby' : this.#obstacle
     if (obstacle !== undefined) run.uncontrolled.add(`the lag of a replica (${obstacle})`)
-    const lag = this.#lag
-    if (lag === undefined && this.#states.length > 0 && run.injectFault(call, 'replicaLag', text)) {
-      let index = this.#states.length - 1
-      while (index > 0 && run.decide({ kind: 'fault' })) index--
-      this.#lag = { state: this.#states[index] as ReplicaState, queries: new Set() }
-    } else if (
-      lag === undefined ||
-      run.fault?.call !== call ||
-      lag.queries.has(sql) ||
-      lag.queries.size === maxLaggingReads ||
-      !run.decide({ kind: 'fault' })
-    ) {
-      this.#states = []
-      this.#lag = undefined
-    }
-    if (this.#lag === undefined) return undefined
+    const query = sql.tokens.join(' ')
+    this.#lag = this.#lag === undefined ? this.#beginLag(call, text) : this.#isStillBehind(call, this.#lag, query) ? this.#lag : undefined
+    this.#states = []
+    if (this.#lag === undefined) return false
     const { state, queries } = this.#lag
-    queries.add(sql)
+    queries.add(query)
     run.record(call, `reads that from a replica that is still at the state before ${state.nextCommit}`)
-    return `set transaction isolation level repeatable read; set transaction snapshot '${state.snapshot}'`
+    if (!client.isInTransaction()) await session.control('begin')
+    await client.query(`set transaction isolation level repeatable read; set transaction snapshot '${state.snapshot}'`)
+    return true
   }
 
   async endRun(): Promise<void> {
@@ -93,6 +88,18 @@ export class Replica {
   async close(): Promise<void> {
     this.#idle = []
     await Promise.allSettled(this.#keepers.splice(0).map((keeper) => keeper.close()))
+  }
+
+  #beginLag(call: RunCall, text: string): ReplicaLag | undefined {
+    if (this.#states.length === 0 || !call.run.injectFault(call, 'replicaLag', text)) return undefined
+    let index = this.#states.length - 1
+    while (index > 0 && call.run.decide({ kind: 'fault' })) index--
+    return { state: this.#states[index] as ReplicaState, queries: new Set() }
+  }
+
+  /** A call that repeats a query is waiting for the replica, which then catches up. */
+  #isStillBehind(call: RunCall, { queries }: ReplicaLag, query: string): boolean {
+    return call.run.fault?.call === call && !queries.has(query) && call.run.decide({ kind: 'fault' })
   }
 
   async #openKeeper(client: SqlClient): Promise<SideConnection> {

@@ -6,18 +6,19 @@ import { clip } from '../../../core/text/text.ts'
 import { cleanupTimeoutMs, type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
 import { currentCall, rawContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { createEndedError, maxLateRequests } from '../../scheduler/fence.ts'
-import type { Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import { elapsedMs, nextTurn } from '../../scheduler/real-time.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { AdapterSession, IdTracking } from '../adapter.ts'
 import { type CommitPlan, isCompound, planCommit, removeCommit } from './commit-plan.ts'
-import { ConnectionView, type ResolvedAccess } from './connection-view.ts'
-import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSession, type SqlSessionSettings } from './database.ts'
+import { type ConnectionState, createConnectionState } from './connection-state.ts'
+import type { ResolvedAccess } from './connection-view.ts'
+import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSessionSettings } from './database.ts'
 import { createSession, openMonitor } from './dialects.ts'
 import { GeneratedIds } from './generated-ids.ts'
-import { Replica } from './replica.ts'
+import { LaggingReplica } from './replica.ts'
 import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
+import { type FootprintContext, StatementFootprint } from './statement-footprint.ts'
 import { StoredTables } from './stored-tables.ts'
 
 export interface ScheduledSql<T> {
@@ -33,34 +34,6 @@ export interface ScheduledSql<T> {
   readonly isStream?: boolean
 }
 
-interface ConnectionState {
-  readonly client: SqlClient
-  readonly session: SqlSession
-  readonly database: SqlDatabase
-  readonly view: ConnectionView
-  readonly replica: Replica
-  /** `undefined` if the settings must be read before the next statement. */
-  settings: SqlSessionSettings | undefined
-  /** Whether the search path can have changed since it was read. One that was read in a transaction can revert at any time. */
-  isPathStale: boolean
-  /** The end of the latest request that is not a step. */
-  tail: Promise<unknown>
-  /** The number of scheduled requests whose replies the application has not received. */
-  outstanding: number
-  /** The resources that the open transaction has written or locked. */
-  readonly held: Set<string>
-  /** Whether a call began the open transaction. One that `setup` began is not ours to end. */
-  ownsTransaction: boolean
-  /** Whether the open transaction is past the point at which it can import a snapshot. */
-  hasQueried: boolean
-  /** The call that has begun the open transaction or taken the first session lock. */
-  owner: RunCall | undefined
-  hasSessionLocks: boolean
-  /** Whether a statement of this run can have taken a session lock out of sight, for example in a function. */
-  mayHaveSessionLocks: boolean
-  hasUncommittedSchema: boolean
-}
-
 const notifications = 'PostgreSQL notifications (LISTEN)'
 const schedulers = new WeakMap<SearchCancellation, Map<SqlDialectName, SqlScheduler>>()
 
@@ -70,12 +43,6 @@ export function findSqlScheduler(dialect: SqlDialectName, cancellation: SearchCa
   return getOrMake(byDialect, dialect, () => new SqlScheduler(dialect, cancellation))
 }
 
-/** Records I/O that the run neither orders nor sees the end of. */
-export function reportUncontrolled(run: Run, what: string): void {
-  run.uncontrolled.add(what)
-  run.mayAwaitUnknownIo = true
-}
-
 export class SqlScheduler implements AdapterSession {
   readonly cancellation: SearchCancellation
   readonly #dialect: SqlDialectName
@@ -83,7 +50,7 @@ export class SqlScheduler implements AdapterSession {
   readonly #ids: GeneratedIds = new GeneratedIds()
   readonly #databases: Map<string, SqlDatabase> = new Map()
   readonly #connections: Map<SqlClient, ConnectionState> = new Map()
-  readonly #replicas: Map<SqlDatabase, Replica> = new Map()
+  readonly #replicas: Map<SqlDatabase, LaggingReplica> = new Map()
   readonly #lockMonitors: Map<SqlDatabase, LockMonitor> = new Map()
   readonly #running: Map<ServerOperation, RunningStatement & { connection: ConnectionState; done: Promise<unknown> }> = new Map()
   /** Functions that fail the requests whose replies the application has not received. */
@@ -176,7 +143,7 @@ export class SqlScheduler implements AdapterSession {
     }
     if (sql?.verbs.includes('listen')) this.#listeners.add(client)
     if (sql?.verbs.some((verb) => /^(listen|notify)$/.test(verb)) || sql?.tokens.includes('pg_notify'))
-      reportUncontrolled(run, notifications)
+      run.reportUncontrolled(notifications)
     this.#noteIsolation(request.sql ?? '', /isolation/i)
     this.#readsDiagnostics ||= this.#dialect === 'mysql' && /row_count|warning/i.test(request.sql ?? '')
 
@@ -200,7 +167,7 @@ export class SqlScheduler implements AdapterSession {
   async beginRun(run: Run, ids: IdTracking | undefined): Promise<void> {
     this.#run = run
     this.#lateRequests = []
-    if ([...this.#listeners].some((client) => !client.isClosed())) reportUncontrolled(run, notifications)
+    if ([...this.#listeners].some((client) => !client.isClosed())) run.reportUncontrolled(notifications)
     this.#tables.beginRun()
     this.#ids.beginRun(ids)
   }
@@ -246,31 +213,11 @@ export class SqlScheduler implements AdapterSession {
   }
 
   #findConnection(client: SqlClient): ConnectionState {
-    return getOrMake(this.#connections, client, () => this.#createConnection(client))
-  }
-
-  #createConnection(client: SqlClient): ConnectionState {
-    const { databaseKey: key } = client
-    const database = getOrMake(this.#databases, key, () => new SqlDatabase(key, () => openMonitor(this.#dialect, client)))
-    const session = createSession(this.#dialect, client)
-    return {
-      client,
-      session,
-      database,
-      view: new ConnectionView(this.#dialect, database, client, session),
-      replica: getOrMake(this.#replicas, database, () => new Replica(this.#dialect)),
-      settings: undefined,
-      isPathStale: false,
-      tail: Promise.resolve(),
-      outstanding: 0,
-      held: new Set<string>(),
-      ownsTransaction: false,
-      hasQueried: false,
-      owner: undefined,
-      hasSessionLocks: false,
-      mayHaveSessionLocks: false,
-      hasUncommittedSchema: false,
-    }
+    return getOrMake(this.#connections, client, () => {
+      const { databaseKey: key } = client
+      const database = getOrMake(this.#databases, key, () => new SqlDatabase(key, () => openMonitor(this.#dialect, client)))
+      return createConnectionState(this.#dialect, client, database)
+    })
   }
 
   /** Reads what footprints depend on. If the application's connection is broken, its own statement reports that. */
@@ -331,38 +278,14 @@ export class SqlScheduler implements AdapterSession {
   }
 
   #schedule<T>(call: RunCall, connection: ConnectionState, request: ScheduledSql<T>, sql: ParsedSql | null): Promise<T> {
-    const { client, session, database, view, replica, held } = connection
-    const all = `${this.#dialect}/`
-    let cached: { readonly catalog: unknown; readonly own: Footprint } | undefined
-    const findOwnFootprint = (): Footprint => {
-      if (cached !== undefined && cached.catalog === database.catalog) return cached.own
-      const names = (sql && database.catalog?.listConflicts(sql))?.map((name) => `${all}${name}/`)
-      const own = names !== undefined && !sql?.locksRows ? { reads: names, writes: [] } : { reads: [], writes: names ?? [all] }
-      cached = { catalog: database.catalog, own }
-      return own
-    }
-    const mayCommit = (): boolean =>
-      (held.size > 0 || findOwnFootprint().writes.length > 0) &&
-      (!client.isInTransaction() || sql?.verbs.some((verb) => /^(commit|end)$/.test(verb)) === true)
-    // The order of commits and of a replica's reads decides which states it can have.
-    const log = call.run.settings.faults?.replicaLag ? [`${all}<log>/`] : []
-    // Any statement can fail and so end its transaction, which releases locks and lets blocked statements continue within this step.
-    const footprint = (isCommit = mayCommit()): Footprint => {
-      // In MySQL, `BEGIN` commits an open transaction.
-      const isFresh = !client.isInTransaction() || (this.#dialect === 'postgres' && connection.ownsTransaction && !connection.hasQueried)
-      if (sql?.isPrelude && isFresh && !connection.hasSessionLocks) return { reads: [], writes: [] }
-      if (this.#isSerializable || this.#running.size > 0) return { reads: [], writes: [all] }
-      const { reads, writes } = findOwnFootprint()
-      // At REPEATABLE READ, which is InnoDB's default, a transaction's first read fixes its view of all tables.
-      const takesSnapshot =
-        this.#dialect === 'mysql'
-          ? sql?.tokens.includes('snapshot') || (reads.length > 0 && client.isInTransaction())
-          : this.#isRepeatable && sql?.isControl === false && (client.isInTransaction() || sql.verbs.length > 1)
-      return {
-        reads: takesSnapshot ? [all] : reads,
-        writes: [...writes, ...held, ...(isCommit || connection.settings?.isReadOnly ? log : [])],
-      }
-    }
+    const { client, session, database, view, held } = connection
+    const replica = getOrMake(this.#replicas, database, () => new LaggingReplica(this.#dialect))
+    const footprint = new StatementFootprint(connection, sql)
+    const getContext = (): FootprintContext => ({
+      isStrict: this.#isSerializable || this.#running.size > 0,
+      isRepeatable: this.#isRepeatable,
+      canReplicaLag: Boolean(call.run.settings.faults?.replicaLag),
+    })
     let isDescribed = false
     const formatText = (): string =>
       request
@@ -377,22 +300,23 @@ export class SqlScheduler implements AdapterSession {
       // A pool can hand on a connection before the crashed attempt has unwound. In reality, this would be a new one.
       if (connection.owner?.hasCrashed && connection.owner !== call) await this.#release(connection)
       const wasInTransaction = client.isInTransaction()
-      const commits = mayCommit()
+      const commits = footprint.mayCommit()
       connection.ownsTransaction ||= !wasInTransaction
       if (connection.ownsTransaction || sql?.takesSessionLock) connection.owner ??= call
-      const isLagging = await this.#applyLag(call, connection, request, sql, entry.text)
+      const isLagging = sql !== null && !request.isStream && (await this.#guard(replica.prepareQuery(call, connection, sql, entry.text)))
       const access = await this.#prepareTables(call.run, connection, sql, request.text)
       const plan = sql && access ? this.#planCommit(call.run, connection, request, sql, access) : 'send'
-      for (const name of findOwnFootprint().writes) held.add(name)
+      for (const name of footprint.own.writes) held.add(name)
       connection.hasQueried ||= !sql?.isPrelude && !(sql?.isSessionOnly && !sql.tokens.includes('select'))
       connection.hasSessionLocks ||= sql?.takesSessionLock ?? false
-      connection.mayHaveSessionLocks ||= findOwnFootprint().writes.includes(all)
+      connection.mayHaveSessionLocks ||= footprint.isUnbounded
       connection.hasUncommittedSchema ||= sql?.changesSchema ?? false
       if (sql?.takesSessionLock && connection.settings !== undefined) await session.noteLocks(request.text()).catch(() => {})
       const sendRequest = async (): Promise<T> => {
         if (plan === 'wrap') await session.control('begin')
         const head = plan === 'split' ? removeCommit(request.sql ?? '') : undefined
         const result = await ((head && request.sendUncommitted?.(head)) || request.send())
+        if (access === undefined && sql?.changesRows) call.run.unseen.add('a write on a connection whose settings could not be read')
         if (sql && access && !request.isStream) await this.#tables.acknowledge(view, sql, access)
         return result
       }
@@ -408,7 +332,7 @@ export class SqlScheduler implements AdapterSession {
         if (isLagging && !wasInTransaction) await session.control('commit')
         if (plan === 'send') return result
         // Other statements can run between a statement's snapshot and its commit. An explicit transaction holds that window open.
-        const resumed = control.pause('commits that statement', () => footprint(true))
+        const resumed = control.pause('commits that statement', () => footprint.compute(getContext(), true))
         control.operation.entry.result = request.describe(result)
         isDescribed = true
         await resumed
@@ -431,7 +355,7 @@ export class SqlScheduler implements AdapterSession {
       isRelease: sql?.onlyReleases ?? true,
       // A connection that breaks loses its transaction and its locks.
       canLoseReply: () => !client.isInTransaction() && !connection.hasSessionLocks,
-      footprint: () => footprint(),
+      footprint: () => footprint.compute(getContext()),
       send,
     })
     return new Promise((resolve, reject) => {
@@ -468,24 +392,6 @@ export class SqlScheduler implements AdapterSession {
         `the statements within ${sql.verbs.length > 1 ? 'a batch' : 'a procedure'} (${clip(request.sql?.replace(/\s+/g, ' ').trim() ?? '', 60)})`,
       )
     return 'send'
-  }
-
-  /** Returns whether a query sees an earlier state. It is then in a transaction, which this begins if necessary. */
-  async #applyLag<T>(
-    call: RunCall,
-    connection: ConnectionState,
-    request: ScheduledSql<T>,
-    sql: ParsedSql | null,
-    text: string,
-  ): Promise<boolean> {
-    const { client, session, replica, settings } = connection
-    const isQuery = sql?.verbs.every((verb) => /^(select|with|table)$/.test(verb)) && !sql.isSessionOnly && !request.isStream
-    if (!isQuery || settings === undefined || !connection.ownsTransaction || connection.hasQueried) return false
-    const importSnapshot = replica.chooseLag(call, settings, request.sql ?? '', text)
-    if (importSnapshot === undefined) return false
-    if (!client.isInTransaction()) await session.control('begin')
-    await this.#guard(client.query(importSnapshot))
-    return true
   }
 
   /** Calls `body`, and lets the lock monitor and `endRun` see the statement meanwhile. */

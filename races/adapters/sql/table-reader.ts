@@ -2,7 +2,7 @@
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { SqlRelation } from './catalog.ts'
 import { ConnectionView, type ResolvedAccess } from './connection-view.ts'
-import type { SqlDatabase, SqlIdentity, VisibleRows } from './database.ts'
+import type { SqlDatabase, SqlViewpoint, TableSlice } from './database.ts'
 import { serializeRow } from './large-table.ts'
 import type { ParsedSql } from './statement.ts'
 
@@ -99,11 +99,11 @@ export class TableReader {
   /** Returns the rows that any identity of the run sees. */
   async #readRestricted(table: StoredTable, view: SqlDatabase): Promise<TableContents> {
     const { relation } = table
-    const parts: VisibleRows[] = []
+    const parts: TableSlice[] = []
     let failure: unknown
     for (const [text, own] of this.#identities.get(view.key) ?? [['{}', view]]) {
-      const readFrom = (source: SqlDatabase): Promise<VisibleRows> =>
-        source.use((monitor) => monitor.readTableAs(relation, JSON.parse(text) as SqlIdentity))
+      const readFrom = (source: SqlDatabase): Promise<TableSlice> =>
+        source.use((monitor) => monitor.readTableAs(relation, JSON.parse(text) as SqlViewpoint))
       // The monitor cannot assume the role of a connection that has logged in as another user.
       await readFrom(view)
         .catch((error: unknown) => (own instanceof ConnectionView && own.isAvailable() ? readFrom(own) : Promise.reject(error)))

@@ -3,7 +3,6 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
-import { reportUncontrolled } from '../sql/sql-scheduler.ts'
 import { capabilities, MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'
 import {
   commands,
@@ -22,7 +21,7 @@ import {
   statusFlags,
 } from './mysql-packets.ts'
 import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
-import { SqlConnection, SqlProtocolState } from './sql-connection.ts'
+import { SqlProtocolState, WireSqlConnection } from './sql-connection.ts'
 
 export function adaptMysql({ cancellation }: AdapterEnvironment): WireProtocol {
   const shared = new SqlProtocolState('mysql', cancellation)
@@ -73,7 +72,7 @@ const preparedStatements = new WeakMap<object, Map<number, PreparedStatement>>()
 const latestId = 0xffffffff
 const unknownErrno = 1105
 
-class MysqlConnection extends SqlConnection<MysqlChannel> {
+class MysqlConnection extends WireSqlConnection<MysqlChannel> {
   readonly #statements: Map<number, PreparedStatement> = getOrMake(preparedStatements, this.wire.socket, () => new Map())
   /** Present during authentication. */
   #releaseHandshake: (() => void) | undefined
@@ -154,7 +153,7 @@ class MysqlConnection extends SqlConnection<MysqlChannel> {
       if (statement !== undefined && columns.length > 0) statement.columns = columns
       this.#isSendingFile = channel.isMidExchange = end[0] === headers.localFile
       if (request.call !== undefined && (this.#isSendingFile || channel.status & statusFlags.cursor))
-        reportUncontrolled(request.call.run, 'a MySQL cursor or file transfer')
+        request.call.run.reportUncontrolled('a MySQL cursor or file transfer')
       return reply
     }
     const describe = (reply: MysqlReply): string => describeResult(reply, isExecution ? (statement?.columns ?? []) : undefined)

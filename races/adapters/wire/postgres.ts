@@ -3,7 +3,6 @@ import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { fillParameters } from '../sql/postgres-values.ts'
-import { reportUncontrolled } from '../sql/sql-scheduler.ts'
 import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
 import {
   decodeParameters,
@@ -18,7 +17,7 @@ import {
   splitMessages,
 } from './postgres-messages.ts'
 import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
-import { SqlConnection, SqlProtocolState } from './sql-connection.ts'
+import { SqlProtocolState, WireSqlConnection } from './sql-connection.ts'
 
 export function adaptPostgres({ cancellation }: AdapterEnvironment): WireProtocol {
   const shared = new SqlProtocolState('postgres', cancellation)
@@ -54,7 +53,7 @@ const acknowledgements = '123tTn'
 const connectionFailure = '08006'
 const noBytes = Buffer.alloc(0)
 
-class PostgresConnection extends SqlConnection<PostgresChannel> {
+class PostgresConnection extends WireSqlConnection<PostgresChannel> {
   /** By name, the texts of the prepared statements. */
   readonly #statements: Map<string, string> = new Map()
   #unnamedParse: PostgresMessage | undefined
@@ -151,7 +150,7 @@ class PostgresConnection extends SqlConnection<PostgresChannel> {
       if (parse !== undefined) return this.#execute(first, [{ sql: readStrings(parse.bytes, 2)[0][1] ?? '' }], answerEarly)
       if (statements.length > 0) return this.#execute(first, statements)
     }
-    if (first.call !== undefined && /[QBF]/.test(types)) reportUncontrolled(first.call.run, 'a PostgreSQL statement')
+    if (first.call !== undefined && /[QBF]/.test(types)) first.call.run.reportUncontrolled('a PostgreSQL statement')
     await this.hold(this.#send(first))
     return this.#encodeReply(first)
   }
@@ -232,7 +231,7 @@ class PostgresConnection extends SqlConnection<PostgresChannel> {
     if (last !== undefined) this.#isAborted = last === 'E'
     this.#isCopying = last === 'G' || last === 'W'
     const stream = this.#isCopying ? 'COPY stream' : reply.some(({ type }) => type === 's') ? 'cursor or stream' : undefined
-    if (stream !== undefined && request.call !== undefined) reportUncontrolled(request.call.run, `a PostgreSQL ${stream}`)
+    if (stream !== undefined && request.call !== undefined) request.call.run.reportUncontrolled(`a PostgreSQL ${stream}`)
     const ours = hidden.map((types) => reply.find(({ type }) => types.includes(type)))
     this.#replies.set(
       request,

@@ -7,14 +7,13 @@ import type { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession, RaceAdapter } from '../adapter.ts'
+import { awaitClientTimers, databaseClients } from './client-timers.ts'
 import { Openings } from './openings.ts'
 import type { WireAdapter, WireAddress, WireProtocol } from './protocol.ts'
 import { type TapHost, TappedSocket } from './tapped-socket.ts'
 
 /** The clients that have adapters of their own. */
 const patchedClients = /node_modules[\\/](pg|mysql2|ioredis)[\\/]/
-/** Clients whose pools also connect outside any call. Others work too, but runs wait only for the connections that calls open. */
-const databaseClients = /node_modules[\\/](postgres|mariadb|mysql|mongodb|@redis)[\\/]/
 
 /** By socket, where it was told to connect. A Unix socket does not reveal that later. */
 const targets = new WeakMap<Socket, WireAddress>()
@@ -45,6 +44,7 @@ class SocketLayer implements AdapterSession, TapHost {
     this.#patches = patches
     this.#protocols = protocols
     const layer = this
+    awaitClientTimers(patches)
     patches.onRestore(() => {
       this.#openings.close()
       for (const tap of this.#taps.values()) tap.release()

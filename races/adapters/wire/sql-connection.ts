@@ -33,7 +33,7 @@ const sequelTimeoutMs = 5000
 const lookupPattern =
   /^\s*(?:select\s[^;]*\bfrom\s+(?:pg_catalog\.)?pg_type\b[^;]*|show transaction_read_only;\s*select pg_catalog\.pg_is_in_recovery\(\)|select(?:\s+@@[\w.]+(?:\s+\w+){0,2},?)+);?\s*$/i
 
-export abstract class SqlConnection<Channel extends SqlChannel = SqlChannel> implements SqlClient, WireHandler {
+export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel> implements SqlClient, WireHandler {
   readonly answersAfterRun = true
   readonly wire: Wire
   readonly channel: Channel

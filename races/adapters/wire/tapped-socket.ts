@@ -9,9 +9,9 @@ import { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import { nextTurn, startTimer } from '../../scheduler/real-time.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
-import { ByteQueue } from './byte-queue.ts'
 import type { Measure, Wire, WireAddress, WireHandler, WireRequest } from './protocol.ts'
 import { divertReads } from './socket-reads.ts'
+import { WireBuffer } from './wire-buffer.ts'
 
 /** What a connection needs from the socket layer. */
 export interface TapHost {
@@ -59,8 +59,8 @@ export class TappedSocket implements Wire {
   readonly #host: TapHost
   readonly #patches: Patches = new Patches()
   readonly #giveToClient: (chunk: Buffer | null) => void
-  readonly #written: ByteQueue = new ByteQueue()
-  readonly #received: ByteQueue = new ByteQueue()
+  readonly #written: WireBuffer = new WireBuffer()
+  readonly #received: WireBuffer = new WireBuffer()
   readonly #requests: OpenRequest[] = []
   readonly #dueReplies: DueReply[] = []
   /** The ends of the stream, in either direction, that wait for the open requests. */
@@ -235,7 +235,7 @@ export class TappedSocket implements Wire {
             request.start = undefined
             request.isSent = true
             const reply = this.exchange(bytes, measure)
-            const release = mayBlock ? undefined : this.hold()
+            const release = mayBlock ? (): void => {} : this.hold()
             reply.then(release, release)
             resolve(reply)
           }

@@ -1,5 +1,5 @@
 /** Collects the chunks of a stream in amortized linear time. */
-export class ByteQueue {
+export class WireBuffer {
   #buffer: Buffer = Buffer.alloc(0)
   #start = 0
   #end = 0
