@@ -6,7 +6,7 @@
 import type { AccessPath } from './access-path.ts'
 import type { RecordedEffect, Tracker } from './tracking.ts'
 
-export class Footprint {
+export class CallFootprint {
   /** The slots that the read set would need to contain whole. */
   readonly uncovered: Set<number> = new Set()
   /** Cleared while the checker, and not the model, uses the objects. */

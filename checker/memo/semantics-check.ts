@@ -14,7 +14,7 @@ import { modelLocation } from '../language/source-location.ts'
 import type { FlatSlot } from '../language/state.ts'
 import { View } from '../language/view.ts'
 import type { Place } from './aliases.ts'
-import { Footprint } from './footprint.ts'
+import { CallFootprint } from './footprint.ts'
 import { type Order, OrderSchedule } from './permutations.ts'
 import { type Cause, SemanticsFindings } from './semantics-findings.ts'
 import { baseline, type Interpretation, type Part, ShadowAccess, type Use } from './shadow-access.ts'
@@ -154,7 +154,7 @@ export class SemanticsCheck {
     enumerated: Map<number, number> | null = null,
   ): boolean {
     const shadow = this.#shadow
-    const footprint = access === this.#tracker && interpretation.trace === undefined ? new Footprint(this.#tracker) : null
+    const footprint = access === this.#tracker && interpretation.trace === undefined ? new CallFootprint(this.#tracker) : null
     shadow.interpretation = interpretation
     shadow.enumerated = enumerated
     shadow.footprint = footprint

@@ -21,7 +21,7 @@ import { isReference } from '../values/classes.ts'
 import { noTerm, setMember } from '../values/terms.ts'
 import type { AccessPath } from './access-path.ts'
 import type { AliasClass, Place } from './aliases.ts'
-import type { Footprint } from './footprint.ts'
+import type { CallFootprint } from './footprint.ts'
 import { type Order, permute, reverseRank } from './permutations.ts'
 import { createDirectAccess } from './plain-access.ts'
 import type { SemanticsFindings } from './semantics-findings.ts'
@@ -105,7 +105,7 @@ export class ShadowAccess implements DirectAccess {
   /** Whether such an argument is a constant, which the model can also reach without receiving it. */
   hasSortedConstants = false
   /** If set, receives the reads and writes of the run. */
-  footprint: Footprint | null = null
+  footprint: CallFootprint | null = null
   /** Whether the last run was an effect that ran to its end. */
   isFinished = false
   /** The objects in an argument that `over` computed. They are reused across calls, but may be new in each call of `over`. */
@@ -530,7 +530,7 @@ export class ShadowAccess implements DirectAccess {
       for (let i = 0; i < names.length; i++) setMember(object as Record<string, unknown>, names[i] as string, members[i])
     if (this.interpretation.trace && isPlainContainer(object)) object = this.#watch(object, place, sorted.names ?? [])
     else if (names !== null && fixed === null && this.interpretation === baseline) object = this.#watchKeys(object, list, names.length)
-    if (path !== null) object = (this.footprint as Footprint).watch(object, path)
+    if (path !== null) object = (this.footprint as CallFootprint).watch(object, path)
     open.parts.push({ object, place, key, names, members })
     return object
   }

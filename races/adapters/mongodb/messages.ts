@@ -10,10 +10,11 @@ const flags = { checksumPresent: 1, moreToCome: 2 }
 const offsets = { requestId: 4, responseTo: 8, opCode: 12, flags: 16, sections: 20 }
 const maxMessageLength = 48_000_000
 
+const require = createRequire(import.meta.url)
 let bson: typeof import('bson') | undefined
 
 export function loadBson(): typeof import('bson') {
-  bson ??= createRequire(import.meta.url)('bson') as typeof import('bson')
+  bson ??= require('bson') as typeof import('bson')
   return bson
 }
 

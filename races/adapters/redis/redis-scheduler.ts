@@ -12,7 +12,7 @@ import { type RawRedisConnection, RedisDatabase } from './database.ts'
 import { JobQueues } from './job-queues.ts'
 import { RunKeyspace } from './keyspace.ts'
 
-export interface RedisAddress {
+export interface RedisDatabaseAddress {
   readonly host?: string | undefined
   readonly port?: number | undefined
   /** The path of a Unix socket, or any other name that identifies the server. */
@@ -49,7 +49,7 @@ export class RedisScheduler implements AdapterSession {
   }
 
   /** @param connect opens the adapter's own connection to the database */
-  findDatabase({ host = '', port = 0, path }: RedisAddress, index: number, connect: () => RawRedisConnection): RedisDatabase {
+  findDatabase({ host = '', port = 0, path }: RedisDatabaseAddress, index: number, connect: () => RawRedisConnection): RedisDatabase {
     const address = path || `${/^(localhost|::1)$/.test(host) ? '127.0.0.1' : host}:${port}`
     if (this.#servers.size === 0) this.#environment.cancellation.delayTermination(() => void this.restore().catch(() => {}))
     const databases = getOrMake(this.#servers, address, () => new Map<number, RedisDatabase>())
