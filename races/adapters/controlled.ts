@@ -21,8 +21,8 @@ export function controlled<This, Args extends unknown[], Result>(
   name: string = operation.name || 'operation',
   options: { readonly effect?: boolean; readonly idempotencyKey?: (...args: NoInfer<Args>) => string | number | undefined } = {},
 ): (this: This, ...args: Args) => Promise<Awaited<Result>> {
-  if (typeof operation !== 'function') throw new TypeError('controlled: expected a function; wrap each method of an object separately')
   requireOptions('controlled', options, { effect: true, idempotencyKey: true }, badOption)
+  if (typeof operation !== 'function') throw new TypeError('controlled: expected a function; wrap each method of an object separately')
   if (options.idempotencyKey !== undefined && (typeof options.idempotencyKey !== 'function' || !options.effect))
     throw badOption('controlled: idempotencyKey must be a function of the arguments, and needs effect: true')
   return function (this: This, ...args: Args): Promise<Awaited<Result>> {
