@@ -22,7 +22,7 @@ export class ChangedFiles {
 
   /**
    * Returns the contents that differ from the initial ones; a deleted file is `null`. Names leave out the directory, which `setup` may
-   * create anew for every run.
+   * recreate for every run.
    */
   snapshot(): Record<string, unknown> {
     const byName = new Map<string, unknown[]>()

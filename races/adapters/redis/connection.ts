@@ -29,7 +29,7 @@ export const pubSubIo = 'Redis pub/sub messages'
 /** `other` is any code that is neither `setup` nor a call, such as `check`. */
 type CommandSource = 'setup' | 'call' | 'other'
 
-/** What the connections of a search share. */
+/** The state that the connections of a search share. */
 interface SharedState {
   readonly cancellation: SearchCancellation
   readonly blocked: BlockedCommands

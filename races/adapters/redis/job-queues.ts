@@ -10,7 +10,7 @@ import type { RedisDatabase } from './database.ts'
 export interface QueuedJob {
   /** Its name in reports. */
   readonly title: string
-  /** What a snapshot shows. */
+  /** The value in a snapshot. */
   readonly content: { readonly name: string; readonly data: string; result?: string | undefined }
   /** Its latest event, such as `waiting`, `delayed`, `active` or `completed`. */
   state: string

@@ -1,4 +1,4 @@
-/** What the SQL scheduler knows about one of the application's connections. */
+/** The scheduling state of one of the application's connections. */
 import type { RunCall } from '../../scheduler/run.ts'
 import { ConnectionView } from './connection-view.ts'
 import type { SqlClient, SqlDatabase, SqlSession, SqlSessionSettings } from './database.ts'

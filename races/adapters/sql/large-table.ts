@@ -48,7 +48,7 @@ export class LargeTable {
     countRows(this.#difference, removed, -1)
     const baseline = this.#baseline ?? []
     const [gained, lost] = [listRows(this.#difference, 1), listRows(this.#difference, -1)]
-    // If `setup` generates all rows anew, the difference is larger than the table.
+    // If `setup` regenerates all rows, the difference is larger than the table.
     if (gained.length > 0 && lost.length > baseline.length / 2)
       return listRows(countRows(new Map([...this.#difference].map(([text, entry]) => [text, { ...entry }])), baseline, 1), 1)
     // A new row with the same unique key implies that the old one is gone.

@@ -4,7 +4,7 @@ import type { SqlCatalog } from './catalog.ts'
 import type { ConnectionState } from './connection-state.ts'
 import type { ParsedSql } from './statement.ts'
 
-/** What the other connections of a search contribute to a footprint. */
+/** The state of the other connections on which a footprint depends. */
 export interface FootprintContext {
   /** Whether even a plain read can affect others, as at SERIALIZABLE, or while a statement is blocked. */
   readonly isStrict: boolean

@@ -14,7 +14,7 @@ export interface StoredTable {
 export interface TableContents {
   /** `undefined` if the table cannot be read. */
   readonly rows?: readonly object[]
-  /** What `rows` may lack, as a noun phrase. */
+  /** The data that `rows` may lack, as a noun phrase. */
   readonly unseen?: string
 }
 
