@@ -3,6 +3,9 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import type { SqlRelation } from './catalog.ts'
 import type { SqlDatabase, TableChanges } from './database.ts'
 
+/** A table that has more rows when it is first read is a `LargeTable`. */
+export const maxWholeRows = 1000
+
 /** The only key of the object that stands for a row of the baseline that is gone. */
 const deletedKey = '<deleted>'
 
@@ -35,7 +38,7 @@ export class LargeTable {
   }
 
   /** Returns the representation of a table with these rows. */
-  replace(rows: readonly object[], relation: SqlRelation): readonly object[] {
+  replace(rows: readonly object[], relation: Pick<SqlRelation, 'keys'>): readonly object[] {
     const baseline = this.#baseline
     this.#baseline ??= rows
     this.#follower = undefined
@@ -43,7 +46,7 @@ export class LargeTable {
     return baseline === undefined ? [] : this.#apply({ added: rows, removed: baseline }, relation)
   }
 
-  #apply({ added, removed }: TableChanges, { keys: [key = ''] }: SqlRelation): object[] {
+  #apply({ added, removed }: TableChanges, { keys: [key = ''] }: Pick<SqlRelation, 'keys'>): object[] {
     countRows(this.#difference, added, 1)
     countRows(this.#difference, removed, -1)
     const baseline = this.#baseline ?? []

@@ -10,12 +10,9 @@ import type { Run } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
 import type { ConnectionView, ResolvedAccess } from './connection-view.ts'
 import type { SqlDatabase } from './database.ts'
-import { LargeTable, serializeRow } from './large-table.ts'
+import { LargeTable, maxWholeRows, serializeRow } from './large-table.ts'
 import type { ParsedSql } from './statement.ts'
 import { identify, type StoredTable, type TableContents, TableReader } from './table-reader.ts'
-
-/** A table that has more rows when it is first read is a `LargeTable`. */
-const maxWholeRows = 1000
 
 export class StoredTables {
   readonly #reader: TableReader = new TableReader()
