@@ -65,6 +65,7 @@ export function watchRealIo(patches: Patches): void {
       const isPolling = countImmediate(run) > maxImmediatesPerStep
       hold('setImmediate', () => request._destroyed === false && !(isPolling && run.hasPendingSteps()))
     } else if (type === 'FILEHANDLECLOSEREQ') hold('a file system call', () => true)
+    else if (type.startsWith('sqlite3.')) hold('a SQLite call', () => true)
     else if (type.startsWith('FSREQ'))
       hold('a file system call', () => {
         if (hasCallback() && !controlledRequests.has(request.context ?? request)) report('file system calls')
