@@ -63,8 +63,8 @@ export function isRelease({ name }: RedisRequest): boolean {
   return /^(quit|discard|unwatch|[ps]?unsubscribe)$/.test(name)
 }
 
-export function canPublish(request: RedisRequest): boolean {
-  return isScript(request) ? /['"]s?publish['"]/i.test(String(request.args[0])) : /^s?publish$/.test(request.name)
+export function isPublish({ name }: RedisRequest): boolean {
+  return name === 'publish' || name === 'spublish'
 }
 
 export function canAccessAnyKey(request: RedisRequest): boolean {

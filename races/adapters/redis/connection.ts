@@ -8,11 +8,11 @@ import type { PendingStep, RunCall, ServerOperation } from '../../scheduler/run.
 import { type BlockedCommand, type BlockedCommands, createAttempt } from './blocked-commands.ts'
 import {
   canAccessAnyKey,
-  canPublish,
   decodeReply,
   encodeKey,
   findTimeout,
   formatRequest,
+  isPublish,
   isReadOnlyCommand,
   isRelease,
   isScript,
@@ -22,9 +22,8 @@ import {
 import type { RawRedisConnection, RedisDatabase } from './database.ts'
 import { formatQueue, type JobQueues } from './job-queues.ts'
 import type { RunKeyspace, TrackedKey } from './keyspace.ts'
+import { recordMessages } from './pub-sub.ts'
 import { unwrapReply, wrapInClock } from './scripts.ts'
-
-export const pubSubIo = 'Redis pub/sub messages'
 
 /** `other` is any code that is neither `setup` nor a call, such as `check`. */
 type CommandSource = 'setup' | 'call' | 'other'
@@ -96,7 +95,7 @@ export class ScheduledRedisConnection {
     // The locks of a queue are renewed by real timers.
     const isTimed = keyspace !== undefined && this.#shared.queues.findQueue(request) === undefined
     const { sent, readReply } = isTimed
-      ? this.#applyClock(request, keyspace, source)
+      ? this.#instrument(request, keyspace, source)
       : { sent: request, readReply: (reply: unknown) => reply }
     const queued = this.#queued
     if (name === 'exec' || name === 'discard') [this.#queued, this.#watched] = [null, []]
@@ -136,13 +135,14 @@ export class ScheduledRedisConnection {
     if (name !== null) await this.#raw.send(name, [])
   }
 
-  /** Returns the command to send in place of one that may use the clock, and a function that converts its reply. */
-  #applyClock(
+  /** Returns the command to send in place of one that may use the clock, and a function that records its effects and converts its reply. */
+  #instrument(
     request: RedisRequest,
     keyspace: RunKeyspace,
     source: CommandSource,
   ): { sent: RedisRequest; readReply: (reply: unknown) => unknown } {
-    const { nowMs } = keyspace.run
+    const { run } = keyspace
+    const { nowMs } = run
     const database = this.findDatabase()
     const wrapped = wrapInClock(request, () => keyspace.readClock(database, request.keys, source !== 'other'))
     const canPark = /^(copy|rename(nx)?)$/.test(request.name) || (wrapped !== null && source !== 'other' && !isReadOnlyCommand(request))
@@ -151,8 +151,12 @@ export class ScheduledRedisConnection {
     if (source !== 'other' && wrapped !== null && isScript(request)) database.loadScript(String(request.args[0]))
     const readReply = (value: unknown): unknown => {
       confirm?.()
+      // The reply is `null` if the command's transaction was discarded.
+      if (source === 'call' && isPublish(request) && value !== null && !(value instanceof Error))
+        recordMessages(run, [[request.args[0] ?? '', request.args[1] ?? '', value]], false)
       if (wrapped === null) return value
-      const { reply, accesses } = unwrapReply(value)
+      const { reply, accesses, messages } = unwrapReply(value)
+      if (source === 'call') recordMessages(run, messages, keyspace.isLockRelease(database, accesses))
       if (source !== 'other') keyspace.recordAccesses(database, accesses, source === 'setup', nowMs)
       return reply
     }
@@ -235,7 +239,6 @@ export class ScheduledRedisConnection {
       if (opaque.name.startsWith('evalsha'))
         run.notes.add('A Redis script ran with the real clock, because it was loaded before the search began; load it in setup.')
     }
-    if (requests.some(canPublish) && (await this.findDatabase().hasSubscribers())) run.reportUncontrolled(pubSubIo)
     if (requests.some(({ name }) => /^(flushdb|flushall|swapdb)$/.test(name)))
       run.notes.add('A call replaced a whole Redis database, but only the keys that the calls named were compared.')
     return replies

@@ -55,10 +55,6 @@ export class RedisDatabase {
     return this.send('eval', readKeyScript, '1', keyBytes(key))
   }
 
-  async hasSubscribers(): Promise<boolean> {
-    return / [ps]?sub=[1-9]/.test(String(await this.send('client', 'list')))
-  }
-
   close(): void {
     this.#connection?.close()
   }

@@ -33,7 +33,7 @@ function parseFields(data: Buffer[]): Record<string, unknown> {
 }
 
 /** Parses JSON documents, so that one generated field does not make the oracle ignore the others. */
-function parseString(data: Buffer): unknown {
+export function parseString(data: Buffer): unknown {
   if (!isUtf8(data)) return `0x${data.toString('hex')}`
   const text = data.toString()
   try {

@@ -66,6 +66,11 @@ export class RunKeyspace {
     return this.#keys.get(database)?.get(name)?.ttl !== undefined
   }
 
+  /** Returns whether a script may have released a lock: it has left a key absent to which a call had given a time to live. */
+  isLockRelease(database: RedisDatabase, accesses: readonly KeyAccess[]): boolean {
+    return accesses.some(({ key, exists }) => !exists && this.track(database, key).ttl?.isFromSetup === false)
+  }
+
   canExpireEarly({ ttl }: TrackedKey): boolean {
     return ttl !== undefined && this.#maxPauseMs > 0 && (ttl.isFromSetup || ttl.ms <= this.#maxPauseMs)
   }

@@ -7,7 +7,7 @@
  * that use the clock are sent as scripts, and share it.
  */
 import { createHash } from 'node:crypto'
-import { encodeKey, type RedisRequest, usesClock } from './commands.ts'
+import { encodeKey, type RedisArgument, type RedisRequest, usesClock } from './commands.ts'
 
 export interface RedisClock {
   /** The Unix time that corresponds to virtual time 0. */
@@ -29,6 +29,18 @@ export interface KeyAccess {
   readonly before: unknown
   /** The virtual time to live that the script set, or 0. */
   readonly ttlMs: number
+  /** Whether the key exists after the script. */
+  readonly exists: boolean
+}
+
+/** The channel and the content of a message, and the number of clients that have received it. */
+export type PublishedMessage = readonly [channel: RedisArgument, content: RedisArgument, receivers: unknown]
+
+interface ScriptOutcome {
+  /** An `Error` if the script failed. */
+  readonly reply: unknown
+  readonly accesses: readonly KeyAccess[]
+  readonly messages: readonly PublishedMessage[]
 }
 
 /** Defines `read`, which returns a key's type, whether it has a time to live, and its data. */
@@ -59,7 +71,7 @@ local real, clock, known, unconfirmed = redis, cjson.decode(table.remove(ARGV)),
 local parks, now, epoch, parked = clock.parksKeys, clock.nowMs, clock.epochMs, clock.parkedEpochMs
 for _, deadline in ipairs(clock.deadlines) do known[deadline] = true end
 for _, key in ipairs(clock.unconfirmedKeys) do unconfirmed[key] = true end
-local accesses, byKey = {}, {}
+local accesses, byKey, messages = {}, {}, {}
 local units = { ex = 1000, px = 1, exat = 1000, pxat = 1, setex = 1000, psetex = 1, expire = 1000, pexpire = 1, expireat = 1000,
   pexpireat = 1, ttl = 1000, pttl = 1, expiretime = 1000, pexpiretime = 1 }
 local function format(number) return string.format('%.0f', number) end
@@ -114,6 +126,7 @@ local function perform(send, ...)
   if deadlines[1] and name:match('^p?expiretime$') then return math.floor((deadlines[1] + epoch) / units[name] + 0.5) end
   local args, at = translate(name, {...})
   local reply = send(unpack(args))
+  if name:match('^s?publish$') and type(reply) == 'number' then table.insert(messages, {tostring(args[2]), tostring(args[3]), reply}) end
   for i, key in ipairs(keys) do
     local deadline = deadlineOf(key)
     if deadline and (deadline ~= deadlines[i] or (at and reply and reply ~= 0)) then byKey[key][3] = deadline - now end
@@ -131,7 +144,8 @@ if not ok then
   local message = type(result) == 'table' and result.err or tostring(result)
   result = {err = message:match('^%u+ ') and message or 'ERR ' .. message}
 end
-return {accesses, result}`
+for _, access in ipairs(accesses) do access[4] = real.call('exists', access[1]) end
+return {accesses, messages, result}`
 
 /** By SHA-1 digest, the scripts that any search has seen. A server cannot be asked for a script's source. */
 const sources = new Map<string, string>()
@@ -160,9 +174,15 @@ export function wrapInClock(request: RedisRequest, readClock: () => RedisClock):
   return { name: isEval ? name : 'eval', args: [shebang + prelude + body + epilogue, ...rest, clock], keys }
 }
 
-/** Splits the reply of a wrapped command. The command's own reply is an `Error` if it failed. */
-export function unwrapReply(wrapped: unknown): { readonly reply: unknown; readonly accesses: readonly KeyAccess[] } {
-  if (!Array.isArray(wrapped)) return { reply: wrapped, accesses: [] }
-  const [accesses, reply = null] = wrapped as [[Buffer, unknown, unknown][], unknown]
-  return { reply, accesses: accesses.map(([key, before, ttlMs]) => ({ key: encodeKey(key), before, ttlMs: Number(ttlMs) })) }
+/** Splits the reply of a wrapped command. */
+export function unwrapReply(wrapped: unknown): ScriptOutcome {
+  if (!Array.isArray(wrapped)) return { reply: wrapped, accesses: [], messages: [] }
+  const [rows, messages, reply = null] = wrapped as [[Buffer, unknown, unknown, unknown][], PublishedMessage[], unknown]
+  const accesses = rows.map(([key, before, ttlMs, count]) => ({
+    key: encodeKey(key),
+    before,
+    ttlMs: Number(ttlMs),
+    exists: Number(count) > 0,
+  }))
+  return { reply, accesses, messages }
 }

@@ -107,6 +107,31 @@ describe.skipIf(redisSkipNote !== '').each([2, 3] as const)(`races in node-redis
     expect(seen).toEqual(new Set(['job', undefined]))
   })
 
+  it.each<[string, () => Promise<unknown>]>([
+    ['a command', () => redis.publish('orders', 'paid')],
+    ['a transaction', () => redis.multi().publish('orders', 'paid').exec()],
+    ['a script', () => ioredis.eval("redis.call('publish', 'orders', 'paid')", 0)],
+  ])('finds a message without subscribers that %s publishes twice, unless it is harmless', async (_, publish) => {
+    const search = (claim: () => Promise<unknown>, options = {}) => {
+      const pay = async () => void ((await claim()) && (await publish()))
+      return checkRaces({ setup, calls: { a: pay, b: pay }, separate: true, ...options })
+    }
+    const checkAndSet = async () => !(await other.get('n')) && other.set('n', 1)
+    await expect(search(checkAndSet)).rejects.toThrow('effect PUBLISH sent 2 times')
+    expect(await search(checkAndSet, { harmless: /^PUBLISH orders/ })).toMatchObject(passed)
+    expect(await search(() => other.setNX('n', '1'))).toMatchObject(passed)
+  })
+
+  it('ignores the messages of a discarded transaction and of the release of a lock', async () => {
+    async function update(): Promise<void> {
+      if (!(await redis.set('lock', 1, { condition: 'NX', expiration: { type: 'EX', value: 60 } }))) return
+      await redis.set('n', 1)
+      await ioredis.multi().publish('orders', 'paid').discard().exec().catch(String)
+      await redis.eval("redis.call('del', KEYS[1]) redis.call('publish', 'unlocked', KEYS[1])", { keys: ['lock'] })
+    }
+    expect(await checkRaces({ setup, calls: { update }, faults: { duplicate: true }, separate: true })).toMatchObject(passed)
+  })
+
   it('names pub/sub as uncontrolled', async () => {
     const subscriber = await create().connect()
     const echo = () => new Promise((resolve) => subscriber.subscribe('news', resolve).then(() => redis.publish('news', 'hello')))
