@@ -20,6 +20,8 @@ interface TrackedCollection {
   readonly documents: Map<string, { readonly id: unknown; readonly initial: MongoDocument | undefined }>
   /** Whether `documents` has all that existed, and the collection may have gained any others. */
   isComplete: boolean
+  /** `undefined` until the first write. */
+  mayBeCapped?: boolean
 }
 
 /** The server also limits a batch to 16 MB. */
@@ -72,9 +74,16 @@ export class ChangedDocuments {
 
 async function saveInitialContents(wire: Wire, tracked: TrackedCollection, { query, insertedIds }: MongoWrite): Promise<void> {
   if (tracked.isComplete) return
-  for (const document of await findAll(wire, tracked, query)) addDocument(tracked, document['_id'], document)
+  tracked.mayBeCapped ??= await mayBeCapped(wire, tracked)
+  // A write to a capped collection can evict documents that it does not select.
+  for (const document of await findAll(wire, tracked, tracked.mayBeCapped ? {} : query)) addDocument(tracked, document['_id'], document)
   for (const id of insertedIds ?? []) addDocument(tracked, id, undefined)
-  tracked.isComplete ||= insertedIds === null
+  tracked.isComplete ||= insertedIds === null || tracked.mayBeCapped
+}
+
+async function mayBeCapped(wire: Wire, { collection, envelope }: TrackedCollection): Promise<boolean> {
+  const reply = await runCommand(wire, { listCollections: 1, filter: { name: collection }, ...envelope })
+  return reply['ok'] === 0 || Boolean(pick(reply, 'cursor', 'firstBatch', '0', 'options', 'capped'))
 }
 
 function addDocument({ documents }: TrackedCollection, id: unknown, initial: MongoDocument | undefined): void {

@@ -69,9 +69,19 @@ export function encodeMessage(body: MongoDocument, request?: Buffer): Buffer {
   return message
 }
 
-/** Runs a command of the adapter's own. On an application's connection, it has the application's privileges. */
-export async function runCommand(wire: Wire, command: MongoDocument): Promise<MongoDocument> {
-  return decodeMessage(await wire.exchange(encodeMessage(command), measureMessage))
+/** Returns a request with another body, whose reply the client accepts as that of the original. */
+export function replaceBody(request: Buffer, body: MongoDocument): Buffer {
+  const message = encodeMessage(body)
+  message.writeInt32LE(request.readInt32LE(offsets.requestId), offsets.requestId)
+  return message
+}
+
+/**
+ * Runs a command of the adapter's own. On an application's connection, it has the application's privileges.
+ * @param keepsTypes see `decodeMessage`
+ */
+export async function runCommand(wire: Wire, command: MongoDocument, keepsTypes = false): Promise<MongoDocument> {
+  return decodeMessage(await wire.exchange(encodeMessage(command), measureMessage), keepsTypes)
 }
 
 /** Returns the value at a path of members, or `undefined`. */

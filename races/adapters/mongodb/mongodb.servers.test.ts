@@ -2,6 +2,7 @@ import { type ClientSession, type Collection, MongoClient, type MongoClientOptio
 import mongoose from 'mongoose'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
+import type { RaceFaults } from '../../scheduler/faults.ts'
 import { mongodbSkipNote, startTestMongodb } from '../../testing/mongodb.ts'
 
 describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, () => {
@@ -50,7 +51,82 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
     const bob = { owner: 'bob' }
     await expect(search(async () => (await Wallet.findOne(bob)) ?? Wallet.create(bob))).rejects.toThrow('wallets.insert(')
     const upsert = () => Wallet.findOneAndUpdate(bob, bob, { upsert: true, returnDocument: 'after' })
-    expect(await checkRaces({ setup, calls: { a: upsert, b: upsert } })).toMatchObject(passed)
+    await expect(search(upsert)).rejects.toThrow('its upsert found no match')
+    const index = await wallets.createIndex({ owner: 1 }, { unique: true })
+    const result = await checkRaces({ setup, calls: { a: upsert, b: upsert } }).finally(() => wallets.dropIndex(index))
+    expect(result).toMatchObject(passed)
+  })
+
+  it('lets a command get between the statements of a bulk write, unless that is in a transaction', async () => {
+    const updates = ['x', 'y'].map((field) => ({ updateOne: { filter: ann, update: { $set: { [field]: 1 } } } }))
+    const write = async (options = {}) => void (await wallets.bulkWrite(updates, options))
+    const searchWith = (a: () => Promise<void>) => checkRaces({ setup, calls: { a, b: () => wallets.findOne(ann) }, separate: true })
+    await expect(searchWith(() => write())).rejects.toThrow('continues with wallets.update(')
+    expect(await searchWith(transact(write))).toMatchObject(passed)
+  })
+
+  it.each([true, false])('gives a divided bulk write the result that it has outside a search, with ordered: %s', async (ordered) => {
+    const filters = [ann, { owner: 'bob' }, { $bad: 1 }, { owner: 'eve' }]
+    const updates = filters.map((filter, _id) => ({
+      updateOne: { filter, update: { $set: { x: 1 }, $setOnInsert: { _id } }, upsert: true },
+    }))
+    const write = () => wallets.bulkWrite(updates, { ordered }).catch(({ result, writeErrors }) => JSON.stringify([result, writeErrors]))
+    const expected = await setup().then(write)
+    await checkRaces({ setup, calls: { write }, check: (_, results) => expect(results.write).toBe(expected) })
+  })
+
+  it.each([{ $merge: 'totals' }, { $out: 'totals' }])('finds a stale total that %j writes', async (stage) => {
+    async function add(): Promise<void> {
+      await increment()
+      await wallets.aggregate([{ $group: { _id: 0, total: { $sum: '$credits' } } }, stage]).toArray()
+    }
+    const reset = () => Promise.all([setup(), client.db().collection('totals').deleteMany()])
+    await expect(checkRaces({ setup: reset, calls: { a: add, b: add }, separate: true })).rejects.toThrow('collection test.totals')
+  })
+
+  it('makes $merge wait for a transaction', async () => {
+    const merge = () => wallets.aggregate([{ $project: { isSeen: { $literal: true } } }, { $merge: 'wallets' }]).toArray()
+    expect(await checkRaces({ setup, calls: { a: transact(increment), merge }, separate: true })).toMatchObject(passed)
+  })
+
+  it('compares the evictions from a capped collection', async () => {
+    const log = await client.db().createCollection<{ _id: number }>('log', { capped: true, size: 4096, max: 2 })
+    async function reset(): Promise<void> {
+      await setup()
+      await log.deleteMany()
+      await log.insertMany([{ _id: 1 }, { _id: 2 }])
+    }
+    async function evictIfChanged(): Promise<void> {
+      const [before] = await wallets.distinct('credits')
+      if (await wallets.findOne({ credits: before })) return
+      await log.insertOne({ _id: 3 })
+      await log.deleteOne({ _id: 3 })
+    }
+    const calls = { a: evictIfChanged, b: () => increment() }
+    await expect(checkRaces({ setup: reset, calls, separate: true })).rejects.toThrow('collection test.log')
+  })
+
+  describe('with faults', () => {
+    const searchWith = (faults: RaceFaults, pay: () => Promise<unknown>) => checkRaces({ setup, calls: { pay }, faults, separate: true })
+    const markPaid = (options = {}) => wallets.updateOne(ann, { $set: { isPaid: true } }, options)
+    async function payOnce(options = {}): Promise<void> {
+      if ((await markPaid(options)).modifiedCount === 1) await increment(options)
+    }
+
+    it.each([{ crash: true }, { duplicate: true }])('tells two writes from a transaction under %j', async (faults) => {
+      const payFirst = async () => void ((await wallets.findOne({ isPaid: true })) ?? (await increment().then(() => markPaid())))
+      await expect(searchWith(faults, payFirst)).rejects.toThrow('collection test.wallets')
+      expect(await searchWith(faults, transact(payOnce))).toMatchObject(passed)
+    })
+
+    it('lets the driver retry a write, a bulk write or a commit whose reply is lost, unless retryWrites is off', async () => {
+      const lostReply = { lostReply: true }
+      const plain = (await connect({ retryWrites: false }).connect()).db().collection('wallets')
+      const update = { $inc: { credits: 1 } }
+      await expect(searchWith(lostReply, () => plain.updateOne(ann, update))).rejects.toThrow('loses the reply')
+      const bulkWrite = () => wallets.bulkWrite([ann, ann].map((filter) => ({ updateOne: { filter, update } })))
+      for (const pay of [() => increment(), bulkWrite, transact(increment)]) expect(await searchWith(lostReply, pay)).toMatchObject(passed)
+    })
   })
 
   it.each<[string, (count: number) => Promise<unknown>]>([

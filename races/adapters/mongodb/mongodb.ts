@@ -5,12 +5,13 @@ import { runOutside } from '../../scheduler/context.ts'
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { countRefusal, createEndedError } from '../../scheduler/fence.ts'
 import type { Footprint } from '../../scheduler/footprint.ts'
-import { scheduleOperation } from '../../scheduler/operation.ts'
+import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, IdTracking } from '../adapter.ts'
 import type { Wire, WireHandler, WireProtocol, WireRequest } from '../wire/protocol.ts'
 import { ChangedDocuments } from './changed-documents.ts'
 import { copyEnvelope, findError, formatCommand, formatReply, isTailing, type MongoCommand, parseCommand } from './commands.ts'
+import { performInSteps } from './divided-writes.ts'
 import {
   decodeMessage,
   encodeMessage,
@@ -108,41 +109,59 @@ class MongoProtocol implements WireProtocol {
   }
 
   #schedule(call: RunCall, { forward }: WireRequest, request: MongoRequest): Promise<Buffer> {
+    const { bytes, command } = request
+    const footprint = (): Footprint => this.#computeFootprint(request)
+    const send = ({ operation, pause }: OperationControl): Promise<Buffer> =>
+      performInSteps(request, {
+        notes: call.run.notes,
+        perform: (message) => {
+          const part = message === bytes ? request : { ...request, bytes: message, command: parseCommand(decodeMessage(message)) }
+          return this.#transactions.sendWhenFree(operation, part, () => this.#track(this.#perform(call, forward, part)))
+        },
+        pause: (result, nextText) => {
+          if (result !== '') operation.entry.result = result
+          return pause(nextText, footprint)
+        },
+      })
+    this.#checkForView(call.run, request)
+    // A driver has one request per connection, so naming the connection would only order the calls that happen to reuse it.
+    return scheduleOperation(call, {
+      text: () => formatCommand(command),
+      footprint,
+      send,
+      describe: (reply) => (reply.length === 0 ? '' : formatReply(decodeMessage(reply))),
+      locks: this.#transactions,
+      isRelease: command.name === 'abortTransaction',
+      canLoseReply: () => expectsReply(bytes) && this.#transactions.find(command) === undefined,
+    })
+  }
+
+  /** Sends a request, records its effects, and resolves to its reply, which is empty if the write is unacknowledged. */
+  async #perform(call: RunCall, forward: WireRequest['forward'], request: MongoRequest): Promise<Buffer> {
     const { run } = call
     const { wire, bytes, command } = request
     let replyBytes: Buffer = Buffer.alloc(0)
     let reply: MongoDocument = {}
     const exchange = async (): Promise<MongoDocument> => {
       if (run.phase !== 'running') throw createEndedError()
-      replyBytes = await forward(expectsReply(bytes) ? measureMessage : null)
+      replyBytes = await forward(expectsReply(bytes) ? measureMessage : null, bytes)
       // The server performs a connection's commands in order, so a ping shows that an unacknowledged write has ended.
       reply = expectsReply(bytes) ? decodeMessage(replyBytes) : await runCommand(wire, { ping: 1, ...copyEnvelope(command) })
       return reply
     }
-    const perform = async (): Promise<Buffer> => {
-      await (this.#changes?.track(wire, command, exchange) ?? exchange())
-      this.#cursors.add(pick(reply, 'cursor', 'id'))
-      const error = findError(reply)
-      if (error !== undefined) run.serverErrors.push(String(error['errmsg']))
-      await this.#transactions.record(call, request, reply)
-      return replyBytes
-    }
-    const track = (): Promise<Buffer> => {
-      const result = this.#cancellation.track(perform()).finally(() => this.#running.delete(result))
-      this.#running.add(result)
-      return result
-    }
-    this.#checkForView(run, request)
-    // A driver has one request per connection, so naming the connection would only order the calls that happen to reuse it.
-    return scheduleOperation(call, {
-      text: () => formatCommand(command),
-      footprint: () => this.#computeFootprint(request),
-      send: ({ operation }) => this.#transactions.sendWhenFree(operation, request, track),
-      describe: () => formatReply(reply),
-      locks: this.#transactions,
-      isRelease: command.name === 'abortTransaction',
-      canLoseReply: () => expectsReply(bytes) && this.#transactions.find(command) === undefined,
-    })
+    await (this.#changes?.track(wire, command, exchange) ?? exchange())
+    this.#cursors.add(pick(reply, 'cursor', 'id'))
+    const error = findError(reply)
+    if (error !== undefined) run.serverErrors.push(String(error['errmsg']))
+    await this.#transactions.record(call, request, reply)
+    return replyBytes
+  }
+
+  /** Makes the end of the run, and of an aborted search, wait for a command. */
+  #track(reply: Promise<Buffer>): Promise<Buffer> {
+    const result = this.#cancellation.track(reply).finally(() => this.#running.delete(result))
+    this.#running.add(result)
+    return result
   }
 
   #computeFootprint({ command, access: { used, written } }: MongoRequest): Footprint {

@@ -8,7 +8,7 @@ import { createEndedError } from '../../scheduler/fence.ts'
 import type { LockMonitor, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { Wire } from '../wire/protocol.ts'
 import { copyEnvelope, findError, type MongoCommand, omitDriverFields } from './commands.ts'
-import { decodeMessage, loadBson, type MongoDocument, pick, runCommand } from './messages.ts'
+import { decodeMessage, loadBson, type MongoDocument, pick, pickAll, runCommand } from './messages.ts'
 
 export interface MongoRequest {
   readonly wire: Wire
@@ -113,6 +113,13 @@ export class MongoTransactions implements LockMonitor {
     }
     if (findSession(command) !== undefined) return false
     if (command.kind === 'schema') return this.#listHolders('used', access.written).length > 0
+    if (command.name === 'aggregate') {
+      // No transaction may contain `$merge` or `$out`, so there is no trial. The latter takes an exclusive lock.
+      const isMerge = pickAll(command.body, 'pipeline').some((stage) => '$merge' in stage)
+      const isHeld = this.#listHolders(isMerge ? 'written' : 'used', access.written).length > 0
+      if (isHeld && isMerge) call.run.notes.add('A MongoDB $merge waited for every transaction that had written to its collection.')
+      return isHeld
+    }
     return command.kind === 'write' && this.#listHolders('written', access.written).length > 0 && hasConflict(request)
   }
 

@@ -1,0 +1,154 @@
+/**
+ * Divides the writes that the server does not perform atomically outside a transaction. Other commands can get between the statements of a
+ * bulk write, between the search and the insertion of an upsert, and between the pipeline of an aggregation and its output.
+ *
+ * The server cannot be paused there. So the adapter does the reading itself, and repeats it in the next step. If the result has changed, it
+ * sends a command that writes what the first result implies.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { copyEnvelope, formatCommand, formatReply, omitDriverFields, parseCommand } from './commands.ts'
+import { decodeMessage, encodeMessage, expectsReply, type MongoDocument, pick, pickAll, replaceBody, runCommand } from './messages.ts'
+import type { MongoRequest } from './transactions.ts'
+
+export interface WriteSteps {
+  /** Performs a message within the current step, and resolves to the reply. */
+  perform(message: Buffer): Promise<Buffer>
+  /** Ends the current step with a result for the report, and resolves in the next step. */
+  pause(result: string, nextText: string): Promise<void>
+  readonly notes: Set<string>
+}
+
+/** Every step multiplies the schedules, so the last part of a bulk write has all remaining statements. */
+const maxParts = 3
+/** The limits for the length of a message that is encoded again, and for the output of a pipeline. */
+const maxMessageLength = 1_000_000
+const maxOutputDocuments = 1000
+const namespaceNotFoundCode = 26
+
+/** Performs a command in one or more steps, and resolves to its reply. */
+export function performInSteps(request: MongoRequest, steps: WriteSteps): Promise<Buffer> {
+  const { bytes, command } = request
+  const { name, body, kind, writes } = command
+  const statements = [body, ...pickAll(body, 'updates'), ...pickAll(body, 'ops')]
+  const isAtomic = name !== 'aggregate' && writes.length === 1 && !statements.some(({ upsert }) => upsert)
+  if (kind !== 'write' || isAtomic || body['autocommit'] === false) return steps.perform(bytes)
+  const write = new DividedWrite(request, steps)
+  if (name === 'bulkWrite' || !expectsReply(bytes) || bytes.length > maxMessageLength) return write.performWhole(bytes)
+  if (name === 'aggregate') return write.performAggregation()
+  return writes.length > 1 ? write.performStatements() : write.performStatement(bytes)
+}
+
+class DividedWrite {
+  readonly #request: MongoRequest
+  readonly #steps: WriteSteps
+
+  constructor(request: MongoRequest, steps: WriteSteps) {
+    this.#request = request
+    this.#steps = steps
+  }
+
+  performWhole(message: Buffer): Promise<Buffer> {
+    this.#steps.notes.add(`No command got between some parts of a MongoDB ${this.#request.command.name}, though the server allows that.`)
+    return this.#steps.perform(message)
+  }
+
+  /** Performs an `update` or a `delete` with several statements. */
+  async performStatements(): Promise<Buffer> {
+    const { bytes, command } = this.#request
+    const body = decodeMessage(bytes, true)
+    const field = `${command.name}s`
+    const statements = pickAll(body, field)
+    const replies: MongoDocument[] = []
+    for (let first = 0; first < Math.min(statements.length, maxParts); first++) {
+      const part = statements.slice(first, first === maxParts - 1 ? undefined : first + 1)
+      // The server recognizes the retry of a statement by its number within the command.
+      const stmtIds = 'txnNumber' in body ? part.map((_, i) => first + i) : undefined
+      const message = replaceBody(bytes, { ...body, [field]: part, stmtIds })
+      const previous = replies.at(-1)
+      if (previous !== undefined)
+        await this.#steps.pause(formatReply(previous), `continues with ${formatCommand(parseCommand(decodeMessage(message)))}`)
+      const replyBytes = await (part.length === 1 ? this.performStatement(message) : this.performWhole(message))
+      const reply = decodeMessage(replyBytes)
+      if (reply['ok'] === 0) return replyBytes
+      replies.push(reply)
+      if ('writeErrors' in reply && body['ordered'] !== false) break
+    }
+    return encodeMessage(mergeReplies(replies), bytes)
+  }
+
+  /** Performs a `findAndModify`, or an `update` or a `delete` with one statement. */
+  async performStatement(message: Buffer): Promise<Buffer> {
+    const body = decodeMessage(message, true)
+    const [update] = pickAll(body, 'updates')
+    const { upsert, collation, q, query = q ?? {} } = update ?? body
+    const { collection } = this.#request.command
+    const isMissing = async (): Promise<boolean> =>
+      (await this.#read({ find: collection, filter: query, collation, let: body['let'], limit: 1, singleBatch: true }))?.length === 0
+    if (!upsert || !(await isMissing()) || (await this.#hasUniqueIndex(query as MongoDocument))) return this.#steps.perform(message)
+    await this.#steps.pause('no match', `inserts into ${collection}, since its upsert found no match`)
+    if (await isMissing()) return this.#steps.perform(message)
+    // This filter selects nothing, and gives the new document the same fields.
+    const filter = { $and: [query, { _id: { $exists: false } }] }
+    return this.#steps.perform(replaceBody(message, { ...body, ...(update ? { updates: [{ ...update, q: filter }] } : { query: filter }) }))
+  }
+
+  /** Performs an `aggregate` that ends with `$merge` or `$out`. */
+  async performAggregation(): Promise<Buffer> {
+    const { bytes, command } = this.#request
+    const body = decodeMessage(bytes, true)
+    const pipeline = pickAll(body, 'pipeline')
+    const query = { ...omitDriverFields(body), pipeline: pipeline.slice(0, -1), cursor: { batchSize: maxOutputDocuments + 1 } }
+    const output = await this.#read(query)
+    if (output === undefined) return this.performWhole(bytes)
+    await this.#steps.pause('', `writes the output of its aggregation to ${command.writes[0]?.collection}`)
+    if (isDeepStrictEqual(await this.#read(query), output)) return this.#steps.perform(bytes)
+    const stages = [{ $documents: { $literal: output } }, pipeline.at(-1)]
+    return this.#steps.perform(replaceBody(bytes, { ...body, aggregate: 1, hint: undefined, pipeline: stages }))
+  }
+
+  /** Resolves to the documents of a query, or to `undefined` if it fails or they need more than one batch. */
+  async #read(query: MongoDocument): Promise<MongoDocument[] | undefined> {
+    const { wire, command } = this.#request
+    const reply = await runCommand(wire, { ...query, ...copyEnvelope(command) }, true)
+    const id = pick(reply, 'cursor', 'id')
+    if (String(id) === '0') return pickAll(reply, 'cursor', 'firstBatch')
+    if (id !== undefined) await runCommand(wire, { killCursors: command.body[command.name], cursors: [id], ...copyEnvelope(command) })
+    return undefined
+  }
+
+  /**
+   * Returns whether a filter consists of equalities on exactly the fields of a unique index. The server then repeats an upsert that loses
+   * the race to insert, which makes it atomic.
+   */
+  async #hasUniqueIndex(filter: MongoDocument): Promise<boolean> {
+    const { wire, command } = this.#request
+    const fields = listEqualities(filter).sort()
+    const reply = await runCommand(wire, { listIndexes: command.collection, ...copyEnvelope(command) })
+    if (reply['ok'] === 0 && reply['code'] !== namespaceNotFoundCode) {
+      this.#steps.notes.add(`The indexes of ${command.collection} cannot be listed, so its upserts were assumed to be atomic.`)
+      return true
+    }
+    const keys = pickAll(reply, 'cursor', 'firstBatch').flatMap(({ unique, key }) => (unique ? [Object.keys(key as MongoDocument)] : []))
+    return [['_id'], ...keys].some((key) => isDeepStrictEqual(key.sort(), fields))
+  }
+}
+
+/** Returns the fields that a filter compares for equality, and an empty string for each other condition. */
+function listEqualities(filter: MongoDocument): string[] {
+  return Object.entries(filter).flatMap(([field, value]) => {
+    if (field === '$and') return pickAll(filter, field).flatMap(listEqualities)
+    return [field, ...Object.keys(value ?? {})].some((name) => name.startsWith('$') && name !== '$eq') ? [''] : [field]
+  })
+}
+
+/** @param replies those of the parts of a command, of which only the last can have several statements */
+function mergeReplies(replies: readonly MongoDocument[]): MongoDocument {
+  const merged: Record<string, unknown> = Object.assign({}, ...replies)
+  for (const field of ['n', 'nModified']) if (field in merged) merged[field] = replies.reduce((sum, reply) => sum + Number(reply[field]), 0)
+  for (const field of ['upserted', 'writeErrors'])
+    if (field in merged)
+      merged[field] = replies.flatMap((reply, first) =>
+        pickAll(reply, field).map((one) => ({ ...one, index: first + Number(one['index']) })),
+      )
+  return merged
+}
