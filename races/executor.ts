@@ -103,6 +103,7 @@ export class RaceExecutor {
       }
       await this.#forEachSession((session) => session.close?.())
     } finally {
+      await this.#modules.ready.catch(() => {})
       this.#patches.restore()
       this.#cancellation.close()
     }
@@ -114,6 +115,7 @@ export class RaceExecutor {
    */
   async execute(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<RaceExecution> {
     const { signal } = this.#cancellation
+    await this.#modules.ready
     await this.#forEachSession((session) => session.restore?.())
     signal.throwIfAborted()
     return new Promise((resolve, reject) => {
@@ -166,6 +168,7 @@ export class RaceExecutor {
       try {
         signal.throwIfAborted()
         this.#modules.refresh()
+        await this.#modules.ready
         try {
           await this.#forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
           signal.throwIfAborted()

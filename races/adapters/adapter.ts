@@ -2,16 +2,18 @@
 import type { SearchCancellation } from '../scheduler/cancellation.ts'
 import type { Patches } from '../scheduler/patches.ts'
 import type { Run, RunCall } from '../scheduler/run.ts'
+import type { ModuleEntry } from './project-modules.ts'
 
 export interface AdapterEnvironment {
   /** The search restores these when it ends. */
   readonly patches: Patches
   readonly cancellation: SearchCancellation
   /**
-   * Calls `patch` once for each copy of a CommonJS module that the project uses, now or when it is first seen after a `setup`.
-   * @param entry the module's file within its package, such as `lib/client.js`, if it is not the main one
+   * Calls `patch` once for each copy of a module that the project uses, now or when it is first seen after a `setup`.
+   * @param entry the module's file within its package, such as `lib/client.js`, if it is not the main one; `{ import: file }` for an
+   * ES module
    */
-  onModule<T>(name: string, patch: (exports: T) => void, entry?: string): void
+  onModule<T>(name: string, patch: (exports: T) => void, entry?: ModuleEntry): void
   /** The longest pause of a call: a key that a call gave a time to live of at most this may expire early. 0 disables early expiry. */
   readonly maxPauseMs: number
 }

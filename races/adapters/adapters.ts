@@ -6,6 +6,7 @@ import { ioredisAdapter } from './redis/ioredis.ts'
 import { adaptResp } from './redis/wire.ts'
 import { adaptMysql2 } from './sql/mysql2.ts'
 import { adaptPg } from './sql/pg.ts'
+import { sqliteAdapter } from './sqlite/sqlite-adapter.ts'
 import { adaptMysql } from './wire/mysql.ts'
 import { adaptPostgres } from './wire/postgres.ts'
 import type { WireAdapter } from './wire/protocol.ts'
@@ -14,7 +15,7 @@ import { adaptProtocols } from './wire/socket-layer.ts'
 const wireAdapters: readonly WireAdapter[] = [adaptPostgres, adaptMysql, adaptMongodb, adaptResp]
 
 /** The socket layer must precede the HTTP adapter, whose patch of `connect` then hides HTTP connections from it. */
-export const lowLevelAdapters: readonly RaceAdapter[] = [...adaptProtocols(wireAdapters), filesAdapter]
+export const lowLevelAdapters: readonly RaceAdapter[] = [...adaptProtocols(wireAdapters), filesAdapter, sqliteAdapter]
 
 /** The adapters whose steps are in every replay string; see replay-string.ts. */
 export const clientAdapters: readonly RaceAdapter[] = [ioredisAdapter, httpAdapter, adaptPg, adaptMysql2]

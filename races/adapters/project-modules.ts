@@ -1,16 +1,21 @@
 /** Finds the project's own copies of client libraries. Patching Counterpoint's copy would control nothing. */
 import { createRequire } from 'node:module'
 import { dirname, join, sep } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+export type ModuleEntry = string | { readonly import: string }
 
 interface ModuleRequest {
   readonly name: string
-  readonly entry: string | undefined
+  readonly entry: ModuleEntry | undefined
   readonly patch: (exports: never) => void
   /** The package directories that have been patched. */
   readonly patched: Set<string>
 }
 
 export class ProjectModules {
+  /** Resolves when the ES modules that `refresh` has found are patched too. */
+  ready: Promise<unknown> = Promise.resolve()
   readonly #requires: readonly NodeJS.Require[]
   readonly #requests: ModuleRequest[] = []
   #cacheSize = -1
@@ -20,12 +25,12 @@ export class ProjectModules {
     this.#requires = origins.map((origin) => createRequire(origin))
   }
 
-  add(name: string, patch: (exports: never) => void, entry?: string): void {
+  add(name: string, patch: (exports: never) => void, entry?: ModuleEntry): void {
     this.#requests.push({ name, entry, patch, patched: new Set() })
     this.#cacheSize = -1
   }
 
-  /** Patches the copies that have appeared since the last call. */
+  /** Patches the copies that have appeared since the last call. The application cannot be using one that fails to load. */
   refresh(): void {
     const [require] = this.#requires as [NodeJS.Require]
     const loaded = Object.keys(require.cache)
@@ -33,21 +38,28 @@ export class ProjectModules {
     for (const { name, entry, patch, patched } of this.#requests) {
       // The module cache has nested copies too. Some test runners hide it, so also resolve the name as the test file would.
       const marker = `${sep}node_modules${sep}${name.replace('/', sep)}${sep}`
-      for (const file of [...loaded, ...this.#requires.flatMap((one) => tryResolve(one, name))]) {
+      for (const file of [...loaded, ...this.#requires.flatMap((one) => tryCall(() => one.resolve(name)))]) {
         const at = file.lastIndexOf(marker)
         const folder = file.slice(0, at + marker.length)
         if (at < 0 || patched.has(folder)) continue
         patched.add(folder)
-        patch((entry === undefined ? createRequire(join(dirname(folder), 'index.js'))(name) : require(join(folder, entry))) as never)
+        if (typeof entry === 'object')
+          this.ready = Promise.all([this.ready, import(pathToFileURL(join(folder, entry.import)).href).then(patch as () => void, () => {})])
+        else {
+          const load = (): unknown =>
+            entry === undefined ? createRequire(join(dirname(folder), 'index.js'))(name) : require(join(folder, entry))
+          for (const exports of tryCall(load)) patch(exports as never)
+        }
       }
     }
     this.#cacheSize = Object.keys(require.cache).length
   }
 }
 
-function tryResolve(require: NodeJS.Require, name: string): string[] {
+/** Returns the result, or nothing if the function throws. */
+function tryCall<T>(action: () => T): T[] {
   try {
-    return [require.resolve(name)]
+    return [action()]
   } catch {
     return []
   }

@@ -1,0 +1,165 @@
+/**
+ * Provides the SQLite tables' part of a run's outcome. Every table of a database is read before the first write and after the calls, which
+ * also covers triggers and cascades.
+ */
+import { randomUUID } from 'node:crypto'
+import { thrownText } from '../../../core/errors.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
+import type { Run } from '../../scheduler/run.ts'
+import { LargeTable, maxWholeRows, serializeRow } from '../sql/large-table.ts'
+import type { ParsedSql } from '../sql/statement.ts'
+
+export type SqliteRow = Record<string, unknown>
+
+/** Runs queries directly, without steps. */
+export interface SqliteReader {
+  query(sql: string): Promise<SqliteRow[]>
+}
+
+export interface SqliteConnection extends SqliteReader {
+  isOpen(): boolean
+  /** Opens another connection of the same client, for as long as `use` runs. */
+  reopen<T>(file: string, use: (reader: SqliteReader) => Promise<T>): Promise<T>
+}
+
+interface SqliteTable {
+  readonly rows: readonly SqliteRow[]
+  /** The `INTEGER PRIMARY KEY` column, whose value SQLite chooses unless an insert gives it. */
+  readonly key: string | undefined
+  /** By column, the table to which it is a foreign key. */
+  readonly parents: ReadonlyMap<string, string>
+}
+
+/** By lowercase name. */
+type SqliteTables = ReadonlyMap<string, SqliteTable>
+
+interface WatchedDatabase {
+  readonly connection: SqliteConnection
+  readonly schema: string
+  /** Empty for a database in memory. */
+  readonly file: string
+  readonly initial: SqliteTables
+}
+
+export class ChangedTables {
+  readonly #connections: Set<SqliteConnection> = new Set()
+  readonly #databases: WatchedDatabase[] = []
+  readonly #inserts: ParsedSql[] = []
+  /** The labels of the tables that the first run changed. They are in every snapshot, since a write may store the old value by chance. */
+  #regular: ReadonlySet<string> | undefined
+
+  beginRun(): void {
+    this.#connections.clear()
+    this.#databases.length = this.#inserts.length = 0
+  }
+
+  /** Must finish before a statement that can write or lock is sent. No call then holds a lock on a database that this reads. */
+  async prepare(run: Run, connection: SqliteConnection, sql: ParsedSql): Promise<void> {
+    if (sql.changesRows) this.#inserts.push(sql)
+    if (sql.verbs.includes('attach')) run.unseen.add('a SQLite database that a call attaches')
+    if (this.#connections.has(connection)) return
+    this.#connections.add(connection)
+    await reportFailure(run, async () => {
+      for (const { name, file } of await connection.query('pragma database_list')) {
+        if (file !== '' && this.#databases.some((database) => database.file === file)) continue
+        this.#databases.push({ connection, schema: String(name), file: String(file), initial: await readTables(connection, String(name)) })
+      }
+    })
+  }
+
+  async snapshot(run: Run): Promise<Record<string, unknown>> {
+    const state: Record<string, unknown> = {}
+    const labels = new Set<string>()
+    for (const { connection, schema, file, initial } of this.#databases)
+      await reportFailure(run, async () => {
+        const isGone = !connection.isOpen() && file !== ''
+        const current = await (isGone ? connection.reopen(file, (reader) => readTables(reader, 'main')) : readTables(connection, schema))
+        const tokens = this.#createKeyTokens(initial, current)
+        for (const name of new Set([...initial.keys(), ...current.keys()])) {
+          let label = `table ${name}`
+          for (let i = 2; labels.has(label); i++) label = `table ${name} (${i})`
+          labels.add(label)
+          const [before, after] = [initial.get(name)?.rows ?? [], current.get(name)]
+          if (after === undefined) state[label] = null
+          else if (this.#regular?.has(label) || serializeRow(before) !== serializeRow(after.rows))
+            state[label] = new Set(selectRows(before, replaceKeys(name, after, tokens), after.key))
+        }
+      })
+    this.#regular ??= new Set(Object.keys(state))
+    return state
+  }
+
+  /**
+   * Returns, by table and key, a random token for each row whose key SQLite chose in this run. The oracle recognizes IDs by their
+   * differing between runs, and a row ID cannot be skipped without inserting a row.
+   */
+  #createKeyTokens(initial: SqliteTables, current: SqliteTables): Map<string, Map<unknown, string>> {
+    const tokens = new Map<string, Map<unknown, string>>()
+    for (const [name, { rows, key }] of current) {
+      if (key === undefined || this.#inserts.some((sql) => givesKey(sql, name, key))) continue
+      const known = new Set(initial.get(name)?.rows.map((row) => row[key]))
+      for (const row of rows) if (!known.has(row[key])) getOrMake(tokens, name, () => new Map()).set(row[key], randomUUID())
+    }
+    return tokens
+  }
+}
+
+async function reportFailure(run: Run, read: () => Promise<void>): Promise<void> {
+  await read().catch((error: unknown) => run.unseen.add(`a SQLite database that cannot be read (${thrownText(error)})`))
+}
+
+/** Leaves out the shadow tables of virtual tables, whose layout depends on the order of writes. */
+async function readTables(reader: SqliteReader, schema: string): Promise<SqliteTables> {
+  const quote = (text: string, mark: string): string => mark + text.replaceAll(mark, mark + mark) + mark
+  const from = 'from pragma_table_list t'
+  const where = `where t.schema = ${quote(schema, "'")} and t.type in ('table', 'virtual') and t.name not like 'sqlite\\_%' escape '\\'`
+  const keys = await reader.query(
+    `select t.name, case when count(c.name) = 1 and lower(c.type) = 'integer' and not t.wr then c.name end as key
+     ${from} left join pragma_table_info(t.name, t.schema) c on c.pk > 0 ${where} group by t.name`,
+  )
+  const references = await reader.query(
+    `select t.name, f."from" as child, lower(f."table") as parent ${from}, pragma_foreign_key_list(t.name, t.schema) f ${where}`,
+  )
+  const tables = new Map<string, SqliteTable>()
+  for (const { name, key } of keys) {
+    const rows = await reader.query(`select * from ${quote(schema, '"')}.${quote(String(name), '"')}`)
+    const parents = references.flatMap((one) => (one['name'] === name ? [[String(one['child']), String(one['parent'])] as const] : []))
+    tables.set(String(name).toLowerCase(), {
+      rows: rows.map((row) => mapColumns(row, encodeBlob)),
+      key: typeof key === 'string' ? key : undefined,
+      parents: new Map(parents),
+    })
+  }
+  return tables
+}
+
+/** Whether a statement may choose the key of a table's row. ORMs leave the choice to SQLite by giving `NULL`. */
+function givesKey({ targets, tokens }: ParsedSql, table: string, key: string): boolean {
+  const at = tokens.findIndex((token, i) => token === table && /^(into|\.)$/.test(tokens[i - 1] ?? ''))
+  if (at < 0 || tokens[at + 1] === 'default') return targets.length === 0
+  const columns = tokens[at + 1] === '(' ? tokens.slice(at + 2, tokens.indexOf(')', at)) : [key.toLowerCase()]
+  const position = columns.indexOf(key.toLowerCase())
+  return position >= 0 && tokens[tokens.indexOf('values', at) + 2 + position] !== 'null'
+}
+
+function replaceKeys(name: string, { rows, key, parents }: SqliteTable, tokens: Map<string, Map<unknown, string>>): SqliteRow[] {
+  const replace = (value: unknown, column: string): unknown =>
+    tokens.get(parents.get(column) ?? (column === key ? name : ''))?.get(value) ?? value
+  return rows.map((row) => mapColumns(row, replace))
+}
+
+/** Returns all rows of a small table, and the changed rows of a large one. */
+function selectRows(before: readonly SqliteRow[], after: readonly SqliteRow[], key = ''): readonly object[] {
+  if (before.length <= maxWholeRows) return after
+  const table = new LargeTable()
+  table.replace(before, { keys: [key] })
+  return table.replace(after, { keys: [key] })
+}
+
+function mapColumns(row: SqliteRow, convert: (value: unknown, column: string) => unknown): SqliteRow {
+  return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, convert(value, column)]))
+}
+
+function encodeBlob(value: unknown): unknown {
+  return typeof value === 'object' && value !== null ? Buffer.from(value as ArrayBuffer).toString('hex') : value
+}

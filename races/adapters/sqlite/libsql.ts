@@ -1,0 +1,104 @@
+/**
+ * Schedules the local client of `@libsql/client`. Its statements run synchronously, so none can wait for the lock of another call: it
+ * fails with `SQLITE_BUSY`, as it does in production.
+ */
+import { pathToFileURL } from 'node:url'
+import { plural } from '../../../core/text/quantities.ts'
+import { formatValue } from '../../format-value.ts'
+import { currentCall, rawContext } from '../../scheduler/context.ts'
+import { refuseIfFenced } from '../../scheduler/fence.ts'
+import type { RunCall } from '../../scheduler/run.ts'
+import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import type { ChangedTables, SqliteConnection, SqliteRow } from './changed-tables.ts'
+import { scheduleStatement } from './statements.ts'
+
+type LibsqlStatement = string | { readonly sql: string; readonly args?: unknown } | readonly [sql: string, args?: unknown]
+
+interface LibsqlResult {
+  readonly columns?: readonly string[]
+  readonly rows: SqliteRow[]
+  readonly rowsAffected: number
+}
+
+/** A client or a transaction. */
+interface LibsqlHandle {
+  readonly closed: boolean
+  execute(sql: string): Promise<LibsqlResult>
+  close(): void
+}
+
+type LibsqlMethods = Record<string, (this: LibsqlHandle, ...args: unknown[]) => Promise<unknown>>
+
+interface LibsqlModule {
+  readonly Sqlite3Client: { readonly prototype: LibsqlMethods }
+  readonly Sqlite3Transaction: { readonly prototype: LibsqlMethods }
+  createClient(config: { readonly url: string }): LibsqlHandle
+}
+
+const methodNames = ['execute', 'batch', 'migrate', 'executeMultiple', 'transaction', 'commit', 'rollback']
+
+export function adaptLibsql({ patches, onModule }: AdapterEnvironment, tables: ChangedTables): AdapterSession {
+  const readers = new WeakMap<LibsqlHandle, SqliteConnection>()
+  /** The transactions that calls have begun in this run. */
+  const transactions = new Map<LibsqlHandle, RunCall>()
+
+  function patchModule(libsql: LibsqlModule): void {
+    const findReader = (handle: LibsqlHandle): SqliteConnection =>
+      readers.get(handle) ?? (readers.set(handle, createReader(libsql, handle)).get(handle) as SqliteConnection)
+    for (const { prototype } of [libsql.Sqlite3Client, libsql.Sqlite3Transaction])
+      for (const name of methodNames.filter((one) => one in prototype))
+        patches.replace(prototype, name, (original) => {
+          return function method(...args) {
+            const perform = async (): Promise<unknown> => original?.apply(this, args)
+            const call = currentCall()
+            if (rawContext()?.onRealIo !== undefined) return perform()
+            if (call === undefined) return (name !== 'rollback' && refuseIfFenced()) || perform()
+            const reader = findReader(this)
+            const send = async (): Promise<unknown> => {
+              const result = await perform()
+              if (name !== 'transaction') return result
+              readers.set(result as LibsqlHandle, reader)
+              transactions.set(result as LibsqlHandle, call)
+              return result
+            }
+            // A client has a pool, so only the statements of one call keep their order.
+            return scheduleStatement(call, tables, { ...describeCall(name, args), reader, send, describe, connection: call })
+          }
+        })
+  }
+  onModule('@libsql/client', patchModule, 'lib-cjs/sqlite3.js')
+  onModule('@libsql/client', patchModule, { import: 'lib-esm/sqlite3.js' })
+
+  const rollBack = async (only?: RunCall): Promise<void> => {
+    for (const [transaction, call] of transactions) if ((only ?? call) === call && transactions.delete(transaction)) transaction.close()
+  }
+  return { endAttempt: rollBack, endRun: () => rollBack() }
+}
+
+function createReader(libsql: LibsqlModule, handle: LibsqlHandle): SqliteConnection {
+  return {
+    query: async (sql) => (await handle.execute(sql)).rows,
+    isOpen: () => !handle.closed,
+    reopen: (file, use) => {
+      const client = libsql.createClient({ url: pathToFileURL(file).href })
+      return use(createReader(libsql, client)).finally(() => client.close())
+    },
+  }
+}
+
+/** Returns the SQL and the parameters that a call of a method stands for. */
+function describeCall(name: string, [first, second]: readonly unknown[]): { readonly sql: string; readonly parameters: unknown[] } {
+  if (name === 'transaction') return { sql: `begin ${first ?? 'write'}`, parameters: [] }
+  if (name === 'commit' || name === 'rollback') return { sql: name, parameters: [] }
+  const given = (Array.isArray(first) ? first : [typeof first === 'string' ? [first, second] : first]) as LibsqlStatement[]
+  const statements = given.map((one) => (typeof one === 'string' ? [one] : 'sql' in one ? [one.sql, one.args] : one))
+  return {
+    sql: statements.map(([sql]) => sql).join('; '),
+    parameters: statements.flatMap(([, args]) => (Object.keys(args ?? {}).length > 0 ? [args] : [])),
+  }
+}
+
+function describe(results: unknown): string {
+  const { columns, rows, rowsAffected } = Object([results].flat().at(-1)) as LibsqlResult
+  return columns === undefined ? '' : columns.length > 0 ? formatValue(rows) : plural(rowsAffected, 'row')
+}

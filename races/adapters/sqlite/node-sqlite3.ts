@@ -1,0 +1,158 @@
+/** Schedules the package `sqlite3`, and so the SQLite dialects of Knex, Sequelize and TypeORM. */
+import { type EventEmitter, once } from 'node:events'
+import { plural } from '../../../core/text/quantities.ts'
+import { formatValue } from '../../format-value.ts'
+import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
+import { refuseIfFenced } from '../../scheduler/fence.ts'
+import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import type { ChangedTables, SqliteConnection, SqliteRow } from './changed-tables.ts'
+import { SqliteLockWaits } from './lock-waits.ts'
+import { scheduleStatement } from './statements.ts'
+
+type Callback = (this: unknown, error: unknown, ...results: unknown[]) => void
+
+/** A database or a prepared statement. */
+interface Sqlite3Handle extends EventEmitter {
+  readonly sql?: string
+  readonly open?: boolean
+  all(sql: string, callback: Callback): void
+  close(callback: Callback): void
+}
+
+type Sqlite3Methods = Record<string, (this: Sqlite3Handle, ...args: unknown[]) => unknown>
+
+interface Sqlite3Module {
+  readonly Database: (new (file: string, mode: number) => Sqlite3Handle) & { readonly prototype: Sqlite3Methods }
+  readonly Statement: { readonly prototype: Sqlite3Methods }
+  readonly OPEN_READONLY: number
+}
+
+/** What a callback receives. A statement keeps the counts of its latest run, so a late reply needs a copy. */
+interface Sqlite3Reply {
+  readonly receiver: object
+  readonly results: unknown[]
+  readonly counts: { readonly lastID?: number; readonly changes?: number }
+}
+
+const queries = ['run', 'get', 'all', 'each']
+/** These methods must not overtake the queries before them. */
+const upkeep = ['bind', 'reset', 'finalize', 'close']
+
+export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: ChangedTables): AdapterSession {
+  const locks = new SqliteLockWaits()
+  /** By database, and by each statement that was prepared during the search. */
+  const connections = new WeakMap<Sqlite3Handle, SqliteConnection>()
+  /** The native code drops the callbacks of a statement that it could not prepare. */
+  const unprepared = new WeakSet<object>()
+  /** Orders the statements whose database is unknown. */
+  let latest: SqliteConnection | undefined
+
+  onModule<Sqlite3Module>('sqlite3', (sqlite3) => {
+    const { Database, Statement } = sqlite3
+    const findConnection = (handle: Sqlite3Handle): SqliteConnection | undefined => {
+      if (handle instanceof Database && !connections.has(handle)) connections.set(handle, createConnection(sqlite3, handle))
+      return connections.get(handle)
+    }
+
+    patches.replace(Database.prototype, 'prepare', (original) => {
+      return function prepare(...args) {
+        const callback = takeCallback(args)
+        // With parameters, the callback is called again when they are bound.
+        const statement = original?.call(this, ...args, function (this: unknown, error: unknown) {
+          if (error) unprepared.add(statement)
+          if (callback !== undefined) callback.call(this, error)
+          else if (error) statement.emit('error', error)
+        }) as Sqlite3Handle
+        connections.set(statement, findConnection(this) as SqliteConnection)
+        return statement
+      }
+    })
+
+    for (const { prototype } of [Database, Statement]) {
+      const { all } = prototype
+      for (const name of [...queries, ...upkeep, 'exec'].filter((one) => one in prototype))
+        patches.replace(prototype, name, (original) => {
+          return function method(...args) {
+            const context = rawContext()
+            const call = context?.onRealIo === undefined ? currentCall() : undefined
+            const reader = findConnection(this)
+            if (context !== undefined) latest = reader ?? latest
+            const refusal = call === undefined && !upkeep.includes(name) ? refuseIfFenced() : undefined
+            if (call === undefined && refusal === undefined) return original?.apply(this, args)
+
+            const complete = name === 'each' && typeof args.at(-2) === 'function' ? takeCallback(args) : undefined
+            const callback = takeCallback(args)
+            // The application may reuse its arguments before the statement is sent.
+            const copies = args.map((arg) => (Array.isArray(arg) ? [...arg] : arg?.constructor === Object ? { ...arg } : arg))
+            const perform = (): Promise<Sqlite3Reply> =>
+              new Promise((resolve, reject) => {
+                if (unprepared.has(this)) return resolve({ receiver: unprepared, results: [], counts: {} })
+                const receive: Callback = function (error, ...results) {
+                  const { lastID, changes } = Object(this)
+                  if (error) reject(error)
+                  else resolve({ receiver: Object(this), results, counts: name === 'run' ? { lastID, changes } : {} })
+                }
+                ;(name === 'each' ? all : original)?.call(this, ...copies, receive)
+              })
+            const deliver = ({ receiver, results, counts }: Sqlite3Reply): void => {
+              if (receiver === unprepared) return
+              Object.assign(receiver, counts)
+              const rows = name === 'each' ? (results[0] as unknown[]) : undefined
+              for (const values of rows?.map((row) => [row]) ?? [results]) callback?.call(receiver, null, ...values)
+              complete?.call(receiver, null, rows?.length)
+            }
+            const fail = (error: unknown): void => {
+              if (callback !== undefined) callback.call(this, error)
+              else if (call !== undefined && !call.hasCrashed) this.emit('error', error)
+            }
+
+            const connection = reader ?? latest
+            const reply =
+              call === undefined
+                ? (refusal as Promise<never>)
+                : scheduleStatement(call, tables, {
+                    sql: upkeep.includes(name) ? name : (this.sql ?? String(args[0])),
+                    parameters: copies.slice(this.sql === undefined ? 1 : 0).filter((one) => !Array.isArray(one) || one.length > 0),
+                    reader,
+                    connection: connection ?? sqlite3,
+                    locks,
+                    send: (sql, control) => (connection === undefined ? perform() : locks.execute(connection, sql, control, perform)),
+                    describe,
+                  })
+            // An error of a callback must be uncaught, as it is without the search.
+            reply.then(
+              (value) => process.nextTick(deliver, value),
+              (error: unknown) => process.nextTick(fail, error),
+            )
+            return this
+          }
+        })
+    }
+  })
+
+  return { endAttempt: (call) => locks.rollBack(call), endRun: () => locks.rollBack() }
+}
+
+function createConnection(sqlite3: Sqlite3Module, database: Sqlite3Handle): SqliteConnection {
+  return {
+    query: (sql) =>
+      new Promise((resolve, reject) => {
+        runOutside(() => database.all(sql, (error, rows) => (error ? reject(error) : resolve(rows as SqliteRow[]))))
+      }),
+    isOpen: () => database.open === true,
+    reopen: async (file, use) => {
+      const other = new sqlite3.Database(file, sqlite3.OPEN_READONLY)
+      await once(other, 'open')
+      return use(createConnection(sqlite3, other)).finally(() => new Promise((resolve) => other.close(resolve)))
+    },
+  }
+}
+
+/** Removes and returns the last argument if it is a function. */
+function takeCallback(args: unknown[]): Callback | undefined {
+  return typeof args.at(-1) === 'function' ? (args.pop() as Callback) : undefined
+}
+
+function describe({ results, counts: { changes } }: Sqlite3Reply): string {
+  return results.length > 0 ? formatValue(results[0]) : changes === undefined ? '' : plural(changes, 'row')
+}

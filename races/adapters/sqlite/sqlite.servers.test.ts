@@ -1,0 +1,203 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createClient } from '@libsql/client'
+import knex from 'knex'
+import { afterAll, describe, expect, it } from 'vitest'
+import { checkRaces } from '../../../api/races.ts'
+import { raceOf } from '../../testing/outcomes.ts'
+
+const require = createRequire(import.meta.url)
+const sqlite3 = await (async () => require('sqlite3'))().catch(() => undefined)
+const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sqlite-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+let files = 0
+const createFile = () => join(folder, `${files++}.db`)
+const schema = `pragma synchronous = off;
+  create table stock (id integer primary key, count int); insert into stock values (1, 5);
+  create table orders (id integer primary key, buyer text);
+  create table items (id integer primary key, order_id int references orders, buyer text)`
+const exhaustive = { serverOrders: { exhausted: true }, uncontrolled: [] }
+const twice = (call) => ({ ann: (db) => call(db, 'ann'), bob: (db) => call(db, 'bob') })
+
+/** Both clients behind one interface: `query` resolves to rows, and `insert` to the new row's ID. */
+const clients = {
+  libsql: (file, create = createClient) => {
+    const client = create({ url: file === ':memory:' ? file : `file:${file}` })
+    const wrap = (handle) => ({
+      query: async (sql, args = []) => (await handle.execute(sql, args)).rows,
+      insert: async (sql, args) => Number((await handle.execute(sql, args)).lastInsertRowid),
+    })
+    const transact = async (body) => {
+      const transaction = await client.transaction()
+      await body(wrap(transaction))
+      await transaction.commit()
+    }
+    return { ...wrap(client), exec: (sql) => client.executeMultiple(sql), close: () => client.close(), transact }
+  },
+  sqlite3: (file) => {
+    const db = new sqlite3.Database(file)
+    const send = (method, ...args) =>
+      new Promise((resolve, reject) =>
+        db[method](...args, function (error, rows) {
+          if (error) reject(error)
+          else resolve(rows ?? this.lastID)
+        }),
+      )
+    // Like Sequelize, it opens a connection for each transaction.
+    const transact = async (body, begin = 'begin immediate') => {
+      const other = clients.sqlite3(file)
+      try {
+        await other.query(begin)
+        await body(other)
+        await other.query('commit')
+      } finally {
+        await other.close()
+      }
+    }
+    const [query, insert] = ['all', 'run'].map(
+      (method) =>
+        (sql, args = []) =>
+          send(method, sql, args),
+    )
+    return { db, query, insert, exec: (sql) => send('exec', sql), close: () => send('close'), transact }
+  },
+}
+const withDatabase = (open, name = createFile, extra = '') => ({
+  setup: async () => {
+    const db = open(name())
+    await db.exec(`${schema}; ${extra}`)
+    return db
+  },
+  teardown: (db) => db.close(),
+})
+const take = async (db) => {
+  const [{ count }] = await db.query('select count from stock where id = 1')
+  await db.query('update stock set count = ? where id = 1', [count - 1])
+}
+const decrement = (db) => db.query('update stock set count = count - 1 where id = 1')
+const skipNote = sqlite3 === undefined ? ' (skipped: the package sqlite3 is not built; run .ci/run tools install)' : ''
+
+for (const [name, open] of Object.entries(clients))
+  describe.skipIf(name === 'sqlite3' && sqlite3 === undefined)(`SQLite through ${name}${name === 'sqlite3' ? skipNote : ''}`, () => {
+    const inMemory = withDatabase(open, () => ':memory:')
+
+    it('shows a lost update with source lines, replays it, and accepts the fix', async () => {
+      const { message, replay } = await raceOf(checkRaces({ ...inMemory, calls: twice(take) }))
+      expect(message).toMatch(/this schedule: table stock .*count: 4/)
+      expect(message).toMatch(/bob +update stock set count = \? where id = 1 \[ 4 \].* at races\/adapters\/sqlite/)
+      expect((await raceOf(checkRaces({ ...inMemory, calls: twice(take), replay }))).replay).toBe(replay)
+      expect(await checkRaces({ ...inMemory, calls: twice(decrement) })).toMatchObject({ exhausted: true, notes: [] })
+    })
+
+    it('accepts row IDs in any order, but not a reference to the row of another call', async () => {
+      const order = (findId) => async (db, buyer) => {
+        const id = await findId(db, await db.insert('insert into orders (buyer) values (?)', [buyer]))
+        await db.insert('insert into items (id, order_id, buyer) values (null, ?, ?)', [id, buyer])
+      }
+      expect(await checkRaces({ ...inMemory, calls: twice(order((_, id) => id)) })).toMatchObject(exhaustive)
+      const findLast = async (db) => (await db.query('select max(id) as id from orders'))[0].id
+      await raceOf(checkRaces({ ...inMemory, calls: twice(order(findLast)) }))
+    })
+
+    it('compares keys that the application chooses', async () => {
+      const copy = async (db) => {
+        const [{ count }] = await db.query('select count from stock')
+        await db.insert('insert into orders (id) values (?)', [count + (await db.query('select count from stock'))[0].count])
+      }
+      expect((await raceOf(checkRaces({ ...inMemory, calls: { copy, decrement } }))).message).toContain('id: 9')
+    })
+
+    it('compares what triggers write, and only the changed rows of a large table', async () => {
+      const extra = `with recursive n(i) as (select 2 union all select i + 1 from n where i < 1500) insert into stock select i, 0 from n;
+        create view shelf as select * from stock;
+        create trigger move instead of update on shelf begin update stock set count = new.count where id = old.id; end`
+      const call = async (db) => db.query('update shelf set count = ? where id = 1', [(await db.query('select * from shelf'))[0].count - 1])
+      const { message } = await raceOf(checkRaces({ ...withDatabase(open, () => ':memory:', extra), calls: twice(call) }))
+      expect(message).toMatch(/this schedule: table stock .*count: 4/)
+    })
+
+    it('finds that a crash separates two writes, unless they share a transaction', async () => {
+      const buy = async (db) => {
+        await decrement(db)
+        await db.insert('insert into orders (buyer) values (?)', ['ann'])
+      }
+      const options = { ...withDatabase(open), faults: { crash: true } }
+      expect((await raceOf(checkRaces({ ...options, calls: { buy } }))).message).toContain('crashes before insert into orders')
+      const atomic = { buy: (db) => db.transact(buy) }
+      expect(await checkRaces({ ...options, faults: { crash: /insert|commit/ }, calls: atomic })).toMatchObject(exhaustive)
+    })
+  })
+
+describe('@libsql/client', () => {
+  it('is scheduled as a CommonJS module too, and cannot wait for a lock', async () => {
+    const open = (file) => clients.libsql(file, require('@libsql/client').createClient)
+    const { message } = await raceOf(checkRaces({ ...withDatabase(open), calls: twice((db) => db.transact(take)) }))
+    expect(message).toContain('SQLITE_BUSY')
+  })
+})
+
+describe.skipIf(sqlite3 === undefined)(`sqlite3${skipNote}`, () => {
+  const open = clients.sqlite3
+
+  it.each(['delete', 'wal'])(
+    'lets immediate transactions wait, and fails deferred ones that have read, in journal mode %s',
+    async (mode) => {
+      const options = withDatabase(open, createFile, `pragma journal_mode = ${mode}`)
+      expect(await checkRaces({ ...options, calls: twice((db) => db.transact(take)), separate: true })).toMatchObject({ exhausted: true })
+      const { message } = await raceOf(checkRaces({ ...options, calls: twice((db) => db.transact(take, 'begin')) }))
+      expect(message).toContain('SQLITE_BUSY')
+    },
+  )
+
+  it('times out a statement that waits for the transaction of its own call', async () => {
+    const call = (db) => db.transact(() => decrement(db))
+    await expect(checkRaces({ ...withDatabase(open), calls: { call } })).rejects.toThrow(/every call fails: .*SQLITE_BUSY/)
+  })
+
+  it('keeps the order of prepared statements and of calls without callbacks', async () => {
+    const call = ({ db }, buyer) =>
+      new Promise((resolve) =>
+        db.serialize(() => {
+          const buyers = []
+          db.run('begin').prepare('insert into orders (buyer) values (?)').run(buyer).run(buyer).finalize()
+          db.run('commit').each(
+            'select buyer from orders where buyer = ?',
+            [buyer],
+            (_, row) => buyers.push(row.buyer),
+            (_, count) => resolve(count === 2 && buyers.length === 2),
+          )
+        }),
+      )
+    const check = (_, { ann, bob }) => ann && bob
+    expect(await checkRaces({ ...withDatabase(open, () => ':memory:'), calls: twice(call), check, schedules: 40 })).toMatchObject(
+      exhaustive,
+    )
+  })
+
+  it('says that it cannot see the writes of a statement that was prepared before the search', async () => {
+    const db = open(':memory:')
+    await db.exec(schema)
+    const statement = db.db.prepare('update stock set count = count - 1')
+    const call = () => new Promise((resolve) => statement.run(() => resolve('done')))
+    const { exhausted, notes } = await checkRaces({ setup: () => db.exec('update stock set count = 5'), calls: twice(call) })
+    expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('prepared before the search')])
+    statement.finalize()
+    await db.close()
+  })
+
+  it('tells a lost update in Knex from a transaction', async () => {
+    const db = knex({ client: 'sqlite3', connection: { filename: ':memory:' }, useNullAsDefault: true })
+    await db.raw('create table stock (count int)')
+    const setup = async () => {
+      await db('stock').delete()
+      await db('stock').insert({ count: 5 })
+    }
+    const update = async (on) => void (await on('stock').update({ count: (await on('stock').first()).count - 1 }))
+    await raceOf(checkRaces({ setup, calls: twice(() => update(db)) }))
+    expect(await checkRaces({ setup, calls: twice(() => db.transaction(update)) })).toMatchObject(exhaustive)
+    await db.destroy()
+  })
+})

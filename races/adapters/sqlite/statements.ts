@@ -1,0 +1,41 @@
+/** Turns the statements of any asynchronous SQLite client into operations. */
+import { formatValue } from '../../format-value.ts'
+import type { Footprint } from '../../scheduler/footprint.ts'
+import { type OperationControl, type OperationSpec, scheduleOperation } from '../../scheduler/operation.ts'
+import type { RunCall } from '../../scheduler/run.ts'
+import { type ParsedSql, parseSql } from '../sql/statement.ts'
+import type { ChangedTables, SqliteConnection } from './changed-tables.ts'
+
+export interface SqliteStatement<T> extends Pick<OperationSpec<T>, 'describe' | 'connection' | 'locks'> {
+  readonly sql: string
+  readonly parameters: readonly unknown[]
+  /** Reads the database that the statement uses, or is `undefined` if that is unknown. */
+  readonly reader: SqliteConnection | undefined
+  readonly send: (sql: ParsedSql, control: OperationControl) => Promise<T>
+}
+
+/** SQLite locks whole files, which several names can denote, so all databases count as one resource. */
+export const writesSqlite: Footprint = { reads: [], writes: ['sqlite/'] }
+const readsSqlite: Footprint = { reads: writesSqlite.writes, writes: [] }
+
+export function scheduleStatement<T>(call: RunCall, tables: ChangedTables, statement: SqliteStatement<T>): Promise<T> {
+  const { run } = call
+  const { reader, parameters } = statement
+  // SQLite accepts MySQL's quotes, but has no backslash escapes.
+  const sql = parseSql(statement.sql.replaceAll('\\', ' '), 'mysql')
+  const isRead = !sql.changesRows && sql.verbs.every((verb) => verb === 'select')
+  const text = statement.sql.replace(/["`](\w+)["`]/g, '$1').replace(/\s+/g, ' ')
+  run.hasLowLevelSteps = true
+  return scheduleOperation(call, {
+    ...statement,
+    text: () => [text.trim(), ...parameters.map(formatValue)].join(' '),
+    footprint: () => (isRead ? readsSqlite : writesSqlite),
+    send: async (control) => {
+      if (reader !== undefined && !isRead) await tables.prepare(run, reader, sql)
+      else if (sql.changesRows) run.unseen.add('a SQLite statement that was prepared before the search')
+      return statement.send(sql, control)
+    },
+    isRelease: sql.onlyReleases || /^(close|finalize|reset)$/.test(text),
+    canLoseReply: () => false,
+  })
+}
