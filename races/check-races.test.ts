@@ -188,6 +188,29 @@ describe('virtual time', () => {
   })
 })
 
+describe('a pass that shows little', () => {
+  const listWarnings = async (options) => {
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+    onTestFinished(() => warn.mockRestore())
+    warn.mockClear()
+    await checkRaces(options)
+    return warn.mock.calls.flat()
+  }
+
+  it('warns if every call is refused, also with check', async () => {
+    const refuse = twice(async ({ get }) => ({ ok: false, count: await get() }))
+    for (const options of [refuse, { ...refuse, check: () => true }])
+      expect(await listWarnings(options)).toEqual([expect.stringContaining('Every call is refused even without concurrency')])
+    expect(await listWarnings(twice(async ({ atomic }) => ({ ok: (await atomic()) === 1 })))).toEqual([])
+  })
+
+  it('warns if neither data nor results can show a race', async () => {
+    const blind = twice(async ({ racy }) => (await racy()) && 'done')
+    expect(await listWarnings(blind)).toEqual([expect.stringContaining('No call changed data that the search can see')])
+    await raceOf(checkRaces({ ...blind, observe: ({ store }) => store }))
+  })
+})
+
 describe('I/O that is not controlled', () => {
   it('is named in one warning if it reads a file that was opened earlier, and makes the search inexhaustive', async () => {
     const file = await open(import.meta.filename)

@@ -122,14 +122,14 @@ class RaceSearch {
       )
     }
     const serverOrders = ordered && { schedules: ordered.schedules, exhausted: ordered.isExhausted || isExhausted }
-    return this.#coverage.conclude({ schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }, this.#oracle.notes)
+    return this.#coverage.conclude({ schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }, this.#oracle)
   }
 
   async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
     if (failure !== null) return this.#explain(failure, 1)
     if (this.#last?.replay !== replay) this.#coverage.notes.add('The replay string does not fit this code, so a similar schedule was run.')
-    return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle.notes)
+    return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle)
   }
 
   #isOver(): boolean {

@@ -1,5 +1,8 @@
 /** Collects what the runs of a search have covered, and turns that into the result of a pass. */
+import { clip } from '../core/text/text.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
+import { isRejection } from './oracle/refusal.ts'
+import type { SerialOracle, SerialOutcome } from './oracle/serial-oracle.ts'
 import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
 import type { Run } from './scheduler/run.ts'
 
@@ -42,7 +45,10 @@ export class SearchCoverage {
    * @param searched how far the search got, as if it had no blind spots
    * @throws Error if nothing was explored, or `requireExhaustive` is not met
    */
-  conclude(searched: Omit<RaceSearchResult, 'uncontrolled' | 'notes'>, oracleNotes: readonly string[]): RaceSearchResult {
+  conclude(
+    searched: Omit<RaceSearchResult, 'uncontrolled' | 'notes'>,
+    oracle: Pick<SerialOracle, 'notes' | 'serialOutcomes'>,
+  ): RaceSearchResult {
     const { faults = {}, replay, check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.#uncontrolled]
     const unused = replay === undefined ? faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind)) : []
@@ -60,11 +66,14 @@ export class SearchCoverage {
           ...gaps,
         ].join(' '),
       )
-    const warnings =
-      hasOnlyHandlers && !this.#hasSeveralRequests && check === undefined && observe === undefined
-        ? [...gaps, 'No HTTP handler reached a scheduling point, so only the order of whole requests was varied.']
-        : gaps
-    const notes = [...this.notes, ...warnings, ...oracleNotes]
+    const isShallow = hasOnlyHandlers && !this.#hasSeveralRequests && check === undefined && observe === undefined
+    const warnings = [
+      ...gaps,
+      ...(isShallow
+        ? ['No HTTP handler reached a scheduling point, so only the order of whole requests was varied.']
+        : this.#inspectSerialOrders(oracle.serialOutcomes)),
+    ]
+    const notes = [...this.notes, ...warnings, ...oracle.notes]
     const isComplete = gaps.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)
@@ -72,5 +81,19 @@ export class SearchCoverage {
     if (warnings.length > 0) console.warn(['checkRaces: warning: no race was found, but one may remain.', ...warnings].join(' '))
     const serverOrders = searched.serverOrders && { ...searched.serverOrders, exhausted: searched.serverOrders.exhausted && isComplete }
     return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes }
+  }
+
+  /** Returns a warning if the serial orders suggest that the calls never reach the code under test, or that its work is invisible. */
+  #inspectSerialOrders(serial: readonly SerialOutcome[]): string[] {
+    const { calls, check } = this.#options
+    const [names, outcomes] = [Object.keys(calls), serial.map(({ pattern }) => pattern.outcome)]
+    const [name = ''] = names
+    if (outcomes.every(({ results }) => names.every((one) => isRejection(results[one])))) {
+      const example = clip(JSON.stringify(outcomes[0]?.results[name]), 120)
+      return [`Every call is refused even without concurrency, such as ${name} with ${example}; make setup allow one to succeed.`]
+    }
+    if (check !== undefined || outcomes.some((outcome) => Object.keys(outcome.state).length > 0 || !serial[0]?.pattern.matches(outcome)))
+      return []
+    return ['No call changed data that the search can see, and no result depends on the order of the calls; give check or observe.']
   }
 }
