@@ -88,7 +88,9 @@ function readValues(bytes: Buffer, start: number): (Buffer | null)[] {
 /** Decodes a message of the server. */
 export function decodeMessage<T extends BackendMessage>({ bytes }: PostgresMessage): T {
   let decoded: BackendMessage | undefined
-  ;new (require('pg-protocol/dist/parser.js') as { Parser: typeof Parser }).Parser().parse(bytes, (message) => {
+  // The bundler drops the parentheses of `new (require(…).Parser)()`.
+  const parsers = require('pg-protocol/dist/parser.js') as { Parser: typeof Parser }
+  new parsers.Parser().parse(bytes, (message) => {
     decoded = message
   })
   return decoded as T
