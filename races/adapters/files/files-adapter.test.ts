@@ -1,7 +1,7 @@
 // @module-tag slow
 import { randomUUID } from 'node:crypto'
 import fs, { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { appendFile, mkdir, readFile, rename, rmdir, writeFile } from 'node:fs/promises'
+import { appendFile, mkdir, readFile, rename, rmdir, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -45,6 +45,18 @@ describe('files', () => {
     expect(await checkRaces({ ...inDirectory(locked), separate: true })).toMatchObject({ exhausted: true })
   })
 
+  it('dates changes by the virtual clock', async () => {
+    const measureAges = async (file: string) => {
+      await sleep(60_000)
+      await replace(file, 'new')
+      const fresh = Date.now() - (await stat(file)).mtime.getTime()
+      await sleep(5000)
+      return [fresh, Date.now() - Number(fs.statSync(file, { bigint: true }).birthtimeMs)]
+    }
+    const check = (_, { ages }) => void expect(ages).toEqual([1, 5001])
+    expect(await checkRaces({ ...inDirectory(update), calls: { ages: measureAges }, check })).toMatchObject({ exhausted: true })
+  })
+
   it('lets a reader see a truncated file through saved callback functions, unless the file is replaced', async () => {
     const [read, write] = [promisify(fs.readFile), promisify(fs.writeFile)]
     const load = (file: string) => read(file, 'utf8')
@@ -86,6 +98,15 @@ describe('files', () => {
     }
     expect((await raceOf(search((file, text) => writeFile(file, text)))).message).toContain('crashes before write count.json')
     expect(await search(replace)).toMatchObject({ exhausted: true })
+  })
+
+  it('accepts a temporary file that a crash leaves behind, but not a second output file', async () => {
+    const search = (save: (file: string) => unknown) => checkRaces({ ...inDirectory(save), calls: { save }, faults: { crash: true } })
+    expect(await search((file) => replace(file, 'new'))).toMatchObject({
+      exhausted: true,
+      notes: [expect.stringContaining('temporary file')],
+    })
+    await raceOf(search((file) => writeFile(`${file}.${randomUUID()}`, 'new')))
   })
 
   it('leaves file system calls unscheduled in a replay string that has no steps for them', async () => {

@@ -13,6 +13,7 @@ import { controlledRequests } from '../../scheduler/real-io.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { ChangedFiles } from './changed-files.ts'
+import { FileTimes } from './file-times.ts'
 
 type SystemCall = (...args: unknown[]) => unknown
 
@@ -31,11 +32,23 @@ interface OpenFile {
 /** The first argument of each call is a path or a file descriptor. That of `openFileHandle` and `open` changes according to the flags. */
 const callsByEffect = {
   reads: ['open', 'openFileHandle', 'read', 'readBuffers', 'access', 'stat', 'lstat', 'readdir', 'readlink', 'realpath'],
-  changesFirst: ['writeBuffer', 'writeBuffers', 'writeString', 'writeFileUtf8', 'ftruncate', 'unlink', 'mkdir', 'rmdir', 'utimes', 'chmod'],
+  changesFirst: [
+    'writeBuffer',
+    'writeBuffers',
+    'writeString',
+    'writeFileUtf8',
+    'ftruncate',
+    'unlink',
+    'mkdir',
+    'rmdir',
+    'utimes',
+    'futimes',
+    'chmod',
+  ],
   changesSecond: ['copyFile', 'link', 'symlink'],
   changesBoth: ['rename'],
   /** No other call can observe these, or they only prepare the next step. */
-  commutes: ['close', 'fstat', 'fsync', 'fdatasync', 'fchmod', 'fchown', 'futimes', 'mkdtemp'],
+  commutes: ['close', 'fstat', 'fsync', 'fdatasync', 'fchmod', 'fchown', 'mkdtemp'],
 } as const
 type FileEffect = keyof typeof callsByEffect
 
@@ -52,7 +65,8 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
   // The first `readFile` with a callback saves `read` and `close`, which must be the originals. It then reads in the step that opens the file.
   readFile(devNull, () => {})
   const descriptors = new Map<number, OpenFile>()
-  let changes = new ChangedFiles()
+  const changes = new ChangedFiles()
+  const times = new FileTimes()
 
   /** @param perform makes the call, with a promise for its result if it is asynchronous */
   function intercept(name: string, effect: FileEffect, args: readonly unknown[], isAsync: boolean, perform: () => unknown): unknown {
@@ -66,8 +80,20 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
     const call = currentContext()?.call
     const send = (): unknown => {
       // The `open` of a descriptor has said how the file changes, unless that was before the calls.
-      if (call !== undefined) for (const one of changed) changes.track(one, file !== undefined || (flags & constants.O_APPEND) !== 0)
+      if (call !== undefined) for (const one of changed) changes.track(call, one, file !== undefined || (flags & constants.O_APPEND) !== 0)
+      const target = typeof first === 'number' ? first : changed.at(-1)
+      const mtime = name.endsWith('utimes')
+        ? 'set'
+        : /^(write|ftruncate|copyFile)/.test(name) || flags & constants.O_TRUNC
+          ? 'modified'
+          : 'kept'
+      const finishChange =
+        call && changed.length > 0
+          ? times.prepareChange(call.run, target as string | number, mtime, !/^(link|rename)$/.test(name))
+          : undefined
       const register = (result: unknown): unknown => {
+        finishChange?.()
+        if (name.endsWith('stat') && result !== undefined) times.adjust(result as Float64Array)
         if (isOpen) descriptors.set(Number(Object(result).fd ?? result), { path, transfers: 0 })
         return result
       }
@@ -110,11 +136,12 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
     }
 
   return {
-    restore: async () => descriptors.clear(),
-    beginRun: async () => {
-      changes = new ChangedFiles()
+    restore: async () => {
+      descriptors.clear()
+      times.clear()
     },
-    snapshot: async () => changes.snapshot(),
+    beginRun: async () => changes.beginRun(),
+    snapshot: async (run) => changes.snapshot(run),
   }
 }
 
