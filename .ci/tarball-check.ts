@@ -204,6 +204,14 @@ step('the example races passes its tests with its own copy of pg, and without fa
   run('env', [`DATABASE_URL=${postgres.url}`, 'npm', 'test'], 0, races)
 })
 
+step('a race search intercepts postgres.js at its socket', () => {
+  cpSync(join(root, 'node_modules/postgres'), join(races, 'node_modules/postgres'), { recursive: true })
+  const program = join(races, 'postgres-js.mjs')
+  cpSync(join(root, '.ci/postgres-js.mjs'), program)
+  run(process.execPath, [program, postgres.url], 0, races)
+  rmSync(program)
+})
+
 for (const major of [22, 24]) {
   step(`the binary and the library work on Node ${major}`, () => {
     const node = addedProgram(`node${major}`, 'node')
