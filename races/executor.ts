@@ -241,7 +241,7 @@ export class RaceExecutor {
       checkFailure = { message: thrownText(cause).trim(), cause }
     }
     // These results only appear in a report. They are copied after `check`, because copying may consume the body of a response.
-    const isReported = run.settings.isSerial === true || run.settings.locate !== undefined
+    const isReported = checkFailure !== null || run.settings.isSerial === true || run.settings.locate !== undefined
     return {
       stuck,
       inspected,

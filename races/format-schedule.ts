@@ -48,10 +48,11 @@ function formatStep(
   widths: Readonly<Record<'text' | 'result', number>>,
   index: number = steps.indexOf(entry),
 ): string {
-  const { call, text, result, isBlocked, location, replyTo } = entry
+  const { call, text, result, isBlocked, location, replyTo, partOf } = entry
   const parts = [
     clip(text, widths.text),
     ...(replyTo === undefined ? [] : [`to step ${steps.indexOf(replyTo) + 1}`]),
+    ...(partOf === undefined || partOf === steps[index - 1] ? [] : [`(step ${steps.indexOf(partOf) + 1})`]),
     ...(isBlocked ? ['(waits for a lock)'] : []),
     ...(result === undefined ? [] : [`→ ${clip(result, widths.result)}`]),
     ...(location === undefined ? [] : [` at ${location}`]),

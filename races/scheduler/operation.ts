@@ -80,7 +80,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
         new Promise((proceed) => {
           resume()
           const fire = (): void => {
-            operation.entry = run.record(call, text, location)
+            operation.entry = Object.assign(run.record(call, text, location), { partOf: first })
             if (run.settings.locate !== undefined) operation.entry.footprint = footprint()
             run.inFlight.add(operation)
             proceed()

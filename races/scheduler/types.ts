@@ -86,6 +86,8 @@ export interface RaceLogEntry {
   isBlocked?: boolean
   /** If this line is a late reply, the line of its operation. */
   readonly replyTo?: RaceLogEntry
+  /** If this line is a further step of an operation, the line of that operation. */
+  readonly partOf?: RaceLogEntry
   /** The application's source location, such as `src/stock.ts:12`. */
   readonly location?: string
   /** What the operation reads and writes, if it is a request to a server. */
