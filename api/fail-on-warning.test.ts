@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { anyOf, defineModel, ids } from '../checker/index.ts'
+import { compileModel } from '../checker/testing/text-model.ts'
 import { assertHolds } from './assert.ts'
 import { toHold } from './vitest.ts'
 
@@ -20,4 +21,13 @@ it('fails an assertion with the warning and the options that show its trace', ()
 
 it('fails a negated matcher whose check is violated with a warning', () => {
   expect(toHold.call({ isNot: true }, dice, { ...options, constants: { sides: 3 }, seed: 2 }).pass).toBe(true)
+})
+
+it('prints the cases that a passing assertion did not test, and does not fail for them', () => {
+  const model = compileModel('x: set(ids(7))', [], 'always((s) => [...s.x].length === 7)')
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  assertHolds(model, { failOnWarning: true })
+  expect(toHold.call({ isNot: false }, model).pass).toBe(true)
+  expect(warn.mock.calls).toEqual(Array(2).fill([expect.stringMatching(/^m: not tested: .*orders/)]))
 })

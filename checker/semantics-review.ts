@@ -8,6 +8,7 @@ import { finish } from '../core/generators.ts'
 import { recoverLimit } from '../core/halt.ts'
 import type { Program } from './language/program.ts'
 import type { SemanticsFindings } from './memo/semantics-findings.ts'
+import { claimsAbsence } from './search/caveats.ts'
 import type { Checkpoint } from './search/checkpoint.ts'
 import type { CheckResult, Limit, Progress } from './search/result.ts'
 import type { Search } from './search/search.ts'
@@ -58,9 +59,10 @@ export class SemanticsReview {
   }
 
   /** Like `listWarnings`, but repeats as much of the search as is needed before it may hold without a warning. */
-  *conclude({ verdict, generated, distinct, symmetry, strategy }: CheckResult): Generator<Progress, string[], void> {
+  *conclude(result: CheckResult): Generator<Progress, string[], void> {
+    const { generated, distinct, symmetry, strategy } = result
     const findings = this.#findings
-    if (findings === undefined || verdict !== 'holds') return this.listWarnings(generated)
+    if (findings === undefined || !claimsAbsence(result)) return this.listWarnings(generated)
     // A repeated search makes calls that the caches had answered before, so it can learn further facts.
     for (let checked = -1; findings.warnings.length === 0; ) {
       const { version, statesToRepeat } = findings

@@ -71,7 +71,7 @@ function evaluateCheck(
     const lines = [`${plural(warnings.length, 'warning')}, and failOnWarning is set`, ...warnings.map((warning) => `warning: ${warning}`)]
     return { pass: isNegated, message: () => [...lines, describeCheck(model, result)].join('\n') }
   }
-  printWarnings(model.name, warnings)
+  printCaveats(model.name, warnings, result.untested)
   return { pass: isExpected(result), message: () => describeCheck(model, result) }
 }
 
@@ -120,13 +120,14 @@ function toOutcome(isNegated: boolean, level: string, { verdict, text, save, war
   const pass = isVacuous ? isNegated : verdict === 'holds' || (verdict !== 'violated' && isNegated)
   const saved = pass === isNegated ? save() : ''
   if (isVacuous) return { pass, message: () => `nothing was checked, because ${vacuity}; await the calls, or fix their errors\n${saved}` }
-  printWarnings(level, warnings)
+  printCaveats(level, warnings)
   const expected = verdict === 'holds' ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
   return { pass, message: () => `${expected}${text()}${saved}` }
 }
 
-/** A test that passes shows no message, so warnings go to the console. */
-function printWarnings(subject: string, warnings: readonly string[]): void {
+/** A test that passes shows no message, so what qualifies its result goes to the console. */
+function printCaveats(subject: string, warnings: readonly string[], untested: readonly string[] = []): void {
+  for (const text of untested) console.warn(`${subject}: not tested: ${text}`)
   for (const warning of warnings) console.warn(`${subject}: warning: ${warning}`)
 }
 

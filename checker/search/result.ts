@@ -148,7 +148,7 @@ export interface CheckResult {
   /** The searches of the option `probeBounds`, with the findings first and the easiest of them leading. Absent if there were none. */
   readonly probes?: readonly BoundProbe[]
   /**
-   * If the verdict is `holds`: complete sentences about the cases that the checks of the model's own code did not cover. Unlike `warnings`,
+   * If the model or one of its properties holds in all states: complete sentences about the cases that the checks of the model's own code did not cover. Unlike `warnings`,
    * they are no sign of a mistake. Absent if there are none.
    */
   readonly untested?: readonly string[]

@@ -1,6 +1,7 @@
 /** `counterpoint check --table`: checks a model's tables and prints them. */
 import { join } from 'node:path'
 import { type CellCheck, type Model, requireTables, type Table, type TableResult, type Verdict } from '../../checker/index.ts'
+import { mergeCaveats } from '../../checker/search/caveats.ts'
 import { countBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
@@ -12,7 +13,7 @@ import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
 import { applyDisplayLabels } from '../output/table-labels.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
-import { concludeCheck, warningsText } from '../output/warnings.ts'
+import { caveatsText, concludeCheck } from '../output/warnings.ts'
 import { type ParallelRunOptions, runTables } from './run-tables.ts'
 import { type SavedTraces, saveTrace } from './trace-file.ts'
 
@@ -39,12 +40,10 @@ export async function checkTables(request: CheckRequest, options: TableCommandOp
   else if (markdown) {
     io.stdout.write(results.map((result) => tableMarkdown(applyDisplayLabels(result, definitionOf(result)))).join('\n'))
     // Warnings go to stderr, because users paste stdout into documents.
-    io.stderr.write(warningsText(collectWarnings(results), { ...textOptionsFor(io), colour: false }))
+    io.stderr.write(caveatsText(mergeCaveats(results), { ...textOptionsFor(io), colour: false }))
   } else {
     const printing = textOptionsFor(io)
-    const texts = results.map(
-      (result) => `${tableText(result, definitionOf(result), request, printing)}${warningsText(result.warnings, printing)}`,
-    )
+    const texts = results.map((result) => `${tableText(result, definitionOf(result), request, printing)}${caveatsText(result, printing)}`)
     if (out !== undefined)
       texts.push(
         `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to view one: counterpoint show ${shellQuote(written[0])}`}\n`,
@@ -55,7 +54,7 @@ export async function checkTables(request: CheckRequest, options: TableCommandOp
   if (failure !== undefined) throw failure
   return isInterrupted(results)
     ? exitStatus.interrupted
-    : concludeCheck({ verdict: worstVerdict(results), warnings: collectWarnings(results) }, options, io)
+    : concludeCheck({ verdict: worstVerdict(results), ...mergeCaveats(results) }, options, io)
 }
 
 /** Saves the counterexamples and witnesses of the cells, in files named after their table, row and column. */
@@ -109,11 +108,7 @@ function toJsonDocument({ name }: Model, results: readonly TableResult[]): objec
     ...result,
     cells: result.cells.map((cell) => ({ ...cell, checks: cell.checks.map(checks) })),
   }))
-  return { model: name, verdict: worstVerdict(results), tables, warnings: collectWarnings(results) }
-}
-
-function collectWarnings(results: readonly TableResult[]): string[] {
-  return [...new Set(results.flatMap(({ warnings }) => warnings))]
+  return { model: name, verdict: worstVerdict(results), tables, ...mergeCaveats(results) }
 }
 
 function worstVerdict(results: readonly TableResult[]): Verdict {

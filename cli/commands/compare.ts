@@ -12,7 +12,7 @@ import { createCommandProgress } from '../output/progress.ts'
 import { commandText, modelOptions } from '../output/reproduce.ts'
 import { applyDisplayLabels, findCellDefinitions } from '../output/table-labels.ts'
 import { formatGrid } from '../output/table-text.ts'
-import { warningsText } from '../output/warnings.ts'
+import { caveatsText } from '../output/warnings.ts'
 import type { Command } from './command.ts'
 import { runTables } from './run-tables.ts'
 
@@ -129,7 +129,7 @@ function comparisonText(result: TableResult, { width, colour }: TextOutputOption
     ...wrap([span(`${searched} ${hint}`)], { width }),
     ...(isLong ? [] : reasons),
   ]
-  return `${renderLines(lines, colour)}${warningsText(result.warnings, { width, colour })}`
+  return `${renderLines(lines, colour)}${caveatsText(result, { width, colour })}`
 }
 
 function settingsText(constants: TableResult['rows'][number]['constants']): string {
@@ -164,7 +164,7 @@ function commandFor({ constants: given, bugs, verdict }: CellCheck, property: st
   )
 }
 
-function toJsonDocument({ rows, cells, warnings }: TableResult): object {
+function toJsonDocument({ rows, cells, untested, warnings }: TableResult): object {
   return {
     systems: rows.map(({ name, constants }) => ({
       name,
@@ -174,6 +174,7 @@ function toJsonDocument({ rows, cells, warnings }: TableResult): object {
         return row === name ? [{ promise: column, word, property, command: shown === undefined ? null : commandFor(shown, property) }] : []
       }),
     })),
+    untested,
     warnings,
   }
 }

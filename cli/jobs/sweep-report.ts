@@ -1,5 +1,7 @@
 /** The text report of a sweep: one row per check with the worst verdicts first, then the shortest counterexample and its command. */
+
 import type { Model, Verdict, Violation } from '../../checker/index.ts'
+import type { Caveats } from '../../checker/search/caveats.ts'
 import { reportedFindings } from '../../checker/search/result.ts'
 import { countBy, sortBy } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -8,7 +10,7 @@ import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandText, reproduceCommand } from '../output/reproduce.ts'
 import { verdictMarks, verdictReason } from '../output/summary.ts'
-import { warningsText } from '../output/warnings.ts'
+import { caveatsText } from '../output/warnings.ts'
 import { formatSeconds } from '../quantities.ts'
 import { type CompletedCheck, verdictOf } from './outcome.ts'
 
@@ -23,12 +25,7 @@ function tracesOf({ outcome }: CompletedCheck): readonly Violation[] {
   return 'result' in outcome ? reportedFindings(outcome.result) : []
 }
 
-export function sweepText(
-  model: Model,
-  checked: readonly CompletedCheck[],
-  warnings: readonly string[],
-  printing: TextOutputOptions,
-): string {
+export function sweepText(model: Model, checked: readonly CompletedCheck[], caveats: Caveats, printing: TextOutputOptions): string {
   const { width, colour } = printing
   const rows = sortBy(checked, ({ outcome }) =>
     'refused' in outcome ? verdictOrder.length : verdictOrder.indexOf(verdictOf(outcome)),
@@ -49,7 +46,7 @@ export function sweepText(
     ...wrap([span(`${totals.join(', ')}; ${plural(states, 'state')} in ${formatSeconds(seconds)} of search`)], { width, indent: 2 }),
     ...(never.length === 0 ? [] : wrap([span(`${neverText} in any check: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
   ]
-  const summary = `${renderLines(lines, colour)}${warningsText(warnings, printing)}`
+  const summary = `${renderLines(lines, colour)}${caveatsText(caveats, printing)}`
   const found = findShortestTrace(checked)
   const source = checked.find((each) => found !== null && tracesOf(each).includes(found))
   if (found === null || source === undefined) return summary

@@ -1,7 +1,9 @@
 /** `counterpoint check --sweep`: runs many checks of one model, on local threads or a queue, and prints one summary. */
+
 import { programForCheck } from '../../checker/check.ts'
 import type { Verdict } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
+import { mergeCaveats } from '../../checker/search/caveats.ts'
 import { pick } from '../../core/collections.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
@@ -69,12 +71,13 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
   const found = findShortestTrace(checked)
   if (found !== null && out !== undefined) saveTrace({ ...found.trace, part: found.part }, out, io, loaded)
   const verdict = worstVerdict(checked)
-  const warnings = collectWarnings(options.warnings ?? [], checked)
-  const document = { model: loaded.model.name, verdict, warnings, checks: checked.map(toJsonEntry) }
+  const results = checked.flatMap(({ outcome }) => ('result' in outcome ? [outcome.result] : []))
+  const caveats = mergeCaveats([{ warnings: options.warnings ?? [] }, ...results])
+  const document = { model: loaded.model.name, verdict, ...caveats, checks: checked.map(toJsonEntry) }
   if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
-  else io.stdout.write(sweepText(loaded.model, checked, warnings, textOptionsFor(io)))
+  else io.stdout.write(sweepText(loaded.model, checked, caveats, textOptionsFor(io)))
   if (outage !== null && verdict !== 'violated') throw outage
-  return interruption.signal.aborted ? exitStatus.interrupted : concludeCheck({ verdict, warnings }, options, io)
+  return interruption.signal.aborted ? exitStatus.interrupted : concludeCheck({ verdict, ...caveats }, options, io)
 }
 
 /** Returns the message with which the model rejects this check's constants, or `null`. Rethrows other errors, which end the sweep. */
@@ -86,11 +89,6 @@ function findConstantError({ model }: LoadedModel, request: CheckRequest): strin
     if (isUserError(error) && error.code === 'bad-constant') return error.message
     throw error
   }
-}
-
-/** Merges the warnings of all checks, without duplicates. */
-function collectWarnings(general: readonly string[], checked: readonly CompletedCheck[]): readonly string[] {
-  return [...new Set([...general, ...checked.flatMap(({ outcome }) => ('result' in outcome ? outcome.result.warnings : []))])]
 }
 
 /** Returns the worst verdict, ignoring checks whose constants the model rejected. */

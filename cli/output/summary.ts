@@ -14,7 +14,7 @@ import { renderLines, type StyledText, span, textWidth, visible, wrap } from '..
 import { findingText } from '../../traces/document/replay.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { formatBytes, formatSeconds } from '../quantities.ts'
-import { warningsText } from './warnings.ts'
+import { caveatsText } from './warnings.ts'
 
 export const verdictMarks: Readonly<Record<Verdict, { readonly mark: string; readonly style: 'green' | 'red' | 'yellow' }>> = {
   holds: { mark: '✓', style: 'green' },
@@ -86,10 +86,9 @@ export function summaryText(
   // The probability of finding a bug qualifies only a search that found none.
   const guarantee = verbose || result.verdict !== 'violated' ? result.guarantee : null
   const bound = guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]
-  const untested = (result.untested ?? []).map((text) => [span('not tested: ', 'bold'), span(visible(text))])
   const blocks = [
     properties.length === 0 ? '' : renderLines(properties, colour),
-    render([[span(statisticsText(result))], ...qualifierLines(result, program, stopped), ...unused, ...bound, ...untested], 2),
+    render([[span(statisticsText(result))], ...qualifierLines(result, program, stopped), ...unused, ...bound], 2),
     ...(verbose
       ? [
           render(shapeLines(result, program), 2),
@@ -99,7 +98,7 @@ export function summaryText(
           render(costLines(result), 2),
         ]
       : []),
-    warningsText(result.warnings, printing),
+    caveatsText(result, printing),
   ]
   return blocks.filter((block) => block !== '').join('\n')
 }

@@ -1,13 +1,20 @@
 import type { CheckResult } from '../../checker/index.ts'
+import type { Caveats } from '../../checker/search/caveats.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 
 /** Formats the `warnings` of a result, one `warning: ...` paragraph each. Returns an empty string if there are none. */
-export function warningsText(warnings: readonly string[], { width, colour }: TextOutputOptions): string {
-  const lines = warnings.flatMap((warning) =>
-    wrap([span('warning:', ['bold', 'yellow']), span(` ${visible(warning)}`)], { width, indent: 2 }),
-  )
+export function warningsText(warnings: readonly string[], printing: TextOutputOptions): string {
+  return caveatsText({ warnings }, printing)
+}
+
+/** Like `warningsText`, but starts with a `not tested: ...` paragraph for each entry of `untested`. */
+export function caveatsText({ untested = [], warnings }: Caveats, { width, colour }: TextOutputOptions): string {
+  const lines = [
+    ...untested.map((text) => [span('not tested:', 'bold'), span(` ${visible(text)}`)]),
+    ...warnings.map((text) => [span('warning:', ['bold', 'yellow']), span(` ${visible(text)}`)]),
+  ].flatMap((line) => wrap(line, { width, indent: 2 }))
   return lines.length === 0 ? '' : renderLines(lines, colour)
 }
 

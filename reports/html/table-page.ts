@@ -34,7 +34,7 @@ function tableDocument(result: TableResult, model: Model, { commandOf, words, ne
     rows: rows.map(({ name }) => name),
     columns: columns.map(({ name, sentence }) => ({ name, sentence })),
     words,
-    warnings: result.warnings,
+    warnings: [...(result.untested ?? []), ...result.warnings],
     cells: cells.map((cell) => ({
       row: cell.row,
       column: cell.column,
