@@ -6,7 +6,9 @@ import type { ConstantDecls } from './language/constants.ts'
 import { type Bug, type ErasedSpec, isModel, type Model, type ModelSpec, type RefinedModel } from './language/model.ts'
 import { requireRecord } from './language/program.ts'
 import type { PropertyRecord } from './language/properties.ts'
+import { assumeNoSavedBuiltIns } from './language/saved-built-ins.ts'
 import type { Layout } from './language/state.ts'
+import { callerFile, isBundledModelFile } from './language/strict-members.ts'
 import { refinement } from './refinement.ts'
 
 /** The keys of any member of the union `T`, as strings. */
@@ -42,7 +44,7 @@ export function defineModel<
     name,
     Object.assign({ rows: {}, columns: {}, expect: {} }, table),
   ])
-  return {
+  const model: Model = {
     '~counterpoint': 'model',
     name: spec.name,
     about: spec.about ?? '',
@@ -58,6 +60,7 @@ export function defineModel<
     tables: Object.fromEntries(tables),
     spec: { ...(spec as unknown as ErasedSpec), ...(spec.refines && { properties: withRefinementProperty(spec, spec.refines) }) },
   }
+  return isBundledModelFile(callerFile(defineModel)) ? assumeNoSavedBuiltIns(model) : model
 }
 
 /** Validates the required fields at run time, for models that were not type-checked. */

@@ -2,7 +2,7 @@
 import type { Json } from '../core/json.ts'
 import { nearest } from '../core/names.ts'
 import type { Machine } from './engine/machine.ts'
-import { isField } from './memo/tracking.ts'
+import { isField } from './memo/missing-members.ts'
 
 /** Describes each field that the model read, that no value has, and whose name is close to that of an existing field. */
 export function findMisspeltFields(machine: Machine): string[] {

@@ -1,7 +1,7 @@
 /** Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state. */
 import { throwIfHalted } from '../../core/halt.ts'
 import type { DirectMember, SuccessorSink } from '../language/direct-evaluator.ts'
-import type { RecordedEffect } from '../memo/tracking.ts'
+import type { RecordedEffect } from '../memo/recorded-effect.ts'
 import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
 import type { EntryBuilder } from './entries.ts'
 import type { SuccessorLists } from './lists.ts'

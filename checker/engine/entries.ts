@@ -1,5 +1,5 @@
 import { PairMap } from '../../core/pair-map.ts'
-import type { RecordedEffect } from '../memo/tracking.ts'
+import type { RecordedEffect } from '../memo/recorded-effect.ts'
 import { ActionPropertyChecker } from './action-properties.ts'
 import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
 import type { SuccessorEntry } from './lists.ts'

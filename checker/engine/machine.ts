@@ -7,17 +7,18 @@ import type { Json } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import { Combinations } from '../language/combinations.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
-import { savedBuiltInsOf } from '../language/outer-variables.ts'
 import { initialValues, type Program } from '../language/program.ts'
+import { findSavedBuiltIns } from '../language/saved-built-ins.ts'
 import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
 import { isSameVerdict, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
+import type { RecordedEffect } from '../memo/recorded-effect.ts'
 import { createSemanticsCheck } from '../memo/semantics-check.ts'
 import type { DirectAccess } from '../memo/state-access.ts'
 import { Tiers } from '../memo/tiers.ts'
-import { type RecordedEffect, Tracker } from '../memo/tracking.ts'
+import { Tracker } from '../memo/tracking.ts'
 import type { Trie } from '../memo/trie.ts'
 import { defaultSettings, type EngineSettings } from '../settings.ts'
 import { ActionTable } from './action-table.ts'
@@ -94,7 +95,7 @@ export class Machine {
       isDirect: false,
       checkPurity,
       hasCatch: catches,
-      savedBuiltIns: savedBuiltInsOf(given),
+      savedBuiltIns: findSavedBuiltIns(given),
       runs: 0,
     }
     this.memoizes = tiers.memoizes

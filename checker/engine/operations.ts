@@ -3,7 +3,7 @@ import type { Json } from '../../core/json.ts'
 import { type AccumulatorKind, bagKind, fifoKind } from '../language/collections.ts'
 import type { DraftChange } from '../memo/drafts.ts'
 import type { ReadPart } from '../memo/projections.ts'
-import { patchOperation } from '../memo/tracking.ts'
+import { patchOperation } from '../memo/recorded-effect.ts'
 
 /** An operation on a slot, with its argument. */
 export interface EngineOperation {

@@ -20,10 +20,10 @@ import { Combinations } from '../language/combinations.ts'
 import { DecodedCells, isPlainField, storeOrEncode } from '../language/decoded-cells.ts'
 import { proxyWrappers } from '../language/native-functions.ts'
 import { findObjects } from '../language/object-contents.ts'
-import { savedBuiltInsOf } from '../language/outer-variables.ts'
 import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
 import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
 import { type Judgement, type LivenessProperty, requireJudgement, violationMessage } from '../language/properties.ts'
+import { findSavedBuiltIns } from '../language/saved-built-ins.ts'
 import type { FlatSlot, StateObject } from '../language/state.ts'
 import type { PropertyKind, Trace, TraceStep } from '../language/trace.ts'
 import { View } from '../language/view.ts'
@@ -196,7 +196,7 @@ export function simulation(program: Program): Simulation {
   const call = <T>(what: string, run: () => T, isSame: (one: T, other: T) => boolean = Object.is): T => {
     reads = new Set()
     try {
-      return proxyWrappers.run(() => callModel({ ...savedBuiltInsOf(program), isNative: true, run, rollBack: () => {}, isSame }))
+      return proxyWrappers.run(() => callModel({ ...findSavedBuiltIns(program), isNative: true, run, rollBack: () => {}, isSame }))
     } catch (error) {
       throw blameModel(error, nameModelFunction(what, program))
     }

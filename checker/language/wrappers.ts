@@ -37,6 +37,11 @@ export class Wrappers {
     this.#installed = []
   }
 
+  /** The wrappers that are in place. */
+  get installed(): unknown[] {
+    return this.#installed.map(([, , original]) => this.#cache.get(original))
+  }
+
   /** Returns the name of a function if it is the original of an installed wrapper. */
   findName(value: unknown): string | undefined {
     return this.#installed.find(([, , original]) => original === value)?.[1]

@@ -4,7 +4,9 @@
  * places: an assignment that changes nothing in this state may change another.
  */
 import type { AccessPath } from './access-path.ts'
-import type { RecordedEffect, Tracker } from './tracking.ts'
+import type { ReadKind } from './read-set.ts'
+import type { RecordedEffect } from './recorded-effect.ts'
+import type { Tracker } from './tracking.ts'
 
 export class CallFootprint {
   /** The slots that the read set would need to contain whole. */
@@ -23,8 +25,8 @@ export class CallFootprint {
     if (this.#writes.size > 0) this.#writes = new Map()
   }
 
-  read(kind: 'peek' | 'keys' | 'whole', path: AccessPath): void {
-    if (this.isRecording && !this.#writes.has(path) && !this.#tracker.covers(kind, path)) this.uncovered.add(path.slot)
+  read(kind: ReadKind, path: AccessPath): void {
+    if (this.isRecording && !this.#writes.has(path) && !this.#tracker.readSet.covers(kind, path)) this.uncovered.add(path.slot)
   }
 
   query(slot: number, query: string, argument: unknown): void {
@@ -43,7 +45,7 @@ export class CallFootprint {
 
   /** Whether the object at a path needs `watch`. If the tracked run did not reach it, the read of its parent's member is uncovered already. */
   isPartlyRead(path: AccessPath): boolean {
-    return this.#tracker.covers('peek', path) && !this.#tracker.covers('whole', path)
+    return this.#tracker.readSet.covers('peek', path) && !this.#tracker.readSet.covers('whole', path)
   }
 
   /** Returns a proxy that reports the same reads and writes as the tracker's readers and drafts. */
@@ -91,6 +93,6 @@ export class CallFootprint {
     const own = new Set([...this.#writes.keys(), ...operations.map((operation) => tracker.pathOfOperation(operation))])
     const tracked = new Set(tracker.writes)
     for (const path of [...own, ...tracked])
-      if (own.has(path) !== tracked.has(path) && !tracker.covers('whole', path)) this.uncovered.add(path.slot)
+      if (own.has(path) !== tracked.has(path) && !tracker.readSet.covers('whole', path)) this.uncovered.add(path.slot)
   }
 }

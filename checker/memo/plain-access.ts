@@ -19,10 +19,11 @@ import type { StateObject, StateShape } from '../language/state.ts'
 import { View } from '../language/view.ts'
 import { noTerm, setMember, type TermTable } from '../values/terms.ts'
 import { ReadOnlyCopy } from './read-only-copy.ts'
+import { emptyEffect, type RecordedEffect } from './recorded-effect.ts'
 import type { DirectAccess } from './state-access.ts'
 import { StepCopier } from './step-copier.ts'
 import { TermCopier } from './term-copier.ts'
-import { emptyEffect, type RecordedEffect, type TrackedValues, type Tracker } from './tracking.ts'
+import type { TrackedValues, Tracker } from './tracking.ts'
 
 /**
  * Creates the direct access to the same values as `tracker`.

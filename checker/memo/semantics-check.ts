@@ -17,7 +17,8 @@ import type { Place } from './aliases.ts'
 import { CallFootprint } from './footprint.ts'
 import { type Order, OrderSchedule } from './permutations.ts'
 import { type Cause, SemanticsFindings } from './semantics-findings.ts'
-import { baseline, type Interpretation, type Part, ShadowAccess, type Use } from './shadow-access.ts'
+import { type Part, ShadowAccess } from './shadow-access.ts'
+import { baseline, type Interpretation, type Use } from './shadow-observer.ts'
 import type { DirectAccess, StateAccess } from './state-access.ts'
 import type { TrackedValues, Tracker } from './tracking.ts'
 
@@ -136,7 +137,7 @@ export class SemanticsCheck {
     const { orderVersion } = this.findings
     const lengths = new Map<number, number>()
     const isSame = this.#agrees(run, baseline, lengths)
-    const { hasSortedArguments, hasSortedConstants } = shadow
+    const { hasSortedArguments, hasSortedConstants } = shadow.arguments
     const aliased = shadow.listAliased()
     const changed = shadow.isFinished ? this.#learnEffect(access.storedObjects) : []
     if (shadow.isFinished && this.#checkChanges(run, changed)) return
@@ -155,9 +156,9 @@ export class SemanticsCheck {
   ): boolean {
     const shadow = this.#shadow
     const footprint = access === this.#tracker && interpretation.trace === undefined ? new CallFootprint(this.#tracker) : null
-    shadow.interpretation = interpretation
-    shadow.enumerated = enumerated
-    shadow.footprint = footprint
+    shadow.observer.interpretation = interpretation
+    shadow.observer.enumerated = enumerated
+    shadow.observer.footprint = footprint
     this.#error = null
     try {
       this.#result = subject.runWith(shadow, state)
@@ -169,8 +170,8 @@ export class SemanticsCheck {
       return false
     } finally {
       if (footprint !== null) footprint.isRecording = false
-      shadow.footprint = null
-      shadow.enumerated = null
+      shadow.observer.footprint = null
+      shadow.observer.enumerated = null
       shadow.restoreConstants()
     }
   }
@@ -191,7 +192,7 @@ export class SemanticsCheck {
     if (this.#agrees(run, { order: 'sorted' })) this.#warnOfOrder(run, baseline)
     else if (this.#error instanceof TypeError && /not extensible|read only property|Cannot delete property/.test(this.#error.message)) {
       // A cell gets a copy of a frozen object that is assigned to it, but not in a shadow run.
-      if (this.#shadow.computed === null) this.#warn(run, 'change', modelLocation(this.#error))
+      if (this.#shadow.arguments.computed === null) this.#warn(run, 'change', modelLocation(this.#error))
     }
     // The engine pairs the unchanged objects before and after a step, and a shadow run does not.
     else if (!this.#isStep) {
@@ -220,7 +221,10 @@ export class SemanticsCheck {
     const lengths = new Map<number, number>()
     const isSame = this.#agrees(run, { ...baseline, argumentKeys: 'original' }, lengths)
     if (shadow.isFinished) shadow.forEachResult((value, place) => this.#walk(value, place, (object) => this.#learnOrder(object)))
-    for (const order of [...(isSame ? [] : [baseline.order]), ...(shadow.hasVaryingArguments ? this.#selectOrders(run, lengths) : [])]) {
+    for (const order of [
+      ...(isSame ? [] : [baseline.order]),
+      ...(shadow.arguments.hasVaryingArguments ? this.#selectOrders(run, lengths) : []),
+    ]) {
       // Sorted copies have lost their identity too, so they differ from the others only in their order.
       this.#agrees(run, { order, argumentKeys: 'sorted' })
       const control = { ...run, result: this.#result as T }
@@ -355,7 +359,7 @@ export class SemanticsCheck {
   #learnConstant(object: object, place: Place, isStored: boolean): void {
     const { aliases, aliasedValues } = this.findings
     const key = this.#shadow.keyOf(object)
-    const isComputed = this.#shadow.computed?.has(object) === true
+    const isComputed = this.#shadow.arguments.computed?.has(object) === true
     if (aliases.addConstant(place, key, object)) aliasedValues.push(key)
     if (isComputed) return
     if (place.aliasClass.constants.get(key) !== object) this.findings.addGap('constants', `slot ${place.path[0]}`)

@@ -9,7 +9,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, type Reveal } from '../../core/json.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { type CellPath, locateParts, originalKeysOf } from '../language/arguments.ts'
-import { calls, errorWithCallers } from '../language/call.ts'
+import { errorWithCallers } from '../language/call.ts'
 import { type AccumulatorKind, fifoKind, isCollection, type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
 import { isHiddenCell } from '../language/decoded-cells.ts'
 import { checkedMonitorOf } from '../language/monitors.ts'
@@ -22,37 +22,13 @@ import { noTerm, setMember } from '../values/terms.ts'
 import type { AccessPath } from './access-path.ts'
 import type { AliasClass, Place } from './aliases.ts'
 import type { CallFootprint } from './footprint.ts'
-import { type Order, permute, reverseRank } from './permutations.ts'
 import { createDirectAccess } from './plain-access.ts'
+import type { RecordedEffect } from './recorded-effect.ts'
 import type { SemanticsFindings } from './semantics-findings.ts'
+import { ShadowArguments } from './shadow-arguments.ts'
+import { baseline, ShadowObserver } from './shadow-observer.ts'
 import type { DirectAccess } from './state-access.ts'
-import type { RecordedEffect, TrackedValues, Tracker } from './tracking.ts'
-
-/** A way to turn the values of a state into objects. */
-export interface Interpretation {
-  /** The order of sets, bags and records whose order varies. Unless it is `sorted`, other records have the order in which they are created. */
-  readonly order: 'sorted' | Order
-  /** If present, arguments whose keys were sorted are replaced by copies with this key order. `sorted` applies to events too. */
-  readonly argumentKeys?: 'sorted' | 'original'
-  /** If present, equal objects that may be aliases are one object. Otherwise every position has its own. */
-  readonly merge?: {
-    /** Which of the equal objects in a place is the alias, unless all of them may be. */
-    readonly occurrence: number
-    /** The places that the function changes. They get no constants. */
-    readonly changed: ReadonlySet<Place>
-  }
-  /** If present, objects are proxies, and every use of one is appended. */
-  readonly trace?: Use[]
-  /** With `trace`, the only source location at which `order` applies. */
-  readonly site?: string
-}
-
-/** A use of an object by the model's code. */
-export interface Use {
-  readonly kind: 'read' | 'enumerate' | 'write'
-  readonly place: Place
-  readonly location: string
-}
+import type { TrackedValues, Tracker } from './tracking.ts'
 
 /** An object that the function received, with its original contents. */
 export interface Part extends ObjectContents {
@@ -81,9 +57,6 @@ interface SentElement {
   readonly term: number
 }
 
-/** The interpretation that every checked run gets first. */
-export const baseline: Interpretation = { order: () => reverseRank }
-
 export class ShadowAccess implements DirectAccess {
   readonly isWatching: boolean = true
   readonly isTouched: boolean = true
@@ -91,25 +64,13 @@ export class ShadowAccess implements DirectAccess {
   /** The results of repeated monitor events. Any object that the run itself has stored too is a constant. */
   storedObjects: unknown[] = []
   readonly terms: TermAccess
-  /** Takes effect at the next `begin`. */
-  interpretation: Interpretation = baseline
+  readonly observer: ShadowObserver
+  arguments: ShadowArguments
   /** The slots that the last run used. */
   open: Map<number, OpenSlot> = new Map()
   sent: SentElement[] = []
-  /** If set, receives the ID and length of each list with a varying order that the model enumerates. */
-  enumerated: Map<number, number> | null = null
-  /** Whether the last run received an argument whose keys may have another order in JavaScript. */
-  hasSortedArguments = false
-  /** Whether that order varies. Only a run with copies of the arguments detects it. */
-  hasVaryingArguments = false
-  /** Whether such an argument is a constant, which the model can also reach without receiving it. */
-  hasSortedConstants = false
-  /** If set, receives the reads and writes of the run. */
-  footprint: CallFootprint | null = null
   /** Whether the last run was an effect that ran to its end. */
   isFinished = false
-  /** The objects in an argument that `over` computed. They are reused across calls, but may be new in each call of `over`. */
-  computed: ReadonlySet<object> | null = null
   readonly #values: TrackedValues
   readonly #tracker: Tracker
   readonly #findings: SemanticsFindings
@@ -124,9 +85,6 @@ export class ShadowAccess implements DirectAccess {
   /** The baseline objects of cells, which functions that only read share until the state or the facts change. */
   #reusable: Map<number, OpenSlot> = new Map()
   #version = -1
-  #argumentCopies: Map<unknown, object> | null = null
-  /** Whether `over` creates any record in `computed` with unsorted keys. */
-  #isComputedUnsorted = false
   #removed: { readonly slot: number; readonly element: unknown }[] = []
   /** The interned element that is the function's argument, and its object, which stands for it in every collection. */
   #argument: readonly [unknown, unknown] | null = null
@@ -141,12 +99,14 @@ export class ShadowAccess implements DirectAccess {
     this.#values = values
     this.#tracker = tracker
     this.#findings = findings
+    this.observer = new ShadowObserver(findings.hasPlainFields)
+    this.arguments = new ShadowArguments(findings, this.observer)
     this.#inner = createDirectAccess(values, tracker, afterOffset)
     const terms = this.#inner.terms as TermAccess
     this.terms = {
       ...terms,
       get: (slot) => {
-        this.footprint?.read('whole', tracker.rootPathOf(slot))
+        this.observer.footprint?.read('whole', tracker.readSet.rootPathOf(slot))
         return terms.get(slot)
       },
     }
@@ -170,19 +130,14 @@ export class ShadowAccess implements DirectAccess {
   rollBack(): void {
     this.restoreConstants()
     this.#inner.rollBack()
-    this.footprint?.rollBack()
+    this.observer.footprint?.rollBack()
     this.open = new Map()
     this.sent = []
     this.isFinished = false
-    this.computed = null
     this.#isWriting = false
     this.#isEncodedStep = false
     this.storedObjects = []
-    this.hasSortedArguments = false
-    this.hasVaryingArguments = false
-    this.hasSortedConstants = false
-    this.#isComputedUnsorted = false
-    this.#argumentCopies = null
+    this.arguments = new ShadowArguments(this.#findings, this.observer)
     this.#removed = []
     this.#argument = null
     this.#merged = null
@@ -207,46 +162,36 @@ export class ShadowAccess implements DirectAccess {
     return shape.buildStep(this, this.#after, (slot) => this.#twinOf(slot + (this.#afterOffset as number)) === slot)
   }
 
-  /** Learns the key orders of the records that `over` lists, because its guard and effect receive sorted ones. */
-  readonly prepareArgument = (element: unknown): unknown => {
-    if (!isObject(element)) return element
-    const { order, argumentKeys, trace } = this.interpretation
-    const isLearning = !this.#isWriting && order !== 'sorted' && argumentKeys !== 'sorted' && trace === undefined
-    this.#runUnobserved(() => {
-      for (const object of findObjects([element])) {
-        // The real run has sorted it, so it has outlived that run.
-        this.hasSortedConstants ||= originalKeysOf(object) !== undefined
-        if (isLearning && !Array.isArray(object) && !Object.isFrozen(object)) this.#findings.listedOrders.record(Object.keys(object))
-      }
-    })
-    return this.#restoreKeys(element)
-  }
+  readonly prepareArgument = (element: unknown): unknown => this.arguments.prepare(element, this.#isWriting)
 
   wrapArguments(given: readonly unknown[]): readonly unknown[] {
     const { constants } = this.#findings.aliases
-    for (const one of given) this.hasSortedConstants ||= originalKeysOf(one) !== undefined && constants.has(one as object)
+    const restoreKeys = (value: unknown): unknown => this.arguments.restoreKeys(value)
+    for (const one of given) this.arguments.hasSortedConstants ||= originalKeysOf(one) !== undefined && constants.has(one as object)
     const last = given.at(-1)
-    if (!isObject(last) || constants.has(last)) return given.map(this.#restoreKeys)
+    if (!isObject(last) || constants.has(last)) return given.map(restoreKeys)
     this.#collections ??= [...this.#state.keys()].filter((at) => this.#collectionKind(at) !== null)
     const slot = this.#collections.find((at) => this.#elementsOf(at).includes(last))
     if (slot !== undefined) {
       this.#argument = [last, this.#copyElement(slot, last)]
-      return [...given.slice(0, -1).map(this.#restoreKeys), this.#argument[1]]
+      return [...given.slice(0, -1).map(restoreKeys), this.#argument[1]]
     }
-    this.computed = this.#runUnobserved(() => findObjects([last]))
-    for (const object of this.computed)
-      if (Object.isFrozen(object) && !Array.isArray(object)) this.#isComputedUnsorted ||= !isSameOrder(this.#listedOrderOf(object), object)
-    return given.map(this.#restoreKeys)
+    this.arguments.noteComputed(last)
+    return given.map(restoreKeys)
   }
 
   get(at: number): unknown {
     const slot = this.#twinOf(at)
     let open = this.open.get(slot)
     if (open === undefined) {
-      this.footprint?.read('peek', this.#tracker.rootPathOf(at))
-      const path = this.#pathIfWatched(this.#tracker.rootPathOf(slot))
+      this.observer.footprint?.read('peek', this.#tracker.readSet.rootPathOf(at))
+      const path = this.observer.pathIfWatched(this.#tracker.readSet.rootPathOf(slot))
       const isReusable =
-        path === null && !this.#isWriting && this.interpretation === baseline && this.#afterOffset === null && this.#allowsProxies
+        path === null &&
+        !this.#isWriting &&
+        this.observer.interpretation === baseline &&
+        this.#afterOffset === null &&
+        this.observer.allowsProxies
       open = isReusable ? this.#reusable.get(slot) : undefined
       if (open === undefined) {
         const data = this.#values.valueOf(slot, this.#state[slot] as number)
@@ -259,7 +204,7 @@ export class ShadowAccess implements DirectAccess {
       }
       this.open.set(slot, open)
     }
-    if (this.interpretation.trace) this.#note('read', this.placeOf(slot))
+    if (this.observer.interpretation.trace) this.observer.note('read', this.placeOf(slot))
     return open.value
   }
 
@@ -276,13 +221,13 @@ export class ShadowAccess implements DirectAccess {
     if (event !== undefined) {
       const before = this.get(slot) as Json
       this.storedObjects.push(event(this.terms.table.value(this.termOf(before)), data))
-      this.set(slot, event(before, this.interpretation.argumentKeys === 'sorted' ? data : (original as Json)))
-      this.#note('read', this.placeOf(slot))
+      this.set(slot, event(before, this.observer.interpretation.argumentKeys === 'sorted' ? data : (original as Json)))
+      this.observer.note('read', this.placeOf(slot))
       return
     }
     if (kind !== null && operation === kind.sends) {
       if (isObject(original)) this.sent.push({ slot, object: original, term })
-      this.#note('read', this.placeOf(slot))
+      this.observer.note('read', this.placeOf(slot))
     } else if (kind !== null && operation !== 'deliver')
       this.#removed.push({ slot, element: kind === fifoKind ? (this.#inner.query(slot, 'front', null) as Json[])[0] : data })
     this.#inner.operate(slot, operation, data)
@@ -293,27 +238,27 @@ export class ShadowAccess implements DirectAccess {
     if (question !== undefined) return question(this.get(slot) as Json, null)
     const asked = isObject(argument) ? this.reveal(argument) : argument
     const answer = this.#inner.query(slot, query, asked)
-    this.footprint?.query(slot, query, asked)
+    this.observer.footprint?.query(slot, query, asked)
     if (!isObject(answer)) return answer
     const kind = this.#collectionKind(slot)
     // A monitor's answer may be cached, and would then look like a constant.
     if (kind === null) return JSON.parse(JSON.stringify(answer)) as Json
     const elements = [...(answer as Json[])].map((element) => this.#copyElement(slot, element) as Json)
-    this.#note('read', this.placeOf(slot))
+    this.observer.note('read', this.placeOf(slot))
     if (kind === fifoKind || elements.length < 2) return elements
     const list = hashPair(this.#twinOf(slot), -1)
-    this.#noteEnumerated(list, elements.length)
-    return this.#note('enumerate', this.placeOf(slot)) ? this.#permute(elements, list) : elements
+    this.observer.noteEnumerated(list, elements.length)
+    return this.observer.note('enumerate', this.placeOf(slot)) ? this.observer.permute(elements, list) : elements
   }
 
   finish(): RecordedEffect {
-    const { footprint } = this
+    const { footprint } = this.observer
     if (footprint === null) return this.#collectWrites()
     for (const [slot, { value, received, elements }] of this.open)
-      if (elements === null && (value !== received || value === undefined)) footprint.write(this.#tracker.rootPathOf(slot), value)
+      if (elements === null && (value !== received || value === undefined)) footprint.write(this.#tracker.readSet.rootPathOf(slot), value)
     // The footprint observes this traversal.
     findObjects(footprint.listStored())
-    const effect = this.#runUnobserved(() => this.#collectWrites())
+    const effect = this.observer.runUnobserved(() => this.#collectWrites())
     footprint.finish(effect.operations)
     return effect
   }
@@ -340,15 +285,15 @@ export class ShadowAccess implements DirectAccess {
   readonly reveal: Reveal = (value) => this.terms.table.value(this.termOf(value))
 
   readonly locate = (value: object): CellPath | undefined => {
-    this.#paths ??= this.#runUnobserved(() => new Map([...this.open].flatMap(([slot, open]) => [...locateParts(slot, open.value)])))
+    this.#paths ??= this.observer.runUnobserved(() => new Map([...this.open].flatMap(([slot, open]) => [...locateParts(slot, open.value)])))
     return this.#paths.get(value)
   }
 
   termOf(value: unknown, similar: number = noTerm): number {
-    const { enumerated } = this
-    this.enumerated = null
+    const { enumerated } = this.observer
+    this.observer.enumerated = null
     const term = this.terms.table.ofSimilar(value, similar)
-    this.enumerated = enumerated
+    this.observer.enumerated = enumerated
     return term === noTerm ? this.terms.table.of(this.#values.cellCodec.encode(value, 'value')) : term
   }
 
@@ -387,54 +332,6 @@ export class ShadowAccess implements DirectAccess {
       for (const [element, object] of elements) if (!removed.includes(canonicalKey(element))) visit(object, this.placeOf(slot))
     }
     for (const { slot, object } of this.sent) visit(object, this.placeOf(slot))
-  }
-
-  /** Runs code of the checker, whose use of the objects does not count as the model's. */
-  #runUnobserved<T>(run: () => T): T {
-    const { enumerated, footprint } = this
-    const wasRecording = footprint?.isRecording === true
-    this.enumerated = null
-    if (footprint !== null) footprint.isRecording = false
-    try {
-      return run()
-    } finally {
-      this.enumerated = enumerated
-      if (footprint !== null) footprint.isRecording = wasRecording
-    }
-  }
-
-  #pathIfWatched(path: AccessPath): AccessPath | null {
-    return this.footprint?.isPartlyRead(path) && this.#allowsProxies ? path : null
-  }
-
-  /** Returns an argument, or a copy with the key order that the interpretation selects. */
-  readonly #restoreKeys = (value: unknown): unknown => {
-    if (!isObject(value)) return value
-    const isComputed = this.#isComputedUnsorted && this.computed?.has(value) === true && Object.isFrozen(value)
-    if (!isComputed && originalKeysOf(value) === undefined) return value
-    this.hasSortedArguments = true
-    const { argumentKeys, trace } = this.interpretation
-    if (argumentKeys === undefined) return value
-    this.#argumentCopies ??= new Map()
-    return getOrMake(this.#argumentCopies, value, () => {
-      if (Array.isArray(value)) return value.map(this.#restoreKeys)
-      const sorted = Object.keys(value)
-      const names = argumentKeys === 'sorted' ? sorted : isComputed ? this.#listedOrderOf(value) : originalKeysOf(value)
-      const list = hashPair(-1, this.#argumentCopies?.size ?? 0)
-      const entries = (names ?? this.#permute(sorted, list)).map((name) => [name, this.#restoreKeys(Reflect.get(value, name))])
-      const copy = Object.fromEntries(entries)
-      this.hasVaryingArguments ||= names === null
-      if (trace) return this.#watch(copy, this.#findings.aliases.root, sorted)
-      return names === null ? this.#watchKeys(copy, list, sorted.length) : copy
-    })
-  }
-
-  /** Returns the order in which `over` creates the keys of a record, or `null` if it varies. */
-  #listedOrderOf(record: object): readonly string[] | null {
-    const sorted = Object.keys(record)
-    const original = originalKeysOf(record)
-    if (original !== undefined) this.#findings.listedOrders.record(original)
-    return this.#findings.listedOrders.orderOf(sorted, sorted)
   }
 
   /** Returns the slot before a step if the given one is the same slot after it, unchanged. Otherwise returns the given slot. */
@@ -481,10 +378,10 @@ export class ShadowAccess implements DirectAccess {
       return source
     }
     // An interned element can be, or contain, the very object that the model added.
-    if (open.elements !== null && (this.#findings.aliases.constants.has(source) || this.computed?.has(source)))
-      return this.#restoreKeys(source)
+    if (open.elements !== null && (this.#findings.aliases.constants.has(source) || this.arguments.computed?.has(source)))
+      return this.arguments.restoreKeys(source)
     const key = this.#keyIfAliased(source, place.aliasClass)
-    const { merge } = this.interpretation
+    const { merge } = this.observer.interpretation
     if (key === null || merge === undefined) return this.#create(source, place, key, open, path)
     this.#merged ??= new Map()
     const byKey = getOrMake(this.#merged, place.aliasClass, () => new Map())
@@ -512,92 +409,30 @@ export class ShadowAccess implements DirectAccess {
 
   #create(source: object, place: Place, key: string | null, open: OpenSlot, path: AccessPath | null): object {
     const sorted = contentsOf(source)
-    const fixed = sorted.names && this.interpretation.order !== 'sorted' ? this.#findings.orders.orderOf(sorted.names) : sorted.names
+    const fixed =
+      sorted.names && this.observer.interpretation.order !== 'sorted' ? this.#findings.orders.orderOf(sorted.names) : sorted.names
     let names = fixed ?? sorted.names
     const originals = fixed?.map((name) => (source as Record<string, unknown>)[name]) ?? sorted.members
     let members = originals.map((member, i) =>
       isReference(member)
-        ? this.#copy(member, place.child(names?.[i]), open, path && this.#pathIfWatched(path.member(names?.[i] ?? String(i))))
+        ? this.#copy(member, place.child(names?.[i]), open, path && this.observer.pathIfWatched(path.member(names?.[i] ?? String(i))))
         : member,
     )
     // Members are copied before they are permuted, so that a list has the same ID in every run.
     const list = hashPair(open.slot, open.parts.length)
-    if (names !== null && fixed === null) [names, members] = [this.#permute(names, list), this.#permute(members, list)]
+    if (names !== null && fixed === null) [names, members] = [this.observer.permute(names, list), this.observer.permute(members, list)]
     // JSON is frozen. Any other value has just been decoded, and needs no copy.
     let object = Object.isExtensible(source) ? source : names === null ? [...members] : {}
     if (object === source) replaceContents(object, { names, members })
     else if (names !== null)
       for (let i = 0; i < names.length; i++) setMember(object as Record<string, unknown>, names[i] as string, members[i])
-    if (this.interpretation.trace && isPlainContainer(object)) object = this.#watch(object, place, sorted.names ?? [])
-    else if (names !== null && fixed === null && this.interpretation === baseline) object = this.#watchKeys(object, list, names.length)
-    if (path !== null) object = (this.footprint as CallFootprint).watch(object, path)
+    if (this.observer.interpretation.trace && isPlainContainer(object)) object = this.observer.watch(object, place, sorted.names ?? [])
+    else if (names !== null && fixed === null && this.observer.interpretation === baseline)
+      object = this.observer.watchKeys(object, list, names.length)
+    if (path !== null) object = (this.observer.footprint as CallFootprint).watch(object, path)
     open.parts.push({ object, place, key, names, members })
     return object
   }
-
-  #permute<T>(items: readonly T[], list: number): T[] {
-    const { order } = this.interpretation
-    return permute(items, order === 'sorted' ? 0 : order(list))
-  }
-
-  #noteEnumerated(list: number, length: number): void {
-    if (length > (this.enumerated?.get(list) ?? 0)) this.enumerated?.set(list, length)
-  }
-
-  /** A plain field cannot store a proxy, and the original `structuredClone` cannot copy one. */
-  get #allowsProxies(): boolean {
-    return !this.#findings.hasPlainFields && !calls.current?.isCloning
-  }
-
-  /** Detects the enumeration of a record, or assumes it if that is impossible. */
-  #watchKeys(object: object, list: number, length: number): object {
-    if (!this.#allowsProxies) {
-      this.#noteEnumerated(list, length)
-      return object
-    }
-    return new Proxy(object, {
-      ownKeys: (target) => {
-        this.#noteEnumerated(list, length)
-        return Reflect.ownKeys(target)
-      },
-    })
-  }
-
-  #watch(object: object, place: Place, sorted: readonly (string | symbol)[]): object {
-    return new Proxy(object, {
-      get: (target, name) => {
-        const member: unknown = Reflect.get(target, name)
-        if (isObject(member)) this.#note('read', place.child(String(name)))
-        return member
-      },
-      ownKeys: (target) => {
-        const names = Reflect.ownKeys(target)
-        if (Array.isArray(target) || this.#note('enumerate', place)) return names
-        return [...new Set([...sorted.filter((name) => names.includes(name)), ...names])]
-      },
-      set: (target, name, value) => {
-        this.#note('write', place)
-        return Reflect.set(target, name, value)
-      },
-      deleteProperty: (target, name) => {
-        this.#note('write', place)
-        return Reflect.deleteProperty(target, name)
-      },
-    })
-  }
-
-  /** Traces a use, and returns whether the interpretation's order applies to it. */
-  #note(kind: Use['kind'], place: Place): boolean {
-    const { trace, site } = this.interpretation
-    if (trace === undefined) return true
-    const location = modelLocation(errorWithCallers('bad-model', ''))
-    if (location !== '') trace.push({ kind, place, location })
-    return site === undefined || site === location
-  }
-}
-
-function isSameOrder(names: readonly string[] | null, record: object): boolean {
-  return names !== null && Object.keys(record).every((name, i) => name === names[i])
 }
 
 function createOpenSlot(slot: number): OpenSlot {

@@ -2,7 +2,8 @@
 import type { Reveal } from '../../core/json.ts'
 import type { SlotAccess } from '../language/slots.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
-import type { RecordedEffect, Tracker } from './tracking.ts'
+import type { RecordedEffect } from './recorded-effect.ts'
+import type { Tracker } from './tracking.ts'
 
 /** The interface for state access during one run of a model function. `Tracker` documents the members. */
 export interface StateAccess extends SlotAccess {

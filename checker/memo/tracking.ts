@@ -4,7 +4,6 @@
  *
  * Invariants:
  * - Everything that the function learns about the state is determined by the values of the recorded probes.
- * - Probes are recorded once, in order of first read. Once a slot is read whole, no parts of it are added.
  * - Writes do not read: an assignment, a patch or an operation is valid for every state that agrees on the read set.
  * - The state vector is never modified, and proxies are valid only during their run.
  */
@@ -12,8 +11,6 @@
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, plain, type Reveal, revealed } from '../../core/json.ts'
-import { nearest, suggest } from '../../core/names.ts'
-import { Occurrences } from '../../core/occurrences.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { calls, fail } from '../language/call.ts'
 import type { DecodedAccess } from '../language/codecs.ts'
@@ -29,26 +26,13 @@ import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
 import { hasInsertionOrder } from './key-orders.ts'
+import { describeMissing, type MissingMember } from './missing-members.ts'
 import { permute } from './permutations.ts'
 import type { Probes, Query } from './projections.ts'
+import { type CoarseSlots, ReadSet } from './read-set.ts'
 import { Reader, type ReaderReads } from './readers.ts'
+import { emptyEffect, isSameEffect, patchOperation, type RecordedEffect } from './recorded-effect.ts'
 import { StepIdentity, type StepPaths } from './step-identity.ts'
-
-/** The writes of an effect: new value IDs of cells, and operation IDs (see `SlotValues.operation`) in call order, each with its slot. */
-export interface RecordedEffect {
-  readonly writes: readonly (readonly [slot: number, value: number])[]
-  readonly operations: readonly (readonly [slot: number, operation: number])[]
-  /** Slots that the effect provably changes in every state that agrees on its read set. May be incomplete. */
-  readonly altered: readonly number[]
-}
-
-export const emptyEffect: RecordedEffect = { writes: [], operations: [], altered: [] }
-
-/** The slots that are tracked as a whole for a function. */
-export interface CoarseSlots {
-  has(slot: number): boolean
-  add(slot: number): void
-}
 
 /** The value tables that the tracker uses. Values, arguments and operations are identified by integer IDs. */
 export interface TrackedValues {
@@ -76,25 +60,12 @@ export interface TrackedValues {
   answer(slot: number, query: string, argument: number, value: number): Json
 }
 
-/** A member that a function read but that does not exist. It is either optional or misspelt. */
-export interface MissingMember {
-  /** Names the object and the member, and suggests an existing one. */
-  readonly text: string
-  /** Whether the object has a field with a similar name. */
-  readonly isNear: boolean
-}
-
-/** The operation that applies changes to parts of a cell. Its argument is the list of changes. */
-export const patchOperation = 'patch'
-
-/** Tracking more parts of one slot costs more than it saves, so the slot is then tracked as a whole. */
-const partsMax = 48
-
 export class Tracker implements SlotAccess {
   /** Maps each field used in a `where` pattern to one of the slots that was queried with it. */
   readonly patterns: Map<string, number> = new Map()
   /** The first read of each missing member name, across all runs. */
   readonly missing: Map<string, MissingMember>
+  readonly readSet: ReadSet
   readonly terms: TermAccess
   readonly #values: TrackedValues
   readonly #probes: Probes
@@ -103,11 +74,6 @@ export class Tracker implements SlotAccess {
   #watching = false
   /** The values that were assigned to cells. */
   #assigned: Set<unknown> = new Set()
-  #reads: number[] = []
-  readonly #seen: Occurrences = new Occurrences()
-  readonly #partsPerSlot: Occurrences = new Occurrences()
-  /** The running function's set of slots to track as a whole. The tracker may add to it. */
-  #coarse: CoarseSlots = new Set()
   /** By slot, the current value of a cell: a draft, an assigned value, or a decoded one. */
   #drafts: Map<number, unknown> = new Map()
   /** By slot, the draft of the cell's original value. */
@@ -120,12 +86,8 @@ export class Tracker implements SlotAccess {
   readonly #readerCallbacks: { run: number } & Omit<ReaderReads, 'run'>
   /** The readers of the current run, by slot. */
   #readers: Map<number, Reader> = new Map()
-  /** The root path of each slot. */
-  readonly #rootPaths: AccessPath[] = []
-
   /** In a watching run, the readers of arguments and elements, by the object behind them. */
   #watchers: Map<object, Reader> = new Map()
-  readonly #stepPlaces: StepPaths | null
   #stepIdentity: StepIdentity | null = null
   /** Whether the function tried to change an argument or an element in this run. Only a watching run detects it. */
   hasChangedConstant = false
@@ -145,21 +107,14 @@ export class Tracker implements SlotAccess {
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
   constructor(values: TrackedValues, probes: Probes, missing: Map<string, MissingMember> = new Map(), afterOffset: number | null = null) {
-    this.#stepPlaces =
-      afterOffset === null
-        ? null
-        : {
-            offset: afterOffset,
-            twinOf: (place) => this.#twinOf(place, afterOffset),
-            areEqual: (one, other) => this.#areEqual(one, other),
-          }
+    this.readSet = new ReadSet(probes, afterOffset)
     this.missing = missing
     this.#values = values
     this.#probes = probes
     this.terms = {
       table: values.terms,
       get: (slot) => {
-        this.#readWhole(slot)
+        this.readSet.addSlot(slot)
         return this.termOf(slot, this.#state[slot] as number)
       },
       peek: (slot) => this.termOf(slot, this.#state[slot] as number),
@@ -167,7 +122,7 @@ export class Tracker implements SlotAccess {
     }
     this.#readerCallbacks = {
       run: 0,
-      look: (kind, place) => this.#readPath(kind, place),
+      look: (kind, place) => this.readSet.addPath(kind, place),
       miss: (place, name, value) => this.#miss(place, name, value),
       open: (place, value) => this.#open(place, value),
       arrange: (names) => this.#arrangeKeys(names),
@@ -175,10 +130,10 @@ export class Tracker implements SlotAccess {
     }
     this.#parts = new Drafts(
       {
-        peek: (place) => this.#readPath('peek', place),
-        wasPeeked: ({ peek }) => peek >= 0 && this.#seen.has(peek),
-        keys: (place) => this.#readPath('keys', place),
-        whole: (place) => this.#readPath('whole', place),
+        peek: (place) => this.readSet.addPath('peek', place),
+        wasPeeked: ({ peek }) => this.readSet.has(peek),
+        keys: (place) => this.readSet.addPath('keys', place),
+        whole: (place) => this.readSet.addPath('whole', place),
         arrange: (names) => this.#arrangeKeys(names),
         missing: (place, name, value) => this.#miss(place, name, value),
       },
@@ -199,10 +154,7 @@ export class Tracker implements SlotAccess {
     this.longestList = 0
     this.rank = 0
     this.#watching = watching
-    this.#coarse = coarse
-    this.#reads = []
-    this.#seen.clear()
-    this.#partsPerSlot.clear()
+    this.readSet.begin(state, coarse)
     this.rollBack()
   }
 
@@ -240,49 +192,28 @@ export class Tracker implements SlotAccess {
 
   /** The read set, as probe IDs in order of first read. */
   get reads(): readonly number[] {
-    return this.#reads
-  }
-
-  /** Whether the read set determines the result of a read. */
-  covers(kind: 'peek' | 'keys' | 'whole', place: AccessPath): boolean {
-    if (this.#coversOwn(kind, place)) return true
-    if (this.#stepPlaces === null) return false
-    // Objects that a step leaves unchanged are read on only one side of it.
-    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) {
-      const probe = (outer.twin && outer.equalities?.get(outer.twin)) ?? -1
-      if (this.#hasProbe(probe) && this.#probes.value(probe, this.#state) === 1)
-        return this.#coversOwn(kind, this.#stepPlaces.twinOf(place))
-    }
-    return false
+    return this.readSet.probes
   }
 
   /** Whether the read set determines the answer to a query. `argument` must be plain data. */
   coversQuery(slot: number, name: string, argument: unknown): boolean {
-    return (
-      this.#seen.has(slot) ||
-      this.#seen.has(this.#probes.of(slot, { kind: 'query', name, argument: this.#values.argument(argument as Json) }))
-    )
+    return this.readSet.coversQuery(slot, { kind: 'query', name, argument: this.#values.argument(argument as Json) })
   }
 
   /** Adds the slots with these names to the read set. */
   readSlots(names: ReadonlySet<string>): void {
-    for (const slot of this.#state.keys()) if (names.has(this.#values.slotAt(slot).name)) this.#readWhole(slot)
-  }
-
-  rootPathOf(slot: number): AccessPath {
-    this.#rootPaths[slot] ??= new AccessPath(slot)
-    return this.#rootPaths[slot]
+    for (const slot of this.#state.keys()) if (names.has(this.#values.slotAt(slot).name)) this.readSet.addSlot(slot)
   }
 
   /** Returns the path that stands for an operation in `writes`. */
   pathOfOperation([slot, operation]: readonly [number, number]): AccessPath {
-    return this.rootPathOf(slot).member(String(operation))
+    return this.readSet.rootPathOf(slot).member(String(operation))
   }
 
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
   finish(): RecordedEffect {
     if (this.isShadowed && this.rank === 0) this.writes = this.#listWrites()
-    const writes = this.#wholeWrites.filter(([slot, id]) => id !== this.#state[slot] || !this.#seen.has(slot))
+    const writes = this.#wholeWrites.filter(([slot, id]) => id !== this.#state[slot] || !this.readSet.has(slot))
     const operations = [...this.#operations]
     const altered: number[] = []
     for (const [slot, draft] of this.#drafts) {
@@ -296,13 +227,13 @@ export class Tracker implements SlotAccess {
           )
         : null
       if (changes === null) {
-        if (isInPlace) this.#readWhole(slot)
+        if (isInPlace) this.readSet.addSlot(slot)
         const id = this.#values.intern(slot, draft, this.reveal)
-        if (id !== before || !this.#seen.has(slot)) writes.push([slot, id])
+        if (id !== before || !this.readSet.has(slot)) writes.push([slot, id])
         continue
       }
       if (changes.all.length === 0) continue
-      if (this.#seen.has(slot)) writes.push([slot, this.#values.changed(slot, before, changes.all)])
+      if (this.readSet.has(slot)) writes.push([slot, this.#values.changed(slot, before, changes.all)])
       else operations.push([slot, this.#patch(slot, changes)])
       if (changes.isEvident) altered.push(slot)
     }
@@ -332,7 +263,7 @@ export class Tracker implements SlotAccess {
     const view = View.of(value)
     if (view instanceof Reader && view.reads === this.#readerCallbacks) {
       view.requireCurrent()
-      this.#readPath('whole', view.place)
+      this.readSet.addPath('whole', view.place)
       return view.value
     }
     return (
@@ -350,8 +281,8 @@ export class Tracker implements SlotAccess {
 
   /** In a step property, whether a slot has the same value before and after. */
   readonly isUnchanged = (slot: number): boolean => {
-    const { twinOf, areEqual } = this.#stepPlaces as StepPaths
-    return areEqual(this.rootPathOf(slot), twinOf(this.rootPathOf(slot)))
+    const { twinOf, areEqual } = this.readSet.step as StepPaths
+    return areEqual(this.readSet.rootPathOf(slot), twinOf(this.readSet.rootPathOf(slot)))
   }
 
   /** Whether two effects lead to the same state from the current one. */
@@ -363,7 +294,7 @@ export class Tracker implements SlotAccess {
         writes.find(([at]) => at === slot)?.[1] ?? (this.#state[slot] as number),
       )
     return [one.writes, one.operations, other.writes, other.operations].flat().every(([slot]) => {
-      this.#readWhole(slot)
+      this.readSet.addSlot(slot)
       return after(one, slot) === after(other, slot)
     })
   }
@@ -378,7 +309,7 @@ export class Tracker implements SlotAccess {
 
   readonly decoded: DecodedAccess = {
     get: (slot) => {
-      this.#readWhole(slot)
+      this.readSet.addSlot(slot)
       return this.#values.decoded(slot, this.#state[slot] as number)
     },
     set: (slot, value) => {
@@ -389,18 +320,18 @@ export class Tracker implements SlotAccess {
 
   get(slot: number): unknown {
     if (this.#drafts.size > 0 && this.#drafts.has(slot)) return this.#drafts.get(slot)
-    if (this.#coarse.has(slot)) this.#readWhole(slot)
-    else this.#readPath('peek', this.rootPathOf(slot))
+    if (this.readSet.coarse.has(slot)) this.readSet.addSlot(slot)
+    else this.readSet.addPath('peek', this.readSet.rootPathOf(slot))
     const known = this.#writing || this.#readers.size === 0 ? undefined : this.#readers.get(slot)
     if (known !== undefined) return known.proxy
     const value = this.#values.valueOf(slot, this.#state[slot] as number)
     if (typeof value !== 'object' || value === null) return value
     if (isHiddenCell(this.#values.slotAt(slot))) {
-      this.#readWhole(slot)
+      this.readSet.addSlot(slot)
       return value
     }
     this.hasObjects = true
-    if (this.readsWholeCells) this.#readWhole(slot)
+    if (this.readsWholeCells) this.readSet.addSlot(slot)
     if (this.#values.isEncoded(slot, this.termOf(slot, this.#state[slot] as number))) return this.#decode(slot, value)
     if (calls.current?.isCloning) return this.#decode(slot, this.#values.cellCodec.encode(structuredClone(value), 'value'))
     return this.#writing ? this.#draft(slot, value) : this.#reader(slot, value)
@@ -429,11 +360,14 @@ export class Tracker implements SlotAccess {
     const given = this.#values.argument(asked)
     const before = this.#state[slot] as number
     const part: Query = { kind: 'query', name: query, argument: given }
-    if (!this.#coarse.has(slot) && !this.#operations.some(([at, operation]) => at === slot && this.#values.affects(operation, part))) {
-      this.#read(slot, this.#probes.of(slot, part))
+    if (
+      !this.readSet.coarse.has(slot) &&
+      !this.#operations.some(([at, operation]) => at === slot && this.#values.affects(operation, part))
+    ) {
+      this.readSet.addQuery(slot, part)
       return this.#present(slot, this.#values.answer(slot, query, given, before))
     }
-    this.#readWhole(slot)
+    this.readSet.addSlot(slot)
     let value = before
     for (const [at, operation] of this.#operations) if (at === slot) value = this.#values.apply(slot, operation, value)
     return this.#present(slot, this.#values.answer(slot, query, given, value))
@@ -460,7 +394,7 @@ export class Tracker implements SlotAccess {
   #readMonitor(slot: number): void {
     if (!this.isShadowed || checkedMonitorOf(this.#values.slotAt(slot)) === null) return
     this.hasObjects = true
-    this.#readWhole(slot)
+    this.readSet.addSlot(slot)
   }
 
   #noteStored(value: unknown): void {
@@ -470,8 +404,8 @@ export class Tracker implements SlotAccess {
   }
 
   #decode(slot: number, data: Json): unknown {
-    this.#readWhole(slot)
-    const before = slot - (this.#stepPlaces?.offset ?? Number.POSITIVE_INFINITY)
+    this.readSet.addSlot(slot)
+    const before = slot - (this.readSet.step?.offset ?? Number.POSITIVE_INFINITY)
     if (before >= 0 && this.isUnchanged(before)) return this.get(before)
     this.#decodedCells ??= new DecodedCells(this.#values.cellCodec)
     const value = this.#decodedCells.decode(slot, this.#values.nameOf(slot), data, this.#writing)
@@ -492,28 +426,9 @@ export class Tracker implements SlotAccess {
 
   #open(place: AccessPath, value: object): Reader {
     if (place.slot === noSlot) return getOrMake(this.#watchers, value, () => new Reader(this.#readerCallbacks, place, value))
-    if (this.#stepPlaces === null) return new Reader(this.#readerCallbacks, place, value)
-    this.#stepIdentity ??= new StepIdentity(this.#stepPlaces)
+    if (this.readSet.step === null) return new Reader(this.#readerCallbacks, place, value)
+    this.#stepIdentity ??= new StepIdentity(this.readSet.step)
     return this.#stepIdentity.open(place, () => new Reader(this.#readerCallbacks, place, value))
-  }
-
-  #twinOf(place: AccessPath, offset: number): AccessPath {
-    place.twin ??= place.path.reduce((outer, name) => outer.member(name), this.rootPathOf((place.slot + offset) % (2 * offset)))
-    return place.twin
-  }
-
-  #areEqual(one: AccessPath, other: AccessPath): boolean {
-    this.#read(other.slot, this.#equalityProbe(other, one))
-    const probe = this.#equalityProbe(one, other)
-    this.#read(one.slot, probe)
-    return this.#probes.value(probe, this.#state) === 1
-  }
-
-  #equalityProbe(one: AccessPath, other: AccessPath): number {
-    one.equalities ??= new Map()
-    return getOrMake(one.equalities, other, () =>
-      this.#probes.of(one.slot, { kind: 'equals', path: one.path, otherSlot: other.slot, otherPath: other.path }),
-    )
   }
 
   #wrapIfWatching(value: Json, name: string): Json {
@@ -524,35 +439,25 @@ export class Tracker implements SlotAccess {
 
   #miss({ slot, path }: AccessPath, name: string, value: object): void {
     if (this.missing.has(name) || probedByTools.includes(name)) return
-    const place = [...(slot === noSlot ? [] : [this.#values.nameOf(slot)]), ...path].join('.') || 'a value'
-    const known = Object.keys(value)
-    const text = Array.isArray(value)
-      ? `${place} has no element ${name}, its length is ${value.length}`
-      : `${place} has no "${name}"${suggest(name, known)}`
-    this.missing.set(name, { text, isNear: isField(name) && nearest(name, known) !== null })
+    this.missing.set(name, describeMissing([...(slot === noSlot ? [] : [this.#values.nameOf(slot)]), ...path], name, value))
   }
 
   #draft(slot: number, value: object): object {
-    const draft = this.#parts.open(this.rootPathOf(slot), value)
+    const draft = this.#parts.open(this.readSet.rootPathOf(slot), value)
     this.#opened.set(slot, draft)
     this.#drafts.set(slot, draft)
     return draft
   }
 
   #reader(slot: number, value: object): unknown {
-    const reader = this.#open(this.rootPathOf(slot), value)
+    const reader = this.#open(this.readSet.rootPathOf(slot), value)
     this.#readers.set(slot, reader)
     return reader.proxy
   }
 
   /** Returns the operation ID of a patch. Most patches recur, and are found by their key. */
   #patch(slot: number, { all, key }: DraftChanges): number {
-    const named = `${slot} ${key}`
-    const known = this.#patches.get(named)
-    if (known !== undefined) return known
-    const operation = this.#values.operation(slot, patchOperation, all)
-    this.#patches.set(named, operation)
-    return operation
+    return getOrMake(this.#patches, `${slot} ${key}`, () => this.#values.operation(slot, patchOperation, all))
   }
 
   #requireWritable(slot: number, what: string): void {
@@ -560,42 +465,13 @@ export class Tracker implements SlotAccess {
     fail('bad-operation', `${what} ${this.#values.nameOf(slot)}; only \`then\` may change the state`)
   }
 
-  #readWhole(slot: number): void {
-    if (this.#seen.has(slot)) return
-    this.#seen.add(slot)
-    this.#reads.push(slot)
-  }
-
-  #hasProbe(probe: number): boolean {
-    return probe >= 0 && this.#seen.has(probe)
-  }
-
-  #coversOwn(kind: 'peek' | 'keys' | 'whole', place: AccessPath): boolean {
-    if (this.#seen.has(place.slot) || this.#hasProbe(place[kind])) return true
-    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) if (this.#hasProbe(outer.whole)) return true
-    return false
-  }
-
   #listWrites(): AccessPath[] {
     const paths = this.#operations.map((operation) => this.pathOfOperation(operation))
-    for (const [slot, draft] of this.#drafts) if (this.#opened.get(slot) !== draft || draft === undefined) paths.push(this.rootPathOf(slot))
+    for (const [slot, draft] of this.#drafts)
+      if (this.#opened.get(slot) !== draft || draft === undefined) paths.push(this.readSet.rootPathOf(slot))
     for (const { place, assigned } of this.#parts.touched)
       if (place.slot !== noSlot) for (const key of assigned) paths.push(place.member(key))
     return paths
-  }
-
-  #readPath(kind: 'peek' | 'keys' | 'whole', place: AccessPath): void {
-    const { slot } = place
-    if (slot === noSlot || this.#seen.has(slot)) return
-    if (place[kind] < 0) place[kind] = this.#probes.of(slot, { kind, path: place.path })
-    this.#read(slot, place[kind])
-  }
-
-  #read(slot: number, probe: number): void {
-    if (this.#seen.has(slot) || this.#seen.has(probe)) return
-    this.#seen.add(probe)
-    this.#reads.push(probe)
-    if (this.#partsPerSlot.add(slot) > partsMax) this.#coarse.add(slot)
   }
 
   #rejectWrite({ place: { slot }, value }: Reader): never {
@@ -604,18 +480,4 @@ export class Tracker implements SlotAccess {
       fail('bad-operation', 'changes an argument or an element of a collection in place; change a copy, as in { ...x, field: value }')
     return fail('bad-operation', `changes ${this.#values.nameOf(slot)} in place; only \`then\` may change the state`)
   }
-}
-
-/** Whether a name is worth a spelling suggestion. Numbers and short names are usually map keys, and resemble any other. */
-export function isField(name: string): boolean {
-  return name.length > 2 && Number.isNaN(Number(name))
-}
-
-/** Whether two runs of an effect made the same writes. */
-export function isSameEffect(a: RecordedEffect, b: RecordedEffect): boolean {
-  return a === b || (samePairs(a.writes, b.writes) && samePairs(a.operations, b.operations))
-}
-
-function samePairs(some: RecordedEffect['writes'], others: RecordedEffect['writes']): boolean {
-  return some.length === others.length && some.every(([slot, id], i) => others[i]?.[0] === slot && others[i][1] === id)
 }

@@ -20,6 +20,7 @@ import type { Action, ActionBuilder } from '../../checker/language/actions.ts'
 import type { ConstantDecls, Constants } from '../../checker/language/constants.ts'
 import type { NetworkSlot } from '../../checker/language/network.ts'
 import type { PropertyBuilder, PropertyRecord } from '../../checker/language/properties.ts'
+import { assumeNoSavedBuiltIns } from '../../checker/language/saved-built-ins.ts'
 import type { Layout } from '../../checker/language/state.ts'
 import { plain } from '../../core/json.ts'
 import { explainGuard } from '../drawing/internal-state.ts'
@@ -130,7 +131,7 @@ export function defineCluster<const C extends ConstantDecls, State, Memory, Extr
       remedy: `check that the model matches the driver, or declare only ${spec.requests.join(', ')}`,
     })
   const nodes = new RealNodes(driver, spec)
-  return defineModel({
+  const model = defineModel({
     name: clusterModelName(spec.family),
     about: `real nodes of ${name}, on ${order === 'fifo' ? 'a FIFO' : 'an unordered'} network`,
     constants: { ...spec.constants, ...Object.fromEntries(Object.entries(sharedBudgets).filter(([key]) => !(key in spec.constants))) },
@@ -154,6 +155,7 @@ export function defineCluster<const C extends ConstantDecls, State, Memory, Extr
       noFailure: noFailure(on as PropertyBuilder<InternalLayout>, spec.nodeCount(c)),
     }),
   })
+  return assumeNoSavedBuiltIns(model)
 }
 
 const sharedBudgets: ConstantDecls = {

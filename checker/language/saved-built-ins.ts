@@ -1,0 +1,120 @@
+/**
+ * Finds out whether a model can reach a built-in function that does not support proxies, and that was saved before it was wrapped. Such a
+ * function calls no trap, so a call cannot notice it. The search has no limit, and errs on the side of finding one, which only costs time.
+ */
+import { types } from 'node:util'
+import { isPlainContainer } from '../../core/canonical-key.ts'
+import { lodashModule } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { type CallHost, callModel, calls } from './call.ts'
+import { choose } from './choices.ts'
+import { disk } from './disk.ts'
+import { type HiddenReferences, isModule, listWords, readMember, withHiddenReferences } from './hidden-references.ts'
+import type { Model } from './model.ts'
+import { monitor } from './monitors.ts'
+import { proxyWrappers } from './native-functions.ts'
+import { network } from './network.ts'
+import { type Program, program } from './program.ts'
+import * as slots from './slots.ts'
+
+/** The real objects that every call of a model needs. See `ModelCall`. */
+export type SavedBuiltIns = Required<Pick<CallHost<unknown>, 'isNative' | 'isCloning'>>
+
+const none: SavedBuiltIns = { isNative: false, isCloning: false }
+const all: SavedBuiltIns = { isNative: true, isCloning: true }
+
+const savedBySpec: WeakMap<object, SavedBuiltIns> = new WeakMap()
+
+/** Searches on the first call for a model. Without an inspector, assumes the worst. */
+export function findSavedBuiltIns({ model: { spec }, tlc }: Program): SavedBuiltIns {
+  if (tlc !== null) return none
+  return getOrMake(savedBySpec, spec, () => proxyWrappers.run(() => withHiddenReferences((read) => searchFrom(spec, read))) ?? all)
+}
+
+/** Skips the search, which can take most of a second, for a model that is our own or that was loaded with the wrappers installed. */
+export function assumeNoSavedBuiltIns(model: Model): Model {
+  savedBySpec.set(model.spec, none)
+  return model
+}
+
+type Reader = (subject: object) => HiddenReferences
+
+/** The results of `listUsedValues`. Models share most of their functions, and the inspector takes up to a millisecond for each. */
+const variablesByFunction: WeakMap<object, readonly unknown[]> = new WeakMap()
+/** The variables of this many functions that are nearest to a model are read again, in case they were reassigned. */
+const freshFunctions = 32
+
+/** Lists values that work on proxies, and that would lead the search to far more functions than a model has, or to other models. */
+function listHarmless(): unknown[] {
+  const language = [...Object.values(slots), choose, disk, monitor, network, program, callModel, calls, findSavedBuiltIns]
+  const environment = [globalThis, process, console, Set.prototype, lodashModule, ...Object.values(lodashModule)]
+  return [...language, ...environment, proxyWrappers, ...proxyWrappers.installed]
+}
+
+function searchFrom(root: object, read: Reader): SavedBuiltIns {
+  const skipped = new Set(listHarmless())
+  // Like `isSet`, these tell a set from its proxy, by an error that the model may catch.
+  const setMethods = new Set(listOwnMembers(Set.prototype).filter((member) => typeof member === 'function' && member !== Set))
+  const reached = new Set<object>([root])
+  // Compilers keep private fields in weak maps. Only the entries of reached keys count, whenever garbage is collected.
+  const weakMaps: WeakMap<object, unknown>[] = []
+  let isNative = false
+  let functions = 0
+  for (const value of reached) {
+    const name = proxyWrappers.findName(value)
+    if (name !== undefined && name !== 'isSet') return all
+    isNative ||= name === 'isSet' || setMethods.has(value)
+    if (skipped.has(value) || ArrayBuffer.isView(value) || types.isWeakSet(value)) continue
+    let members: readonly unknown[]
+    if (types.isProxy(value)) members = read(value).members
+    else if (types.isWeakMap(value)) {
+      weakMaps.push(value)
+      members = [...reached].map((key) => WeakMap.prototype.get.call(value, key))
+    } else if (typeof value !== 'function') members = [...listOwnMembers(value), ...(isPlainContainer(value) ? [] : read(value).members)]
+    else {
+      const source = Function.prototype.toString.call(value)
+      // Only a bound function is native and has no name in its source.
+      if (/^function [^(]+\(\) \{ \[native code\] \}$/.test(source)) continue
+      isNative ||= /\bSet\.prototype\b/.test(source) && /\bcatch\b/.test(source)
+      if (functions++ < freshFunctions) variablesByFunction.delete(value)
+      members = getOrMake(variablesByFunction, value, () => listUsedValues(value, read))
+    }
+    const attached = weakMaps.map((map) => WeakMap.prototype.get.call(map, value))
+    for (const member of [...members, ...attached]) if (Object(member) === member) reached.add(member as object)
+  }
+  return { isNative, isCloning: false }
+}
+
+/** Names that only the scopes of Node's own modules have. Those have saved every built-in function, but examine a value before passing it. */
+const nodeVariable = /^(primordials|internalBinding|ERR_INVALID_ARG_TYPE|[A-Z][A-Za-z]+Prototype[A-Z]\w+)$/
+
+/** Lists the members of a function, and the variables and exports of modules that its source names. */
+function listUsedValues(closure: object, read: Reader): unknown[] {
+  const { scopes, members } = read(closure)
+  if (scopes.some((scope) => Object.keys(scope).some((variable) => nodeVariable.test(variable)))) return []
+  const words = [...listWords(closure)]
+  const readVariable = (name: string): unknown =>
+    Object.getOwnPropertyDescriptor(scopes.find((scope) => Object.hasOwn(scope, name)) ?? globalThis, name)?.value
+  const used = new Set(words.map(readVariable))
+  // A module counts whole unless each use names an export, which `module[name]` and `run(module)` do not.
+  const bareWords = Function.prototype.toString.call(closure).match(/[\p{ID_Continue}$]+(?![.\p{ID_Continue}$])/gu)
+  const values = [...listOwnMembers(closure), ...members, ...[...new Set(bareWords)].map(readVariable)]
+  for (const value of used) {
+    // A test runner wraps some modules in proxies.
+    if (typeof value === 'object' && types.isProxy(value)) for (const part of read(value as object).members) used.add(part)
+    else if (isModule(value)) for (const word of words) used.add(readMember(value as object, word))
+    else values.push(value)
+  }
+  return values
+}
+
+/** Lists the prototype too, and getters and setters instead of running them. */
+function listOwnMembers(object: object): unknown[] {
+  // The exports of a module that is still loading cannot be described.
+  if (types.isModuleNamespaceObject(object)) return Object.getOwnPropertyNames(object).map((name) => readMember(object, name))
+  const members = Reflect.ownKeys(object).flatMap((key) => {
+    const { value, get, set } = Object.getOwnPropertyDescriptor(object, key) ?? {}
+    return [value, get, set]
+  })
+  return [Object.getPrototypeOf(object), ...members]
+}

@@ -1,0 +1,132 @@
+/**
+ * The read set of one run of a model function.
+ *
+ * Invariant: probes are recorded once, in order of first read. Once a slot is read whole, no parts of it are added.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import { Occurrences } from '../../core/occurrences.ts'
+import { AccessPath, noSlot } from './access-path.ts'
+import type { Probes, Query } from './projections.ts'
+import type { StepPaths } from './step-identity.ts'
+
+export type ReadKind = 'peek' | 'keys' | 'whole'
+
+/** The slots that are tracked as a whole for a function. */
+export interface CoarseSlots {
+  has(slot: number): boolean
+  add(slot: number): void
+}
+
+/** Tracking more parts of one slot costs more than it saves, so the slot is then tracked as a whole. */
+const partsMax = 48
+
+export class ReadSet {
+  /** The probe IDs. The ID of a whole slot is its number. */
+  probes: number[] = []
+  /** The running function's set of slots to track as a whole, to which reads may add. */
+  coarse: CoarseSlots = new Set()
+  /** `null` unless the function is a step property. */
+  readonly step: StepPaths | null
+  readonly #table: Probes
+  #state: Int32Array = new Int32Array(0)
+  readonly #seen: Occurrences = new Occurrences()
+  readonly #partsPerSlot: Occurrences = new Occurrences()
+  readonly #rootPaths: AccessPath[] = []
+
+  /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
+  constructor(table: Probes, afterOffset: number | null) {
+    this.#table = table
+    this.step =
+      afterOffset === null
+        ? null
+        : {
+            offset: afterOffset,
+            twinOf: (place) => this.#twinOf(place, afterOffset),
+            areEqual: (one, other) => this.#areEqual(one, other),
+          }
+  }
+
+  begin(state: Int32Array, coarse: CoarseSlots): void {
+    this.#state = state
+    this.coarse = coarse
+    this.probes = []
+    this.#seen.clear()
+    this.#partsPerSlot.clear()
+  }
+
+  rootPathOf(slot: number): AccessPath {
+    this.#rootPaths[slot] ??= new AccessPath(slot)
+    return this.#rootPaths[slot]
+  }
+
+  addSlot(slot: number): void {
+    if (this.#seen.has(slot)) return
+    this.#seen.add(slot)
+    this.probes.push(slot)
+  }
+
+  addPath(kind: ReadKind, place: AccessPath): void {
+    const { slot } = place
+    if (slot === noSlot || this.#seen.has(slot)) return
+    if (place[kind] < 0) place[kind] = this.#table.of(slot, { kind, path: place.path })
+    this.#addPart(slot, place[kind])
+  }
+
+  addQuery(slot: number, query: Query): void {
+    this.#addPart(slot, this.#table.of(slot, query))
+  }
+
+  /** @param probe negative if it has no ID yet */
+  has(probe: number): boolean {
+    return probe >= 0 && this.#seen.has(probe)
+  }
+
+  /** Whether the read set determines the result of a read. */
+  covers(kind: ReadKind, place: AccessPath): boolean {
+    if (this.#coversOwn(kind, place)) return true
+    if (this.step === null) return false
+    // Objects that a step leaves unchanged are read on only one side of it.
+    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) {
+      const probe = (outer.twin && outer.equalities?.get(outer.twin)) ?? -1
+      if (this.has(probe) && this.#table.value(probe, this.#state) === 1) return this.#coversOwn(kind, this.step.twinOf(place))
+    }
+    return false
+  }
+
+  /** Whether the read set determines the answer to a query. */
+  coversQuery(slot: number, query: Query): boolean {
+    return this.#seen.has(slot) || this.#seen.has(this.#table.of(slot, query))
+  }
+
+  #coversOwn(kind: ReadKind, place: AccessPath): boolean {
+    if (this.#seen.has(place.slot) || this.has(place[kind])) return true
+    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) if (this.has(outer.whole)) return true
+    return false
+  }
+
+  #addPart(slot: number, probe: number): void {
+    if (this.#seen.has(slot) || this.#seen.has(probe)) return
+    this.#seen.add(probe)
+    this.probes.push(probe)
+    if (this.#partsPerSlot.add(slot) > partsMax) this.coarse.add(slot)
+  }
+
+  #twinOf(place: AccessPath, offset: number): AccessPath {
+    place.twin ??= place.path.reduce((outer, name) => outer.member(name), this.rootPathOf((place.slot + offset) % (2 * offset)))
+    return place.twin
+  }
+
+  #areEqual(one: AccessPath, other: AccessPath): boolean {
+    this.#addPart(other.slot, this.#equalityProbe(other, one))
+    const probe = this.#equalityProbe(one, other)
+    this.#addPart(one.slot, probe)
+    return this.#table.value(probe, this.#state) === 1
+  }
+
+  #equalityProbe(one: AccessPath, other: AccessPath): number {
+    one.equalities ??= new Map()
+    return getOrMake(one.equalities, other, () =>
+      this.#table.of(one.slot, { kind: 'equals', path: one.path, otherSlot: other.slot, otherPath: other.path }),
+    )
+  }
+}

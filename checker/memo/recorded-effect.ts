@@ -1,0 +1,23 @@
+/** The result of an effect, in a form that applies to every state that agrees on its read set. */
+
+/** The writes of an effect: new value IDs of cells, and operation IDs (see `SlotValues.operation`) in call order, each with its slot. */
+export interface RecordedEffect {
+  readonly writes: readonly (readonly [slot: number, value: number])[]
+  readonly operations: readonly (readonly [slot: number, operation: number])[]
+  /** Slots that the effect provably changes in every state that agrees on its read set. May be incomplete. */
+  readonly altered: readonly number[]
+}
+
+export const emptyEffect: RecordedEffect = { writes: [], operations: [], altered: [] }
+
+/** The operation that applies changes to parts of a cell. Its argument is the list of changes. */
+export const patchOperation = 'patch'
+
+/** Whether two runs of an effect made the same writes. */
+export function isSameEffect(a: RecordedEffect, b: RecordedEffect): boolean {
+  return a === b || (samePairs(a.writes, b.writes) && samePairs(a.operations, b.operations))
+}
+
+function samePairs(some: RecordedEffect['writes'], others: RecordedEffect['writes']): boolean {
+  return some.length === others.length && some.every(([slot, id], i) => others[i]?.[0] === slot && others[i][1] === id)
+}
