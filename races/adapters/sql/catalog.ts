@@ -1,6 +1,7 @@
 /** Derives from a database's schema which tables a statement can read and change. */
 import { getOrMake } from '../../../core/get-or-make.ts'
-import type { ParsedSql, TableName } from './statement.ts'
+import type { ParsedSql, SqlDialectName, TableName } from './statement.ts'
+import { listTableAccesses, type TableAccess } from './table-accesses.ts'
 
 export interface QualifiedName {
   readonly schema: string
@@ -19,24 +20,32 @@ export interface IdGenerator extends QualifiedName {
 export interface SqlObject extends QualifiedName {
   /** A text with the names that its code, rules, triggers and defaults use. It is `null` if the server withholds their definitions. */
   readonly source: string | null
+  /** Whether it runs code that may write, and whose writes `source` does not reveal. */
+  readonly hasUnreadableCode?: boolean
+  /** Whether it is a function that reads from the snapshot of the statement that calls it. */
+  readonly isStable?: boolean
 }
 
 /** A table or a view. */
 export interface SqlRelation extends SqlObject {
   /** Whether it has rows of its own. A partition's rows count as its parent's. */
   readonly isStored: boolean
+  /** Whether it is a view with rows of its own, which only `REFRESH` changes. */
+  readonly isMaterialized?: boolean
   /** Whether another server has its rows. */
   readonly isForeign?: boolean
   /** Whether it belongs to one connection. Such a table is in no catalog. */
   readonly isTemporary?: boolean
   /** Whether privileges or row security can hide some of it from the connection that has read the catalog. */
   readonly isRestricted: boolean
-  /** Whether its policies may let a role write rows that it cannot read. */
+  /** Whether its policies may let a role write rows that the monitor cannot read in that role. */
   readonly allowsBlindWrites?: boolean
   /** Whether even reading it can access other relations, as with a view or a row security policy. */
   readonly isIndirect: boolean
   /** Whether changing it runs user-defined code. */
   readonly hasTriggers: boolean
+  /** Whether the server omits its triggers from the catalog, for lack of a privilege. */
+  readonly mayHaveUnlistedTriggers?: boolean
   /** The tables to which its foreign keys refer, each with whether its changes cascade to this table. */
   readonly parents: readonly (QualifiedName & { readonly cascades: boolean })[]
   /** The columns that are unique by themselves. */
@@ -49,8 +58,9 @@ export interface SqlAccess {
   readonly runsCode: boolean
   /** The tables whose IDs the statement can see. */
   readonly used: readonly SqlRelation[]
+  /** The tables that the statement can change. */
   readonly changed: readonly SqlRelation[]
-  /** Those of `changed` that the statement or its code names, or to which their changes cascade. */
+  /** The tables in `changed` that the statement or its code names, and the tables to which their changes cascade. */
   readonly written: readonly SqlRelation[]
   /** The tables to which it can add rows. */
   readonly filled: readonly SqlRelation[]
@@ -77,6 +87,7 @@ export class SqlCatalog {
   readonly #functions: Map<string, SqlObject[]> = new Map()
   readonly #words: WeakMap<SqlObject, ReadonlySet<string>> = new WeakMap()
   readonly #ignoresCase: boolean
+  readonly #dialect: SqlDialectName
 
   /**
    * @param functions the user-defined functions and procedures that can access tables
@@ -85,8 +96,13 @@ export class SqlCatalog {
   constructor(
     relations: readonly SqlRelation[],
     functions: readonly SqlObject[],
-    { ignoresCase = false, settingNames = [] }: { readonly ignoresCase?: boolean; readonly settingNames?: readonly string[] } = {},
+    {
+      dialect = 'postgres',
+      ignoresCase = false,
+      settingNames = [],
+    }: { readonly dialect?: SqlDialectName; readonly ignoresCase?: boolean; readonly settingNames?: readonly string[] } = {},
   ) {
+    this.#dialect = dialect
     this.#ignoresCase = ignoresCase
     this.relations = relations
     this.settingNames = settingNames
@@ -130,7 +146,7 @@ export class SqlCatalog {
     const named = new Set<SqlRelation>()
     const targets: SqlRelation[] = []
     // Code can compute names, so it is assumed to change every table on the search path and in its own schema.
-    const codeSchemas = new Set([...searchPath, ...newSchemas])
+    const codeSchemas = new Set([...searchPath, ...newSchemas, 'pg_catalog'])
     for (const [i, name] of spellings.entries()) {
       const qualifier = spellings[i - 1] === '.' ? spellings[i - 2] : undefined
       const tables = resolve({ schema: qualifier, name })
@@ -146,25 +162,27 @@ export class SqlCatalog {
     const code = reached.filter((object) => !isRelation(object) && (object !== statement || sql.isOpaque))
     const mentions = (...words: string[]): boolean => code.some((object) => words.some((word) => this.#listWords(object).has(word)))
     const isDynamic = reached.some(({ source }) => source === null) || mentions('execute')
-    if (isDynamic) {
-      const sources = [...code, { ...statement, source: text() }].map((object) => this.#listWords(object))
+    const sources = (isDynamic ? [...code, { ...statement, source: text() }] : code).map((object) => this.#listWords(object))
+    if (isDynamic)
       for (const { schema } of this.relations) if (sources.some((words) => words.has(schema.toLowerCase()))) codeSchemas.add(schema)
-    }
+    const refreshes = sources.some((words) => words.has('refresh') && words.has('materialized'))
+    const isChangeable = ({ isStored, isMaterialized = false }: SqlRelation): boolean => isStored || (isMaterialized && refreshes)
     const nearby = runsCode
       ? this.relations.filter(({ schema, isRestricted }) => codeSchemas.has(schema) && (isDynamic || !isRestricted))
       : []
-    const changed = [...new Set([...relations, ...nearby])].filter(({ isStored }) => isStored)
+    const changed = [...new Set([...relations, ...nearby])].filter(isChangeable)
     const canEscape = isDynamic && this.relations.some((table) => table.isStored && !changed.includes(table))
     return {
       runsCode,
       used: closeOver([...named, ...changed], (table) => this.#findParents(table)),
       changed,
-      written: relations.filter(({ isStored }) => isStored),
+      written: relations.filter(isChangeable),
       filled: runsCode ? changed : targets,
       isCheckThenWrite: runsCode || (changesRows && !readsOnlyOwnRows(sql, [...named])),
       unknownTargets: sql.targets.filter((target) => resolve(target).length === 0),
       unseen: [
         ...relations.flatMap(({ isForeign, name }) => (isForeign ? [`foreign table ${name}`] : [])),
+        ...reached.filter(({ hasUnreadableCode }) => hasUnreadableCode).map(describeUnreadableCode),
         ...(canEscape ? ['the tables of other schemas that dynamic SQL or code with a hidden definition can write'] : []),
       ],
       isPrivileged: mentions('definer') || relations.some((table) => !table.isStored && this.#listWords(table).has('rule')),
@@ -172,6 +190,15 @@ export class SqlCatalog {
       setsConfiguration: mentions('set_config', 'local', 'role'),
       createsTemporaryTable: mentions('create') && mentions('temp', 'temporary'),
     }
+  }
+
+  /** Returns what a statement and the code that it runs do to tables, in order. Names count in every schema. */
+  listAccesses(sql: ParsedSql, text: () => string): TableAccess[] {
+    const find =
+      <T>(objects: ReadonlyMap<string, T[]>) =>
+      (name: string): readonly T[] =>
+        objects.get(name) ?? []
+    return listTableAccesses(sql, text, { dialect: this.#dialect, findRelations: find(this.#byName), findFunctions: find(this.#functions) })
   }
 
   /** Adds the objects that the definitions name, directly or through others. A name counts in every schema that is at hand or named too. */
@@ -225,6 +252,11 @@ export class SqlCatalog {
 
 function isRelation(object: SqlObject): object is SqlRelation {
   return 'isStored' in object
+}
+
+function describeUnreadableCode(object: SqlObject): string {
+  if (isRelation(object)) return `whatever the triggers of table ${object.name} write`
+  return object.schema === 'pg_catalog' ? 'large objects' : `whatever function ${object.name} writes`
 }
 
 function hasCode({ hasTriggers, isIndirect }: SqlRelation): boolean {

@@ -45,7 +45,8 @@ export type SqlQuery = (text: string) => Promise<object[][]>
 
 /** A connection for the adapter's own queries. */
 export interface SideConnection {
-  readonly query: SqlQuery
+  /** See `SqlQuery`. `readsTables` says whether the text reads rows of the application. */
+  readonly query: (text: string, readsTables?: boolean) => Promise<object[][]>
   /** Whether each query runs on some idle connection of the application, on which it must leave no setting and no transaction. */
   readonly isBorrowed: boolean
   close(): Promise<void>
@@ -80,6 +81,8 @@ export interface SqlSession {
   findTemporaryTables(targets: readonly TableName[], runsCode: boolean): Promise<QualifiedName[]>
   /** Runs a query of a monitor, and leaves the connection's transaction as it was, even if the query fails. */
   readonly queryAside: SqlQuery
+  /** Returns how many writing statements the session has run, including those of triggers. Only MySQL counts them. */
+  countWrites?(): Promise<number>
   control(action: 'begin' | 'commit' | 'rollback'): Promise<unknown>
   /** Finds out which session locks the connection already holds. Call it before a statement that can take one. */
   noteLocks(text: string): Promise<void>

@@ -197,14 +197,32 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     create procedure bump(locks bool) language plpgsql as $$ declare seen int; begin
       if locks then perform from counters for update; end if; select n into seen from counters; update counters set n = seen + 1; end $$;
     create procedure bump_twice() language plpgsql as $$ begin call bump(true); commit; call bump(true); end $$;
-    create function run(command text) returns void language plpgsql as $$ begin execute command; end $$`,
+    create function run(command text) returns void language plpgsql as $$ begin execute command; end $$;
+    create extension dblink; create extension pgcrypto; create extension moddatetime;
+    create table stamped (id uuid default public.gen_random_uuid(), at timestamp);
+    create trigger stamp before update on stamped for each row execute function moddatetime(at);
+    create materialized view totals as select sum(n) as n from counters with no data;
+    create table accounts (id int primary key, n int); insert into accounts values (1, 0), (2, 0);
+    create function total() returns int language plpgsql as $$ declare first int; begin
+      select n into first from accounts where id = 1; return first + (select n from accounts where id = 2); end $$;
+    create function stable_total() returns int stable language sql as
+      'select n from accounts where id = 1; select sum(n)::int from accounts';
+    create function move(source int, target int) returns void language plpgsql as $$ begin
+      update accounts set n = n - 1 where id = source; update accounts set n = n + 1 where id = target; end $$;
+    create procedure bump_locked() language plpgsql as $$ begin perform from counters for update; call bump(false); end $$;
+    create table likes (n int);
+    create function count_likes() returns trigger language plpgsql as $$ begin
+      if tg_op = 'INSERT' then update counters set n = n + 1 where id = 1; else update counters set n = n - 1 where id = 1; end if;
+      insert into journal values (1); return null; end $$;
+    create trigger count after insert or delete on likes for each row execute function count_likes()`,
   )
   const { admin, logIn } = server
   describeCommonCases(server, 'postgres', 'insert into large select generate_series(1, 1500), 0')
 
-  const runTwice = async (sql: string, setup = 'update counters set n = 0; delete from journal') => {
+  const runTwice = (sql: string, setup?: string) => runBoth(sql, sql, setup)
+  const runBoth = async (a: string, b: string, setup = 'update counters set n = 0; update accounts set n = 0; delete from journal') => {
     const [first, second] = [await logIn('postgres'), await logIn('postgres')]
-    const calls = { a: async () => void (await first(sql)), b: async () => void (await second(sql)) }
+    const calls = { a: () => first(a).then(() => 'ok'), b: () => second(b).then(() => 'ok') }
     return checkRaces({ setup: () => admin(setup), calls, separate: true })
   }
 
@@ -220,6 +238,68 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     const query = await logIn('visitor')
     const call = () => query("insert into audit values ('seen')").then(() => 'ok')
     await expectUnseen(checkRaces({ setup: () => admin('delete from audit'), calls: { a: call, b: call } }), 'row-level security')
+  })
+
+  it.each([
+    ['select n from wallets', true],
+    ['update wallets set n = n', true],
+    ['update wallets set n = 1', false],
+  ])('compares the rows of a tenant that only some schedules use with %s', async (sql, isCorrect) => {
+    const [first, second] = [await logIn('visitor', "set app.tenant = 'north'"), await logIn('visitor', "set app.tenant = 'north'")]
+    const other = await logIn('visitor', "set app.tenant = 'south'")
+    const calls = {
+      a: () => first('update wallets set n = 1').then(() => first('update wallets set n = 2')),
+      b: async () => void ((await second('select n from wallets')) === 1 && (await other(sql))),
+    }
+    const search = checkRaces({ setup: () => admin('update wallets set n = 0'), calls, separate: true, requireExhaustive: true })
+    await (isCorrect ? search : expect(search).rejects.toThrow('south'))
+  })
+
+  it('names the rows under a policy that computes the name of a setting', async () => {
+    await admin(`${createCounter('claims')} grant all on claims to visitor; alter table claims enable row level security;
+      create policy own on claims using (note = current_setting('app.' || 'region', true))`)
+    onTestFinished(async () => void (await admin('drop table claims')))
+    const query = await logIn('visitor', "set app.region = 'north'")
+    const call = () => query('delete from claims').then(() => 'ok')
+    await expectUnseen(checkRaces({ setup: () => {}, calls: { a: call } }), 'row-level security')
+  })
+
+  it.each([
+    ["select dblink_exec('elsewhere', 'delete from journal') from journal", 'function dblink_exec'],
+    ["select lo_unlink(lo_from_bytea(0, 'a'))", 'large objects'],
+  ])('names the writes of %s', async (sql, what) => {
+    await expectUnseen(runTwice(sql), what)
+  })
+
+  it('compares a materialized view that a call refreshes', async () => {
+    const [first, second] = [await logIn('postgres'), await logIn('postgres')]
+    const calls = {
+      a: () => first('update counters set n = 1').then(() => first('update counters set n = 2')),
+      b: () => second('refresh materialized view totals'),
+    }
+    const setup = () => admin('update counters set n = 0; refresh materialized view totals with no data')
+    await expect(checkRaces({ setup, calls, separate: true })).rejects.toThrow('table totals')
+  })
+
+  it.each([
+    ['select total()', 'update accounts set n = n + 1 - 2 * (id - 1)'],
+    ['call bump(false)', 'update counters set n = n + 1 where id = 1'],
+    ['update counters set n = (select n + 1 from counters)', 'update counters set n = n + 1 where id = 1'],
+    ['select move(1, 2)', 'select move(2, 1)'],
+  ])('names %s as uncontrolled beside %s', async (sql, other) => {
+    expect((await runBoth(sql, other)).uncontrolled).toContainEqual(expect.stringContaining(sql))
+  })
+
+  it.each([
+    ['select stable_total()', 'select move(1, 2)'],
+    ['select total()', 'update counters set n = 1 where id = 1'],
+    ['begin isolation level repeatable read; select total(); commit', 'select move(1, 2)'],
+    ['call bump_locked()', 'update counters set n = n + 1 where id = 1'],
+    ['insert into likes values (1)', 'insert into likes values (2)'],
+    ["insert into stamped select from gen_salt('bf')", 'update stamped set id = id where false'],
+  ])('is exhaustive for %s beside %s', async (sql, other) => {
+    const setup = 'delete from likes; delete from stamped; delete from journal; update counters set n = 0; update accounts set n = 0'
+    expect(await runBoth(sql, other, setup)).toMatchObject({ exhausted: true })
   })
 
   it('sees a table that exists only in the transaction of a test, which has locked others', async () => {
@@ -256,9 +336,28 @@ describe.skipIf(mariadbSkipNote !== '')(`hidden writes on MariaDB${mariadbSkipNo
     connectMysql,
     `${commonSchema} create user ${user}; grant process on *.* to ${user}; ${grants(user)}
     create trigger forward after insert on inbox for each row update internal.pages set n = new.n + 1;
-    create procedure bump() update counters set n = n + 1`,
+    create procedure bump() update counters set n = n + 1; create table notes (n int); grant select, insert on notes to ${user};
+    create trigger copy after insert on notes for each row insert into inbox values (new.n);
+    create table words (id int primary key, word varchar(9), text text); insert into words select seq, '', '' from seq_1_to_1500`,
   )
   describeCommonCases(server, 'root', 'insert into large select seq, 0 from seq_1_to_1500')
+
+  it('names a trigger whose body is hidden', async () => {
+    const query = await server.logIn('visitor')
+    const calls = { a: () => query('insert into notes values (1)') }
+    await expectUnseen(checkRaces({ setup: () => server.admin('delete from notes'), calls }), 'triggers of table notes')
+  })
+
+  it.each(['word', 'text'])('tells apart two values of a large table that have the same CRC32, in the column %s', async (column) => {
+    const [first, second] = [await server.logIn('root'), await server.logIn('root')]
+    const write = (word: string): string => `update words set ${column} = '${word}' where id = 1`
+    const calls = {
+      a: () => first('update counters set n = 1').then(() => first('update counters set n = 2')),
+      b: async () => second(write((await second('select n from counters')) === 1 ? 'buckeroo' : 'plumless')),
+    }
+    const setup = () => server.admin('update counters set n = 0').then(() => server.admin(write('')))
+    await expect(checkRaces({ setup, calls, separate: true })).rejects.toThrow('buckeroo')
+  })
 
   it.each(['call bump()', 'update counters set n = 1; update counters set n = 2'])('names %s as uncontrolled', async (sql) => {
     const query = await server.logIn('root')

@@ -8,6 +8,7 @@ type Row = Readonly<Record<string, string | number | null>>
 const isUserSchema = (column: string): string => `${column} not in ('mysql', 'sys', 'information_schema', 'performance_schema')`
 const selectFrom = (view: string, columns: string, schema = 'table_schema', table = 'table_name'): string =>
   `select ${schema} as s, ${table} as t, ${columns} from information_schema.${view} where ${isUserSchema(schema)}`
+const isTriggerGrant = "privilege_type = 'TRIGGER' and replace(grantee, '''', '') = current_user()"
 
 const catalogQueries = {
   tables: `${selectFrom('tables', 'table_type as type')} order by 1, 2`,
@@ -21,8 +22,15 @@ const catalogQueries = {
   ),
   keys: `${selectFrom('statistics', 'min(column_name) as name')} and non_unique = 0 group by 1, 2, index_name having count(*) = 1`,
   counters: `${selectFrom('columns', 'column_name as name, data_type as type')} and extra like '%auto_increment%'`,
-  settings: 'select @@lower_case_table_names as folds',
-  functions: selectFrom('routines', 'routine_definition as source', 'routine_schema', 'routine_name'),
+  settings: "select @@lower_case_table_names as folds, version() like '%MariaDB%' as isMariadb",
+  functions: selectFrom(
+    'routines',
+    "routine_definition as source, is_deterministic = 'YES' or sql_data_access in ('NO SQL', 'READS SQL DATA') as isReadOnly",
+    'routine_schema',
+    'routine_name',
+  ),
+  triggerGrants: `select null as s from information_schema.user_privileges where ${isTriggerGrant}
+    union select table_schema from information_schema.schema_privileges where ${isTriggerGrant}`,
 }
 
 /** MySQL's status text omits read-only transactions, so this table is needed there. MariaDB does not have it. */
@@ -40,11 +48,11 @@ const errorCodes = { noSuchThread: 1094, accessDenied: 1227 }
 
 export class MysqlMonitor implements SqlMonitor {
   readonly close: () => Promise<void>
-  readonly #query: (sql: string) => Promise<Row[]>
+  readonly #query: (sql: string, readsTables?: boolean) => Promise<Row[]>
   #hasLockWaitsTable: boolean | undefined
 
   constructor(connection: SideConnection) {
-    this.#query = async (sql) => (await connection.query(sql)).flat() as Row[]
+    this.#query = async (sql, readsTables) => (await connection.query(sql, readsTables)).flat() as Row[]
     this.close = () => connection.close()
   }
 
@@ -54,10 +62,9 @@ export class MysqlMonitor implements SqlMonitor {
 
   async readCatalog(): Promise<SqlCatalog> {
     const results = await Promise.all(Object.entries(catalogQueries).map(async ([name, sql]) => [name, await this.#query(sql)]))
-    const { tables, triggers, views, restrictions, links, keys, counters, functions, settings } = Object.fromEntries(results) as Record<
-      keyof typeof catalogQueries,
-      Row[]
-    >
+    const { tables, triggers, views, restrictions, links, keys, counters, functions, settings, triggerGrants } = Object.fromEntries(
+      results,
+    ) as Record<keyof typeof catalogQueries, Row[]>
     const relations = tables.map(({ s, t, type }): SqlRelation => {
       const own = (rows: readonly Row[]): Row[] => rows.filter((row) => row.s === s && row.t === t)
       const isStored = type !== 'VIEW' && type !== 'SEQUENCE'
@@ -65,11 +72,14 @@ export class MysqlMonitor implements SqlMonitor {
       return {
         schema: String(s),
         name: String(t),
-        source: sources.every(Boolean) ? sources.join(' ') : null,
+        source: sources.every(Boolean) ? sources.join(';') : null,
         isStored,
         isRestricted: own(restrictions).length > 0,
         isIndirect: !isStored,
         hasTriggers: own(triggers).length > 0,
+        hasUnreadableCode: own(triggers).some(({ source }) => !source),
+        // MariaDB lists the triggers of a table to all who can write it.
+        mayHaveUnlistedTriggers: !Number(settings[0]?.isMariadb) && !triggerGrants.some((grant) => grant.s === null || grant.s === s),
         parents: own(links).map(({ home, parent, cascades }) => ({
           schema: String(home),
           name: String(parent),
@@ -86,39 +96,53 @@ export class MysqlMonitor implements SqlMonitor {
     })
     return new SqlCatalog(
       relations,
-      functions.map(({ s, t, source }) => ({ schema: String(s), name: String(t), source: source ? String(source) : null })),
-      { ignoresCase: Number(settings[0]?.folds) > 0 },
+      functions.map(({ s, t, source, isReadOnly }) => ({
+        schema: String(s),
+        name: String(t),
+        source: source ? String(source) : null,
+        hasUnreadableCode: !source && !Number(isReadOnly),
+      })),
+      { dialect: 'mysql', ignoresCase: Number(settings[0]?.folds) > 0 },
     )
   }
 
   readTables(tables: readonly SqlRelation[], limit?: number): Promise<object[][]> {
-    return Promise.all(tables.map((table) => this.#query(`select * from ${quoteTable(table)}${limit ? ` limit ${limit}` : ''}`)))
+    return Promise.all(tables.map((table) => this.#query(`select * from ${quoteTable(table)}${limit ? ` limit ${limit}` : ''}`, true)))
   }
 
   async readTableAs(table: SqlRelation): Promise<TableSlice> {
     const read = async (columns: string): Promise<TableSlice> => {
-      const rows = await this.#query(`select ${columns} from ${quoteTable(table)}`)
+      const rows = await this.#query(`select ${columns} from ${quoteTable(table)}`, true)
       return { rows, isFiltered: false, lacksColumns: columns !== '*' }
     }
     return read('*').catch(async (error: unknown) => {
       const columns = await this.#listReadableColumns(table)
-      return columns.length > 0 ? read(columns.join()) : Promise.reject(error)
+      return columns.length > 0 ? read(columns.map(({ name }) => name).join()) : Promise.reject(error)
     })
   }
 
-  /** The server computes a checksum for each bucket of rows, and sends only the buckets whose checksums have changed. */
+  /** The server computes a cryptographic digest of each bucket of rows, and sends only the buckets whose digests have changed. */
   followTable(table: SqlRelation): () => Promise<TableChanges> {
     const [name, [key]] = [quoteTable(table), table.keys]
     const known = new Map<number, { readonly digest: unknown; readonly rows: readonly Row[] }>()
-    let checksum: string | undefined
+    let values: string[] | undefined
     return async () => {
-      checksum ??= `crc32(concat_ws(' ', ${(await this.#listReadableColumns(table)).map((column) => `ifnull(crc32(${column}), '-')`)}))`
-      const bucket = `${key === undefined ? checksum : `ifnull(crc32(${quoteIdentifier(key)}), 0)`} % ${bucketCount}`
-      const sums = await this.#query(`select ${bucket} as id, concat(count(*), ' ', sum(${checksum})) as digest from ${name} group by 1`)
-      const digests = new Map(sums.map(({ id, digest }) => [Number(id), String(digest)]))
+      values ??= (await this.#listReadableColumns(table)).map((column) =>
+        column.isLong ? `quote(sha2(${column.name}, 256))` : `quote(cast(${column.name} as binary))`,
+      )
+      const identity = key === undefined ? `concat(${values})` : quoteIdentifier(key)
+      const bucket = `ifnull(crc32(${identity}), 0) % ${bucketCount}`
+      // A text that the server has truncated gets the digest NaN, which equals no other.
+      const sums = await this.#query(
+        `select /*+ set_var(group_concat_max_len = 1048576) */ id,
+          if(length(text) < least(@@group_concat_max_len, @@max_allowed_packet), sha2(text, 256), null) as digest
+          from (select ${bucket} as id, group_concat(${values} order by ${identity}) as text from ${name} group by 1) buckets`,
+        true,
+      )
+      const digests = new Map(sums.map(({ id, digest }) => [Number(id), digest === null ? Number.NaN : String(digest)]))
       const stale = [...new Set([...known.keys(), ...digests.keys()])].filter((id) => known.get(id)?.digest !== digests.get(id))
       if (stale.length === 0) return { added: [], removed: [] }
-      const found = await this.#query(`select t.*, ${bucket} as counterpoint_bucket from ${name} t where ${bucket} in (${stale})`)
+      const found = await this.#query(`select t.*, ${bucket} as counterpoint_bucket from ${name} t where ${bucket} in (${stale})`, true)
       const fresh = new Map<number, Row[]>()
       for (const { counterpoint_bucket: id, ...row } of found) getOrMake(fresh, Number(id), () => []).push(row)
       const removed = stale.flatMap((id) => known.get(id)?.rows ?? [])
@@ -160,10 +184,12 @@ export class MysqlMonitor implements SqlMonitor {
     })
   }
 
-  /** Returns quoted names. */
-  async #listReadableColumns(table: SqlRelation): Promise<string[]> {
+  /** Returns quoted names. A column is long if its type allows values of any size. */
+  async #listReadableColumns(table: SqlRelation): Promise<{ readonly name: string; readonly isLong: boolean }[]> {
     const columns = await this.#query(`show full columns from ${quoteTable(table)}`)
-    return columns.filter(({ Privileges }) => String(Privileges).includes('select')).map(({ Field }) => quoteIdentifier(String(Field)))
+    return columns
+      .filter(({ Privileges }) => String(Privileges).includes('select'))
+      .map(({ Field, Type }) => ({ name: quoteIdentifier(String(Field)), isLong: /^\w*(blob|text|json)/.test(String(Type)) }))
   }
 
   async #areAllWaiting(statements: readonly RunningStatement[], holders: ReadonlySet<number>): Promise<boolean> {

@@ -66,6 +66,11 @@ export class MysqlSession implements SqlSession {
     }
   }
 
+  async countWrites(): Promise<number> {
+    const counters = await this.#query("show session status where variable_name rlike '^Com_(insert|update|delete|replace)'")
+    return (counters as { Value: unknown }[]).reduce((sum, { Value }) => sum + Number(Value), 0)
+  }
+
   control(action: 'begin' | 'commit' | 'rollback'): Promise<unknown> {
     return this.#query(controlStatements[action])
   }

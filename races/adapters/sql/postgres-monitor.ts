@@ -1,6 +1,6 @@
 /** The adapter's own queries to PostgreSQL. */
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlObject, type SqlRelation } from './catalog.ts'
-import type { RunningStatement, SideConnection, SqlMonitor, SqlQuery, SqlViewpoint, TableChanges, TableSlice } from './database.ts'
+import type { RunningStatement, SideConnection, SqlMonitor, SqlViewpoint, TableChanges, TableSlice } from './database.ts'
 
 interface PostgresSequence extends IdGenerator {
   readonly start: number
@@ -15,10 +15,20 @@ interface LockWaits {
 
 const isUserSchema = "nspname !~ '^pg_' and nspname <> 'information_schema'"
 
-/** Functions in C, such as those of `pgcrypto`, are assumed not to access tables. */
-const userFunctions = `select p.oid, nspname::text as schema, proname::text as name, prosrc, proconfig, prosecdef
+/** The extensions whose volatile functions only generate values, change settings, or change the row of their trigger. */
+const harmlessLibraries =
+  'crypt|sodium|uuid|ulid|idkit|moddatetime|insert_username|autoinc|tcn|tablefunc|pg_trgm|pg_stat_statements|postgis|vector|timescaledb'
+
+/**
+ * The functions that can access data. A volatile one in an untrusted language, such as C, can write anything, even on another server. Of
+ * the built-in functions, only those for large objects write.
+ */
+const userFunctions = `select p.oid, nspname::text as schema, proname::text as name, prosrc, proconfig, prosecdef,
+    not lanpltrusted and provolatile = 'v' as "hasUnreadableCode", provolatile = 's' as "isStable"
   from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
-  where ${isUserSchema} and provolatile <> 'i' and lanname not in ('c', 'internal')`
+  where case when lanname not in ('c', 'internal') then ${isUserSchema} and provolatile <> 'i'
+    when ${isUserSchema} then provolatile = 'v' and coalesce(probin, '') !~ '(${harmlessLibraries})[^/]*$'
+    else proname ~ '^lo_?(creat|import|from_bytea|put|write|truncate|unlink)' end`
 
 /** An expression that does not depend on the session's settings. */
 export const postgresIdentity = 'floor(extract(epoch from pg_postmaster_start_time()) * 1000)::int8::text'
@@ -27,6 +37,9 @@ export const postgresIdentity = 'floor(extract(epoch from pg_postmaster_start_ti
 const settingUsesQuery = `select concat(polqual, polwithcheck) as code from pg_policy
   union all select concat(prosrc, to_jsonb(p) ->> 'prosqlbody') from pg_proc p join pg_namespace n on n.oid = pronamespace
   where ${isUserSchema} and (prosrc = '' or prosrc ~* 'current_setting')`
+
+/** Matches a call of `current_setting`, whose OIDs are 2077 and 3294, unless its first argument is a literal. */
+const computedSettingName = /:funcid (2077|3294) [^{]*\{(?!CONST )|\bcurrent_setting"?\s*\((?!\s*'+[\w.-]+'+(::\w+)?\s*[,)])/i
 
 const omitPositions = (tree: string): string => `regexp_replace(${tree}::text, ':[a-z_]*(location|_len|_start|_end) -?[0-9]+', '', 'g')`
 
@@ -59,7 +72,7 @@ const catalogQuery = `select set_config('search_path', '', true);
     join pg_attribute on attrelid = owner and attnum = number
     where seqincrement > 0 and has_sequence_privilege(seqrelid, 'select, usage') and has_schema_privilege(n.oid, 'usage'))
   select nspname::text as schema, relname::text as name,
-    relkind in ('r', 'p') and not relispartition as "isStored", relkind = 'f' as "isForeign",
+    relkind in ('r', 'p') and not relispartition as "isStored", relkind = 'f' as "isForeign", relkind = 'm' as "isMaterialized",
     not has_table_privilege(c.oid, 'select') or not has_schema_privilege(n.oid, 'usage') or row_security_active(c.oid) as "isRestricted",
     ${allowsBlindWrites} as "allowsBlindWrites",
     array_to_string(array(select 'rule ' || ${listDependencies('pg_rewrite', 'r.oid')} from pg_rewrite r where ev_class = c.oid
@@ -81,7 +94,7 @@ const catalogQuery = `select set_config('search_path', '', true);
     to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;
-  select schema, name, concat_ws(' ', prosrc, proconfig, case when prosecdef then 'security definer' end,
+  select schema, name, "hasUnreadableCode", "isStable", concat_ws(' ', prosrc, proconfig, case when prosecdef then 'security definer' end,
     ${listDependencies('pg_proc', 'f.oid')}) as source from (${userFunctions}) f;
   ${settingUsesQuery}`
 
@@ -97,7 +110,7 @@ const hardWaitsQuery = `with locks as (select * from pg_locks)
 
 export class PostgresMonitor implements SqlMonitor {
   readonly close: () => Promise<void>
-  readonly #query: SqlQuery
+  readonly #query: SideConnection['query']
 
   constructor(connection: SideConnection) {
     this.#query = connection.query
@@ -111,11 +124,15 @@ export class PostgresMonitor implements SqlMonitor {
 
   async readCatalog(): Promise<SqlCatalog> {
     const [, relations, functions, uses] = (await this.#query(catalogQuery)) as [unknown, SqlRelation[], SqlObject[], { code: string }[]]
-    return new SqlCatalog(relations, functions, { settingNames: [...new Set(uses.flatMap(({ code }) => listSettingNames(code)))] })
+    // The monitor cannot copy a setting whose name it does not know.
+    const lacksSettings = uses.some(({ code }) => computedSettingName.test(code))
+    return new SqlCatalog(lacksSettings ? relations.map((one) => ({ ...one, allowsBlindWrites: true })) : relations, functions, {
+      settingNames: [...new Set(uses.flatMap(({ code }) => listSettingNames(code)))],
+    })
   }
 
   readTables(tables: readonly SqlRelation[], limit?: number): Promise<object[][]> {
-    return this.#query(tables.map((table) => `select * from ${quoteRelation(table)} limit ${limit ?? 'all'}`).join(';'))
+    return this.#query(tables.map((table) => `select * from ${quoteRelation(table)} limit ${limit ?? 'all'}`).join(';'), true)
   }
 
   async readTableAs(table: SqlRelation, identity: SqlViewpoint): Promise<TableSlice> {
@@ -124,7 +141,7 @@ export class PostgresMonitor implements SqlMonitor {
       where current_setting(key, true) is distinct from value`
     const read = async (columns: string): Promise<TableSlice> => {
       const text = `${assume}; select row_security_active(${toRegclass(table)}) as active; select ${columns} from ${quoteRelation(table)}`
-      const [, [{ active }], rows] = (await this.#query(text)) as [unknown, [{ active: boolean }], object[]]
+      const [, [{ active }], rows] = (await this.#query(text, true)) as [unknown, [{ active: boolean }], object[]]
       return { rows, isFiltered: active, lacksColumns: columns !== '*' }
     }
     return read('*').catch(async (error: { code?: string }) => {
@@ -152,7 +169,7 @@ export class PostgresMonitor implements SqlMonitor {
       horizon ??= (await this.#queryIds('select txid_snapshot_xmin(txid_current_snapshot()) % 4294967296 as id'))[0]
       const isOld = `age(xmin) > (select age('${horizon}'::xid))`
       const text = `select count(*)::int from ${name}; select * from ${name} where not ${isOld}`
-      const [[{ count }], added] = (await this.#query(text)) as [[{ count: number }], object[]]
+      const [[{ count }], added] = (await this.#query(text, true)) as [[{ count: number }], object[]]
       const removed = [...recent]
       recent = added
       for (const id of added.map(identify).filter((one) => old.has(one))) {
@@ -160,7 +177,7 @@ export class PostgresMonitor implements SqlMonitor {
         old.delete(id)
       }
       if (old.size + added.length === count) return { added, removed }
-      const [rows = []] = await this.#query(`select * from ${name} where ${isOld}`)
+      const [rows = []] = await this.#query(`select * from ${name} where ${isOld}`, true)
       const replaced = old
       old = new Map()
       // A key need not be unique among the tables that inherit it.

@@ -16,6 +16,7 @@ import type { ResolvedAccess } from './connection-view.ts'
 import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSessionSettings } from './database.ts'
 import { createSession, openMonitor } from './dialects.ts'
 import { GeneratedIds } from './generated-ids.ts'
+import { HiddenWindows } from './hidden-windows.ts'
 import { LaggingReplica } from './replica.ts'
 import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
 import { type FootprintContext, StatementFootprint } from './statement-footprint.ts'
@@ -45,9 +46,14 @@ export function findSqlScheduler(dialect: SqlDialectName, cancellation: SearchCa
 
 export class SqlScheduler implements AdapterSession {
   readonly cancellation: SearchCancellation
+  /** Whether any connection has used an isolation level at which a plain read affects other transactions. */
+  isSerializable = false
+  /** Whether any connection has used an isolation level at which a transaction keeps its first snapshot. */
+  isRepeatable = false
   readonly #dialect: SqlDialectName
   readonly #tables: StoredTables = new StoredTables()
   readonly #ids: GeneratedIds = new GeneratedIds()
+  readonly #windows: HiddenWindows = new HiddenWindows()
   readonly #databases: Map<string, SqlDatabase> = new Map()
   readonly #connections: Map<SqlClient, ConnectionState> = new Map()
   readonly #replicas: Map<SqlDatabase, LaggingReplica> = new Map()
@@ -61,10 +67,6 @@ export class SqlScheduler implements AdapterSession {
   readonly #hookTransactions: Set<SqlClient> = new Set()
   /** The connections that have run `LISTEN`. */
   readonly #listeners: Set<SqlClient> = new Set()
-  /** Whether any connection has used an isolation level at which a plain read affects other transactions. */
-  #isSerializable = false
-  /** Whether any connection has used one at which a transaction keeps its first snapshot. */
-  #isRepeatable = false
   /** Whether any statement has asked about the previous one, which an added `COMMIT` would replace. */
   #readsDiagnostics = false
   #run: Run | undefined
@@ -170,6 +172,7 @@ export class SqlScheduler implements AdapterSession {
     if ([...this.#listeners].some((client) => !client.isClosed())) run.reportUncontrolled(notifications)
     this.#tables.beginRun()
     this.#ids.beginRun(ids)
+    this.#windows.beginRun()
   }
 
   async endAttempt(call: RunCall): Promise<void> {
@@ -180,6 +183,8 @@ export class SqlScheduler implements AdapterSession {
 
   async endRun(run: Run): Promise<void> {
     this.#run = undefined
+    for (const sql of this.#windows.listContested())
+      run.uncontrolled.add(`the commits of other calls while one statement runs (${summarize(sql)})`)
     try {
       await this.#cancelStatements()
       for (const connection of this.#connections.values()) await this.#reset(connection, run)
@@ -245,8 +250,8 @@ export class SqlScheduler implements AdapterSession {
 
   #noteIsolation(text: string, condition: RegExp): void {
     if (!condition.test(text)) return
-    this.#isSerializable ||= /serializable/i.test(text)
-    this.#isRepeatable ||= /repeatable/i.test(text)
+    this.isSerializable ||= /serializable/i.test(text)
+    this.isRepeatable ||= /repeatable/i.test(text)
   }
 
   async #guard<T>(work: Promise<T>): Promise<T | undefined> {
@@ -282,8 +287,8 @@ export class SqlScheduler implements AdapterSession {
     const replica = getOrMake(this.#replicas, database, () => new LaggingReplica(this.#dialect))
     const footprint = new StatementFootprint(connection, sql)
     const getContext = (): FootprintContext => ({
-      isStrict: this.#isSerializable || this.#running.size > 0,
-      isRepeatable: this.#isRepeatable,
+      isStrict: this.isSerializable || this.#running.size > 0,
+      isRepeatable: this.isRepeatable,
       canReplicaLag: Boolean(call.run.settings.faults?.replicaLag),
     })
     let isDescribed = false
@@ -307,6 +312,7 @@ export class SqlScheduler implements AdapterSession {
       const access = await this.#prepareTables(call.run, connection, sql, request.text)
       const plan = sql && access ? this.#planCommit(call.run, connection, request, sql, access) : 'send'
       for (const name of footprint.own.writes) held.add(name)
+      if (sql && access) this.#windows.add(call, connection, request, sql, plan)
       connection.hasQueried ||= !sql?.isPrelude && !(sql?.isSessionOnly && !sql.tokens.includes('select'))
       connection.hasSessionLocks ||= sql?.takesSessionLock ?? false
       connection.mayHaveSessionLocks ||= footprint.isUnbounded
@@ -315,7 +321,9 @@ export class SqlScheduler implements AdapterSession {
       const sendRequest = async (): Promise<T> => {
         if (plan === 'wrap') await session.control('begin')
         const head = plan === 'split' ? removeCommit(request.sql ?? '') : undefined
+        const checkTriggers = sql && access && (await this.#watchTriggers(call.run, connection, sql, access))
         const result = await ((head && request.sendUncommitted?.(head)) || request.send())
+        await checkTriggers?.()
         if (access === undefined && sql?.changesRows) call.run.unseen.add('a write on a connection whose settings could not be read')
         if (sql && access && !request.isStream) await this.#tables.acknowledge(view, sql, access)
         return result
@@ -374,6 +382,26 @@ export class SqlScheduler implements AdapterSession {
     })
   }
 
+  /** Call it before a statement, and its result afterwards, to find out whether triggers that no catalog lists have written anything. */
+  async #watchTriggers(
+    run: Run,
+    { session }: ConnectionState,
+    sql: ParsedSql,
+    access: ResolvedAccess,
+  ): Promise<(() => Promise<void>) | undefined> {
+    const table = access.written.find(({ mayHaveUnlistedTriggers }) => mayHaveUnlistedTriggers)
+    if (table === undefined) return undefined
+    // The writes of a procedure cannot be told from those of triggers, and a query would replace the statement's diagnostics.
+    const count = async (): Promise<number> =>
+      (access.runsCode || this.#readsDiagnostics ? undefined : await session.countWrites?.().catch(() => undefined)) ?? Number.NaN
+    const before = await count()
+    return async () => {
+      const ownWrites = sql.verbs.filter((verb) => /^(insert|update|delete|replace|with)$/.test(verb)).length
+      if (!((await count()) <= before + ownWrites))
+        run.unseen.add(`whatever the triggers of table ${table.name} write, which only the TRIGGER privilege reveals`)
+    }
+  }
+
   /** Returns a plan that the connection and its client can carry out. */
   #planCommit<T>(
     run: Run,
@@ -388,9 +416,7 @@ export class SqlScheduler implements AdapterSession {
     const canSplit = request.sendUncommitted !== undefined && removeCommit(request.sql ?? '') !== undefined
     if (plan === 'send' || (plan === 'wrap' && canWrap) || (plan === 'split' && canSplit)) return plan
     if (isCompound(sql))
-      run.uncontrolled.add(
-        `the statements within ${sql.verbs.length > 1 ? 'a batch' : 'a procedure'} (${clip(request.sql?.replace(/\s+/g, ' ').trim() ?? '', 60)})`,
-      )
+      run.uncontrolled.add(`the statements within ${sql.verbs.length > 1 ? 'a batch' : 'a procedure'} (${summarize(request.sql ?? '')})`)
     return 'send'
   }
 
@@ -428,8 +454,9 @@ export class SqlScheduler implements AdapterSession {
     const statements = operations.flatMap((operation) => this.#running.get(operation) ?? [])
     if (statements.length < operations.length) return false
     const holders = [...this.#connections.values()].flatMap((connection) => {
-      const { client, settings, mayHaveSessionLocks } = connection
-      const canHold = !client.isClosed() && (mayHaveSessionLocks || client.isInTransaction())
+      const { client, settings, mayHaveSessionLocks, ownsTransaction, hasQueried } = connection
+      // A transaction that has only begun holds no locks.
+      const canHold = !client.isClosed() && (mayHaveSessionLocks || (client.isInTransaction() && (hasQueried || !ownsTransaction)))
       return canHold && settings !== undefined && !statements.some((one) => one.connection === connection) ? [settings.id] : []
     })
     const areBlocked = await database.use((monitor) => monitor.areAllBlocked(statements, new Set(holders)))
@@ -492,6 +519,10 @@ export class SqlScheduler implements AdapterSession {
     this.#lateRequests.push(result)
     return result
   }
+}
+
+function summarize(sql: string): string {
+  return clip(sql.replace(/\s+/g, ' ').trim(), 60)
 }
 
 /** Returns a function that calls `callback` in the current context. A pool or a socket would call it in that of another call. */

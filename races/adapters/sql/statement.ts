@@ -55,13 +55,18 @@ const sessionVerb = /^(begin|start|commit|end|rollback|abort|savepoint|release|s
 const serverVerb = /^(lock|unlock|listen|unlisten|notify|show|discard)$/
 const serverWord = /^(pg_\w+|nextval|setval|get_lock|release_(all_)?locks?|is_(free|used)_lock|information_schema|global)$/
 
-export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
-  const spellings = [...sql.matchAll(tokenPatterns[dialect])].flatMap(([text, comment, literal, , name]) => {
+/** See `ParsedSql.spellings`. */
+export function tokenizeSql(sql: string, dialect: SqlDialectName): string[] {
+  return [...sql.matchAll(tokenPatterns[dialect])].flatMap(([text, comment, literal, , name]) => {
     if (comment !== undefined) return []
     if (literal !== undefined) return '?'
     if (name !== undefined) return name.replaceAll(text.charAt(0).repeat(2), text.charAt(0))
     return dialect === 'postgres' ? text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : text
   })
+}
+
+export function parseSql(sql: string, dialect: SqlDialectName): ParsedSql {
+  const spellings = tokenizeSql(sql, dialect)
   const tokens = spellings.map((token) => token.toLowerCase())
   const words = tokens.filter((token) => token !== '(')
   const verbs = words.filter((word, i) => word !== ';' && (i === 0 || words[i - 1] === ';'))

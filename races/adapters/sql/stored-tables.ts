@@ -65,7 +65,7 @@ export class StoredTables {
     for (const relation of access.written) this.#written.add(identify({ database: view, relation }))
     for (const what of access.unseen) this.#unseen.add(what)
     // The statement may have chosen its own role or tenant.
-    if (!sql.isControl && (sql.changesSession || access.setsConfiguration)) await this.#reader.noteIdentity(view, access)
+    if (!sql.isControl && (sql.changesSession || access.setsConfiguration)) await this.#reader.noteIdentity(view, access, true)
   }
 
   /** The first snapshot of a search only finds the tables, and must not be compared: it has just some rows of the large ones. */

@@ -1,4 +1,9 @@
-/** Reads each table as the connections that write it see it, and says what remains hidden even so. */
+/**
+ * Reads each table as the connections that write it see it, and says what remains hidden even so.
+ *
+ * A restricted table is the union of the rows that the identities of the run see. That must not depend on which identities a schedule
+ * happens to use. So if the first two runs use the same ones, those count in every run, and another only if its own rows have changed.
+ */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { SqlRelation } from './catalog.ts'
 import { ConnectionView, type ResolvedAccess } from './connection-view.ts'
@@ -25,18 +30,32 @@ interface TableWrites {
   /** Whether a statement has used the rights of another role. */
   isPrivileged: boolean
   hasDeleted: boolean
+  /** For each unusual identity that writes it, the result of `#serializeOwnRows` before that, or `undefined` if that is unknown. */
+  readonly initialRows: Map<string, string | undefined>
 }
+
+/** By the JSON of an identity, a connection that had it. */
+type Identities = Map<string, ConnectionView>
 
 export class TableReader {
   /** By `identify`. */
   readonly #writes: Map<string, TableWrites> = new Map()
-  /** By the key of a database, the identities of the latest run that has used its restricted tables, each with a connection that had it. */
-  readonly #identities: Map<string, Map<string, ConnectionView>> = new Map()
+  /** By the key of a database, the identities of the latest run that has used its restricted tables. */
+  readonly #identities: Map<string, Identities> = new Map()
+  /** By the key of a database, the identities of the first such run, and those of the second if they are the same, or else `null`. */
+  readonly #first: Map<string, Identities> = new Map()
+  readonly #usual: Map<string, Identities | null> = new Map()
+  /** The keys of the databases whose restricted tables this run has used. */
   readonly #refreshed: Set<string> = new Set()
   /** By the key of a database, a connection that was in a transaction of `setup`. */
   readonly #outerViews: Map<string, ConnectionView> = new Map()
 
   beginRun(): void {
+    for (const [key, latest] of this.#identities) {
+      const first = getOrMake(this.#first, key, () => latest)
+      const areSame = first.size === latest.size && [...first.keys()].every((identity) => latest.has(identity))
+      if (first !== latest && !this.#usual.has(key)) this.#usual.set(key, areSame ? latest : null)
+    }
     this.#writes.clear()
     this.#refreshed.clear()
   }
@@ -45,29 +64,44 @@ export class TableReader {
   async prepare(view: ConnectionView, sql: ParsedSql, access: ResolvedAccess): Promise<void> {
     if (view.isInOuterTransaction) this.#outerViews.set(view.key, view)
     for (const relation of access.changed) {
-      const create = (): TableWrites => ({ views: new Set(), isPrivileged: false, hasDeleted: false })
+      const create = (): TableWrites => ({ views: new Set(), isPrivileged: false, hasDeleted: false, initialRows: new Map() })
       const writes = getOrMake(this.#writes, identify({ database: view, relation }), create)
       writes.views.add(relation.isTemporary ? view : access.database)
       writes.isPrivileged ||= access.isPrivileged
       writes.hasDeleted ||= !sql.targets.some(({ name }) => name === relation.name) || sql.tokens.includes('delete')
     }
-    if (!sql.isControl) await this.noteIdentity(view, access)
+    if (!sql.isControl) await this.noteIdentity(view, access, false)
   }
 
-  /** Remembers the connection's current role and settings, if they matter for the tables of a statement. */
-  async noteIdentity(view: ConnectionView, { used, database }: ResolvedAccess): Promise<void> {
+  /**
+   * Remembers the connection's current role and settings, if they matter for the tables of a statement.
+   * @param hasRun whether the server has already executed the statement
+   */
+  async noteIdentity(view: ConnectionView, { used, changed, database }: ResolvedAccess, hasRun: boolean): Promise<void> {
     if (!used.some(({ isRestricted }) => isRestricted)) return
     // It fails in an aborted transaction, which writes nothing.
     const identity = await view.session.readIdentity(database.catalog?.settingNames ?? []).catch(() => undefined)
     if (identity === undefined) return
     if (!this.#refreshed.has(view.key)) this.#identities.set(view.key, new Map())
     this.#refreshed.add(view.key)
-    this.#identities.get(view.key)?.set(JSON.stringify(identity), view)
+    const text = JSON.stringify(identity)
+    this.#identities.get(view.key)?.set(text, view)
+    if (this.#usual.get(view.key)?.has(text) !== false) return
+    for (const relation of changed.filter(({ isRestricted }) => isRestricted)) {
+      const { initialRows } = this.#writes.get(identify({ database, relation })) as TableWrites
+      if (!initialRows.has(text))
+        initialRows.set(text, hasRun ? undefined : await this.#serializeOwnRows({ database, relation }, text, view))
+    }
   }
 
-  /** Whether the monitor sees all of a table as it is. */
+  /** Whether the monitor can always read all of a table as it is. */
   isPlain(table: StoredTable): boolean {
-    return !table.relation.isRestricted && !this.#listViews(table).some((view) => view instanceof ConnectionView)
+    // A materialized view cannot be read before its first refresh.
+    return (
+      !table.relation.isRestricted &&
+      !table.relation.isMaterialized &&
+      !this.#listViews(table).some((view) => view instanceof ConnectionView)
+    )
   }
 
   /** Reads a table that is not plain. Returns `undefined` if it no longer exists. */
@@ -96,22 +130,45 @@ export class TableReader {
     return views ? [...views] : [outer?.isInOuterTransaction && !table.relation.isTemporary ? outer : table.database]
   }
 
-  /** Returns the rows that any identity of the run sees. */
+  /** Returns the identities whose rows count. */
+  async #listIdentities(table: StoredTable): Promise<Iterable<readonly [string, SqlDatabase]>> {
+    const [latest, usual] = [this.#identities, this.#usual].map((byDatabase) => byDatabase.get(table.database.key))
+    if (!latest || !usual) return latest ?? [['{}', table.database]]
+    const counted: Identities = new Map(usual)
+    const { initialRows } = this.#writes.get(identify(table)) ?? {}
+    for (const [identity, own] of latest) {
+      const before = initialRows?.get(identity)
+      const hasChanged = async (): Promise<boolean> =>
+        before === undefined || before !== (await this.#serializeOwnRows(table, identity, own))
+      if (usual.has(identity) || (initialRows?.has(identity) && (await hasChanged()))) counted.set(identity, own)
+    }
+    return counted
+  }
+
+  /** Returns the rows that an identity sees and no usual one does, or `undefined` if they cannot be read in full. */
+  async #serializeOwnRows(table: StoredTable, identity: string, own: ConnectionView): Promise<string | undefined> {
+    const readers = [[identity, own] as const, ...(this.#usual.get(table.database.key) ?? [])]
+    const [slice, ...others] = await Promise.all(readers.map((reader) => readSlice(table, ...reader).catch(() => undefined)))
+    if (slice === undefined || slice.lacksColumns) return undefined
+    const shared = new Set(others.flatMap((other) => other?.rows.map(serializeRow) ?? []))
+    return String(
+      slice.rows
+        .map(serializeRow)
+        .filter((row) => !shared.has(row))
+        .sort(),
+    )
+  }
+
+  /** Returns the rows that any identity sees. */
   async #readRestricted(table: StoredTable, view: SqlDatabase): Promise<TableContents> {
     const { relation } = table
     const parts: TableSlice[] = []
     let failure: unknown
-    for (const [text, own] of this.#identities.get(view.key) ?? [['{}', view]]) {
-      const readFrom = (source: SqlDatabase): Promise<TableSlice> =>
-        source.use((monitor) => monitor.readTableAs(relation, JSON.parse(text) as SqlViewpoint))
-      // The monitor cannot assume the role of a connection that has logged in as another user.
-      await readFrom(view)
-        .catch((error: unknown) => (own instanceof ConnectionView && own.isAvailable() ? readFrom(own) : Promise.reject(error)))
-        .then(
-          (part) => parts.push(part),
-          (error: unknown) => (failure = error),
-        )
-    }
+    for (const [identity, own] of await this.#listIdentities({ database: view, relation }))
+      await readSlice({ database: view, relation }, identity, own).then(
+        (part) => parts.push(part),
+        (error: unknown) => (failure = error),
+      )
     if (parts.length === 0) throw failure
     const complete = parts.find(({ isFiltered, lacksColumns }) => !isFiltered && !lacksColumns)
     if (complete !== undefined) return { rows: complete.rows }
@@ -126,6 +183,15 @@ export class TableReader {
 
 export function identify({ database, relation }: StoredTable): string {
   return JSON.stringify([database.key, relation.schema, relation.name])
+}
+
+/** @param own a connection that had the identity. The monitor cannot assume the role of one that has logged in as another user. */
+function readSlice({ database, relation }: StoredTable, identity: string, own: SqlDatabase): Promise<TableSlice> {
+  const readFrom = (source: SqlDatabase): Promise<TableSlice> =>
+    source.use((monitor) => monitor.readTableAs(relation, JSON.parse(identity) as SqlViewpoint))
+  return readFrom(database).catch((error: unknown) =>
+    own instanceof ConnectionView && own.isAvailable() ? readFrom(own) : Promise.reject(error),
+  )
 }
 
 /** Returns each row as often as one of the lists has it at most. */
