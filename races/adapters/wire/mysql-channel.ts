@@ -80,7 +80,7 @@ export class MysqlChannel extends SqlChannel {
 
   /** Returns who an established connection is. The server's greeting has passed before the connection is recognized. */
   async identify(): Promise<SqlIdentity> {
-    const query = this.#encodeQuery(`select connection_id() as ${identityMarker}, user() as user`)
+    const query = this.#encodeQuery(`select connection_id() as ${identityMarker}, user() as user, @@socket as socket`)
     const { results } = await this.request(async (measure) => {
       const isError = (reply: Buffer): boolean => reply[4] === headers.error
       const bytes = await this.exchangeFirst(query, (received) => new ResultParser().measure(received), isError)
@@ -89,7 +89,7 @@ export class MysqlChannel extends SqlChannel {
     })
     this.hasEof = results[0]?.hasEof === true
     const [row] = results.flatMap(decodeRows) as [Record<string, unknown>]
-    return { id: Number(row[identityMarker]), user: String(row.user).replace(/@[^@]*$/, '') }
+    return { id: Number(row[identityMarker]), user: String(row.user).replace(/@[^@]*$/, ''), socketName: String(row.socket) }
   }
 
   async openSibling({ user }: SqlIdentity): Promise<SqlChannel> {

@@ -38,6 +38,17 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
     }
   }
 
+  /** Only the second serial order writes `names`, so the search reads that table within a step. */
+  function writeInOneOrder() {
+    const a = () => transact((connection) => increment(connection, 'query', 'for update'))
+    const b = () =>
+      transact(async (connection) => {
+        const [row] = await connection.query('select n from counters where id = 1 for update')
+        if (row.n === 0) await connection.query("insert into names (name) values ('first')")
+      })
+    return { setup: reset, calls: { a, b }, schedules: 10 }
+  }
+
   beforeAll(async () => {
     server = await startTestMariadb(
       'create table counters (id int primary key, n int); create table names (id int auto_increment primary key, name text)',
@@ -72,9 +83,8 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
 
   it('opens a connection of its own with MYSQL_PWD', async () => {
     vi.stubEnv('MYSQL_PWD', guarded.password)
-    connect({ ...guarded, connectionLimit: 2 })
-    const { notes } = await checkRaces({ ...twice(() => transact((one) => increment(one, 'query', 'for update'))), ...exhaustively })
-    expect(String(notes)).not.toContain('MYSQL_PWD')
+    connect({ ...guarded, connectionLimit: 1 })
+    expect((await checkRaces(writeInOneOrder())).uncontrolled).toEqual([])
   })
 
   it.each([{}, guarded])('follows calls that open and close their own connections, as %o', async (user) => {
@@ -93,6 +103,14 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
     await expect(checkRaces(twice(() => increment(pool, 'execute')))).rejects.toThrow(/table counters[\s\S]*prepared before the search/)
   })
 
+  it('takes the Unix sockets from before and during the search for one server', async () => {
+    const [{ socketPath }] = await connect().query('select @@socket as socketPath')
+    await pool.end()
+    connect({ socketPath, minimumIdle: 1 })
+    await reset()
+    await checkRaces({ ...twice(() => transact((one) => increment(one, 'query', 'for update'))), schedules: 20 })
+  })
+
   it('finds a deadlock', async () => {
     connect()
     const bump = (ids: number[]) => () =>
@@ -108,6 +126,19 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
     const add = async () => Number((await pool.execute('insert into names (name) values (?)', ['ann'])).insertId)
     const addTwo = async () => void (await pool.batch('insert into names (name) values (?)', [['bob'], ['cy']]))
     await checkRaces({ setup: reset, calls: { add, addTwo }, ...exhaustively })
+  })
+
+  it('spares a call that waits for the connection of one that crashes', async () => {
+    connect({ connectionLimit: 1 })
+    const set = (id: number) => async () => {
+      for (const n of [1, 2]) await pool.query('update counters set n = ? where id = ?', [n, id])
+    }
+    await checkRaces({ setup: reset, calls: { a: set(1), b: set(2) }, faults: { crash: true }, schedules: 60 })
+  })
+
+  it('names a transaction whose snapshot a borrowed query can move', async () => {
+    connect({ ...guarded, connectionLimit: 1 })
+    expect((await checkRaces(writeInOneOrder())).uncontrolled).toEqual([expect.stringContaining('MYSQL_PWD')])
   })
 
   it.each(['crash', 'lostReply'])('tells a write from an idempotent one with the fault %s', async (kind) => {

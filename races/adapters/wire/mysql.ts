@@ -3,6 +3,7 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
+import { parseSql } from '../sql/statement.ts'
 import { capabilities, MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'
 import {
   commands,
@@ -29,6 +30,7 @@ export function adaptMysql({ cancellation }: AdapterEnvironment): WireProtocol {
     recognize: (bytes) => isLogin(bytes) || isCommand(bytes),
     accept: (wire) => new MysqlConnection(new MysqlChannel(wire), shared),
     beginRun: (run) => shared.beginRun(run),
+    endRun: (run) => shared.endRun(run),
   }
 }
 
@@ -92,6 +94,12 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
   encodeError(error: unknown): Buffer {
     if (error instanceof MysqlError) return error.reply
     return encodePacket(1, [headers.error, unknownErrno & 0xff, unknownErrno >> 8], `#HY000${(error as Error).message}`)
+  }
+
+  /** Only a read without locks does. */
+  protected takesSnapshot(sql: string): boolean {
+    const { verbs, tokens, locksRows } = parseSql(sql, 'mysql')
+    return verbs[0] === 'select' && tokens.includes('from') && !locksRows
   }
 
   async #authenticate(request: WireRequest): Promise<Buffer> {

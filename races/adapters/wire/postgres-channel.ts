@@ -29,6 +29,7 @@ export class PostgresError extends Error {
 const authentication = { ok: 0, sasl: 10, saslFinal: 12 }
 
 const identityQuery = `select pg_backend_pid() as ${identityMarker}, session_user::text as user, current_database()::text as database,
+  '.s.PGSQL.' || current_setting('port') as "socketName",
   (select json_object_agg(name, statement) from pg_prepared_statements where not from_sql) as statements`
 
 export class PostgresChannel extends SqlChannel {

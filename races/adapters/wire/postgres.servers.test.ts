@@ -94,11 +94,19 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
     await tellFromFix()
   })
 
-  it('opens a connection of its own with PGPASSWORD', async () => {
-    vi.stubEnv('PGPASSWORD', guarded.password)
-    connect({ ...guarded, max: 2 })
-    const { notes } = await checkRaces({ ...twice(incrementLocked), ...exhaustively })
-    expect(String(notes)).not.toContain('PGPASSWORD')
+  it.each([
+    ['read committed', undefined, []],
+    ['serializable', undefined, [expect.stringContaining('PGPASSWORD')]],
+    ['serializable', guarded.password, []],
+  ])('names a transaction that a borrowed query disturbs, at %s and with PGPASSWORD %s', async (level, password, uncontrolled) => {
+    vi.stubEnv('PGPASSWORD', password)
+    connect({ ...guarded, max: 1 })
+    // Only the second serial order writes this table, so the search reads it within a step.
+    const b = () =>
+      sql.begin(`isolation level ${level}`, async (tx) => {
+        if ((await tx`select from counters where n = 1`).length === 0) await tx`insert into names (name) values ('first')`
+      })
+    expect(await checkRaces({ setup: reset, calls: { a: incrementLocked, b }, schedules: 10 })).toMatchObject({ uncontrolled })
   })
 
   it('keeps a connection if it has no password and the application closes all of its own', async () => {
@@ -184,6 +192,16 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
     connect({ max: 1 })
     const set = (id: number) => () => sql.begin(async (tx) => void (await tx`update counters set n = 1 where id = ${id}`))
     await checkRaces({ setup: reset, calls: { a: set(1), b: set(2) }, faults: { crash: true }, schedules: 30 })
+  })
+
+  it('rejects the fault crash if a pool pipelines the statements of waiting calls', async () => {
+    connect({ max: 1 })
+    const set = (id: number) => async () => {
+      await sql.begin((tx) => tx`update counters set n = 1 where id = ${id}`)
+      await sql`update counters set n = 2 where id = ${id}`
+    }
+    const search = checkRaces({ setup: reset, calls: { a: set(1), b: set(2) }, faults: { crash: true }, schedules: 60 })
+    await expect(search).rejects.toThrow('at least one connection per call')
   })
 
   it('refuses the statements of an aborted search', async () => {

@@ -3,6 +3,7 @@ import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { fillParameters } from '../sql/postgres-values.ts'
+import { parseSql } from '../sql/statement.ts'
 import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
 import {
   decodeParameters,
@@ -25,6 +26,7 @@ export function adaptPostgres({ cancellation }: AdapterEnvironment): WireProtoco
     recognize: (bytes) => isFirstMessage(bytes) || isStatementStart(bytes),
     accept: (wire) => new PostgresConnection(new PostgresChannel(wire), shared),
     beginRun: (run) => shared.beginRun(run),
+    endRun: (run) => shared.endRun(run),
   }
 }
 
@@ -97,6 +99,10 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     const failure = reply.findIndex(({ type }) => type === 'E')
     const before = failure < 0 ? reply.filter(({ type }) => acknowledgements.includes(type)) : reply.slice(0, failure)
     return joinMessages([...before, encodeFailure(error), ...ready])
+  }
+
+  protected takesSnapshot(sql: string): boolean {
+    return parseSql(sql, 'postgres').verbs.some((verb) => /^(select|insert|update|delete|merge|with|call|do|execute)$/.test(verb))
   }
 
   /** The status in the server's reply is outdated if the scheduler has wrapped the statement in a transaction. */

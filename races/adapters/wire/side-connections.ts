@@ -7,28 +7,33 @@ import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
 import { elapsedMs, startTimer } from '../../scheduler/real-time.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
+import type { SqlScheduler } from '../sql/sql-scheduler.ts'
+import type { SqlDialectName } from '../sql/statement.ts'
 import type { SqlChannel, SqlIdentity } from './sql-channel.ts'
 
 /** One of the application's connections. */
 interface Lender extends SqlClient {
   readonly channel: SqlChannel
   readonly identity: SqlIdentity | undefined
-  /** Whether the open transaction has begun to access data, after which a query of ours no longer decides its snapshot. */
-  readonly hasAccessedData: boolean
+  /** Whether a statement has fixed the snapshot of the open transaction, so that a query of ours no longer decides it. */
+  readonly hasSnapshot: boolean
+  /** Whether the latest request fixes it when it is sent. */
+  readonly nextTakesSnapshot: boolean
 }
 
 export class SideConnections {
-  /** The environment variable that can hold the password. */
-  readonly #passwordVariable: string
+  readonly #dialect: SqlDialectName
+  readonly #scheduler: SqlScheduler
   readonly #connections: Set<Lender> = new Set()
-  /** The keys of the databases that have refused a connection. Each is asked once, since failed logins can lock an account. */
-  readonly #refusing: Set<string> = new Set()
+  /** By the key of each database to which no connection could be opened, the remedy. Each is tried once, since failed logins can lock an account. */
+  readonly #refusing: Map<string, string> = new Map()
   /** By database key, a connection that the application believes closed. */
   readonly #kept: Map<string, Promise<SqlChannel>> = new Map()
   #run: Run | undefined
 
-  constructor(passwordVariable: string) {
-    this.#passwordVariable = passwordVariable
+  constructor(dialect: SqlDialectName, scheduler: SqlScheduler) {
+    this.#dialect = dialect
+    this.#scheduler = scheduler
   }
 
   beginRun(run: Run): void {
@@ -43,13 +48,14 @@ export class SideConnections {
   async open({ channel, identity, databaseKey }: Lender): Promise<SideConnection> {
     const own = identity && !this.#refusing.has(databaseKey) ? await channel.openSibling(identity).catch(() => undefined) : undefined
     if (own !== undefined) return { query: (text) => own.query(text), isBorrowed: false, close: async () => own.close() }
-    this.#refusing.add(databaseKey)
+    const variable = this.#dialect === 'postgres' ? 'PGPASSWORD' : 'MYSQL_PWD'
+    this.#refusing.set(databaseKey, channel.wire.address === undefined ? 'connect over TCP' : `set ${variable}`)
     const close = async (): Promise<void> => {
       const kept = this.#kept.get(databaseKey)
       this.#kept.delete(databaseKey)
       ;(await kept)?.close()
     }
-    return { query: (text) => this.#borrow(databaseKey, text), isBorrowed: true, close }
+    return { query: (text, readsTables = false) => this.#borrow(databaseKey, text, readsTables), isBorrowed: true, close }
   }
 
   /** Takes over an idle connection that the application is closing, if the adapter needs one. Returns whether it has. */
@@ -65,23 +71,35 @@ export class SideConnections {
   }
 
   /** If all connections wait for locks, this waits until the server has resolved their deadlock. */
-  async #borrow(databaseKey: string, text: string): Promise<object[][]> {
+  async #borrow(databaseKey: string, text: string, readsTables: boolean): Promise<object[][]> {
     for (const deadline = elapsedMs() + cleanupTimeoutMs; elapsedMs() < deadline; ) {
       const kept = await this.#kept.get(databaseKey)
       if (kept?.isIdle) return kept.query(text)
       const idle = [...this.#connections].filter((one) => one.databaseKey === databaseKey && !one.isClosed() && one.channel.isIdle)
       const free = idle.find((one) => !one.isInTransaction())
       if (free !== undefined) return free.query(text)
-      for (const { channel } of sortBy(idle, ({ hasAccessedData }) => !hasAccessedData)) {
-        const rows = channel.queryInTransaction(text)
+      for (const lender of sortBy(idle, (one) => this.#canDisturb(one, readsTables))) {
+        const rows = lender.channel.queryInTransaction(text)
         if (rows === undefined) continue
-        this.#run?.notes.add(
-          `checkRaces had to query ${databaseKey} within a transaction of the application, which can affect its snapshot; set ${this.#passwordVariable} to give it a connection of its own.`,
-        )
+        if (this.#canDisturb(lender, readsTables))
+          this.#run?.uncontrolled.add(
+            `the snapshot and locks of a transaction in which the search had to run a query (${this.#refusing.get(databaseKey)} to give it a connection of its own)`,
+          )
         return rows
       }
       await new Promise<void>((resolve) => startTimer(1, resolve))
     }
-    throw new Error(`no connection to ${databaseKey} is idle; set ${this.#passwordVariable} to let it open one`)
+    throw new Error(`no connection to ${databaseKey} is idle; ${this.#refusing.get(databaseKey)} to let it open one`)
+  }
+
+  /** Whether a query of ours can change what the open transaction of a connection sees, or which others it conflicts with. */
+  #canDisturb(lender: Lender, readsTables: boolean): boolean {
+    const { isRepeatable, isSerializable } = this.#scheduler
+    // A read at SERIALIZABLE takes locks.
+    if (readsTables && isSerializable) return true
+    // MySQL takes a snapshot only to read a table.
+    if (!(isRepeatable || isSerializable) || (this.#dialect === 'mysql' && !readsTables)) return false
+    const isInStep = [...(this.#run?.inFlight ?? [])].some(({ connection }) => connection === lender)
+    return !lender.hasSnapshot && !(isInStep && lender.nextTakesSnapshot)
   }
 }

@@ -7,6 +7,8 @@ export interface SqlIdentity {
   readonly user: string
   /** Absent if every connection to the server can reach all of its databases. */
   readonly database?: string
+  /** The server's name for its Unix socket. A connection that is older than the search does not reveal its path. */
+  readonly socketName?: string
 }
 
 /** Appears in the reply to the query that identifies a connection. */

@@ -1,6 +1,7 @@
 /** What the connections of the SQL protocols have in common. They send one request at a time, so that the adapter's own fit in between. */
+import { basename } from 'node:path'
 import { type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
-import type { Run } from '../../scheduler/run.ts'
+import type { Run, RunCall } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
 import { findSqlScheduler, type ScheduledSql, type SqlScheduler } from '../sql/sql-scheduler.ts'
 import type { SqlDialectName } from '../sql/statement.ts'
@@ -14,15 +15,26 @@ export class SqlProtocolState {
   readonly scheduler: SqlScheduler
   readonly sides: SideConnections
   readonly waiting: WaitingCalls = new WaitingCalls()
+  /** Whether this run has had a statement that could belong to either of two calls. */
+  hasAmbiguousStatement = false
 
   constructor(dialect: SqlDialectName, cancellation: SearchCancellation) {
     this.scheduler = findSqlScheduler(dialect, cancellation)
-    this.sides = new SideConnections(dialect === 'postgres' ? 'PGPASSWORD' : 'MYSQL_PWD')
+    this.sides = new SideConnections(dialect, this.scheduler)
   }
 
   async beginRun(run: Run): Promise<void> {
     this.sides.beginRun(run)
     this.waiting.beginRun(run)
+    this.hasAmbiguousStatement = false
+  }
+
+  /** @throws Error if a crash may have struck the statement of another call */
+  async endRun(run: Run): Promise<void> {
+    if (this.hasAmbiguousStatement && run.fault?.kind === 'crash')
+      throw new Error(
+        'checkRaces: faults.crash cannot tell which call a statement belongs to, because the calls wait for one SQL connection; give the pool at least one connection per call',
+      )
   }
 }
 
@@ -38,10 +50,17 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
   readonly wire: Wire
   readonly channel: Channel
   identity: SqlIdentity | undefined
-  hasAccessedData = false
+  hasSnapshot = false
+  nextTakesSnapshot = false
   readonly #shared: SqlProtocolState
   #tail: Promise<unknown> = Promise.resolve()
   #waitingCount = 0
+  /** The owner of the latest statement. */
+  #owner: RunCall | undefined
+  /** The number of the statements of calls that have ended. */
+  #endedCount = 0
+  /** For each request that was written outside a transaction while another call waited, `#endedCount` at that time. */
+  readonly #contested: WeakMap<WireRequest, number> = new WeakMap()
   #takeSequel: ((request: WireRequest) => Promise<Buffer>) | undefined
   #isClosed = false
 
@@ -55,10 +74,15 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
   abstract measureRequest(bytes: Buffer): number
   abstract encodeError(error: unknown, request: WireRequest): Buffer
   abstract answer(request: WireRequest): Promise<Buffer>
+  /** Whether a statement certainly fixes the snapshot of its transaction at REPEATABLE READ. */
+  protected abstract takesSnapshot(sql: string): boolean
 
   get databaseKey(): string {
     const { address = { path: 'a Unix socket' } } = this.wire
-    const server = 'path' in address ? address.path : `${address.host.replace(/^(localhost|::1)$/, '127.0.0.1')}:${address.port}`
+    const server =
+      'path' in address
+        ? (this.identity?.socketName ?? basename(address.path))
+        : `${address.host.replace(/^(localhost|::1)$/, '127.0.0.1')}:${address.port}`
     return this.identity?.database === undefined ? server : `${server}/${this.identity.database}`
   }
 
@@ -90,6 +114,8 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
   protected enqueue(request: WireRequest, handle: () => Promise<Buffer>): Promise<Buffer> {
     if (this.#takeSequel !== undefined) return this.#takeSequel(request)
     this.#waitingCount++
+    if (request.call !== undefined && !this.isInTransaction() && this.#shared.waiting.findLongest(request.call) !== undefined)
+      this.#contested.set(request, this.#endedCount)
     const dequeue = this.#shared.waiting.noteQueued(request)
     const reply = this.#tail.then(() => {
       this.#waitingCount--
@@ -126,22 +152,28 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
   }
 
   /** Sends a statement as an operation of its call, or at once if it has none. */
-  protected perform<T>({ call, followsReply, claim }: WireRequest, statement: ScheduledSql<T>): Promise<T> {
+  protected perform<T>(request: WireRequest, statement: ScheduledSql<T>): Promise<T> {
+    const { call, followsReply, claim } = request
     const { sql } = statement
     if (sql !== null && lookupPattern.test(sql)) return this.hold(statement.send())
-    if (!this.isInTransaction()) this.hasAccessedData = false
+    if (!this.isInTransaction()) this.hasSnapshot = false
+    // Avoid tokenizing large fixtures.
+    this.nextTakesSnapshot = call !== undefined && this.takesSnapshot(sql ?? '')
     const send = (): Promise<T> => {
-      this.hasAccessedData ||= !/^\s*(begin|start|set|savepoint|lock)\b/i.test(sql ?? 'set')
+      this.hasSnapshot ||= this.nextTakesSnapshot
       return statement.send()
     }
     const { scheduler, waiting } = this.#shared
     if (call !== undefined) {
       // A connection stays with one call throughout a transaction, and a pool cleans it up for the call that has used it.
-      const mayBeHandedOver =
-        followsReply && call.run.phase === 'running' && !this.isInTransaction() && !/^rollback\b/i.test(sql ?? 'rollback')
-      const owner = (mayBeHandedOver && waiting.findLongest(call.run)) || call
+      const mayBeHandedOver = call.run.phase === 'running' && !/^rollback\b/i.test(sql ?? 'rollback')
+      const owner = (mayBeHandedOver && followsReply && !this.isInTransaction() && waiting.findLongest(call)) || call
+      // A pool that pipelines sends the statements of waiting calls in the context of the first, which may also have sent them itself.
+      const isPipelined = (this.#contested.get(request) ?? this.#endedCount) < this.#endedCount
+      this.#shared.hasAmbiguousStatement ||= mayBeHandedOver && isPipelined && this.#owner === call
+      this.#owner = owner
       claim(owner)
-      return scheduler.submit(owner, this, { ...statement, send })
+      return scheduler.submit(owner, this, { ...statement, send }).finally(() => this.#endedCount++)
     }
     scheduler.observe(this, sql)
     return send().finally(scheduler.trackDirect(sql ?? statement.text()))

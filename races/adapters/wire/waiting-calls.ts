@@ -27,9 +27,10 @@ export class WaitingCalls {
     return () => this.#queued.delete(request)
   }
 
-  /** Returns the call that has had nothing to do for the longest time. */
-  findLongest(run: Run): RunCall | undefined {
-    const busy = [...run.inFlight, ...this.#queued].map(({ call }) => call?.index)
+  /** Returns the call other than `current` that has had nothing to do for the longest time. */
+  findLongest(current: RunCall): RunCall | undefined {
+    const { run } = current
+    const busy = [current.index, ...[...run.inFlight, ...this.#queued].map(({ call }) => call?.index)]
     return [...this.#attempts.values()].find(
       ({ index, outcome, hasCrashed }) =>
         index >= 0 &&
