@@ -8,6 +8,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
+import { CallSleeps } from '../scheduler/call-sleeps.ts'
 import { realDateNow, realTimers } from '../scheduler/real-time.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
@@ -42,6 +43,15 @@ interface SerialRun {
   readonly ttls: readonly number[]
 }
 
+/** A serial order in which keys expire between the calls, or jobs are postponed. */
+interface SerialVariant {
+  readonly order: readonly string[]
+  /** See `#runInOrder`. The last is true. */
+  readonly answers: readonly boolean[]
+  /** The element of `SerialRun.ttls` to which the last answer refers. */
+  readonly ttlMs: number
+}
+
 /** The reason why a schedule is a race. It is minor if only results differ, while the data is right. */
 export type RaceProblem = { readonly isMinor?: boolean } & (
   | { readonly kind: 'stuck'; readonly calls: readonly string[] }
@@ -54,11 +64,14 @@ export type RaceProblem = { readonly isMinor?: boolean } & (
 const maxOrdersWithCheck = 24
 /** Two runs may differ by chance, for example if a rate limiter's window ends between them. */
 const maxRepetitions = 3
-const maxExpiryRunsPerOrder = 32
+/** Variants can be exponentially many. Further ones run only to explain an outcome, up to `maxDeferredVariants` in a search. */
+const maxVariantsPerOrder = 32
+const maxDeferredVariants = 256
 
 export class SerialOracle {
   /** Keys with this time to live or more must not expire early. */
   expiryLimitMs: number = Number.POSITIVE_INFINITY
+  #expiryLimitReason = ''
   readonly #options: AnyRaceOptions
   readonly #executor: RaceExecutor
   readonly #samples: Map<string, SerialSamples> = new Map()
@@ -66,6 +79,12 @@ export class SerialOracle {
   readonly #counted: Set<string> = new Set()
   /** The calls that a schedule has refused in other words than the serial orders do. */
   readonly #reworded: Set<string> = new Set()
+  /** By the key of `#samples`, the variants that have yet to run, and the sleeps of the calls. */
+  readonly #deferred: Map<string, SerialVariant> = new Map()
+  readonly #sleeps: Map<string, CallSleeps> = new Map()
+  #deferredBudget: number = maxDeferredVariants
+  /** Remarks on the serial runs, as sentences. */
+  readonly #caveats: Set<string> = new Set()
   #hasWaitedForSecond = false
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor) {
@@ -88,10 +107,9 @@ export class SerialOracle {
       ...[...this.#reworded].map((name) => `Some schedules refuse ${name} in other words than the serial orders do.`),
       ...(patterns.some(({ hasGivenUp }) => hasGivenUp) ? ['Too many rows are alike to compare the references between them.'] : []),
       ...(Number.isFinite(this.expiryLimitMs)
-        ? [
-            `Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because check fails if one expires between calls.`,
-          ]
+        ? [`Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because ${this.#expiryLimitReason}.`]
         : []),
+      ...this.#caveats,
     ]
   }
 
@@ -117,7 +135,7 @@ export class SerialOracle {
         })
       haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
       await this.#learn(order, [], plain.execution.outcome)
-      await this.#runWithExpiries(order, plain.ttls)
+      await this.#runVariants(order, plain.ttls)
     }
     for (const omitted of retry === false && check === undefined ? names : [])
       for (const order of permutations(names.filter((name) => name !== omitted)))
@@ -145,6 +163,8 @@ export class SerialOracle {
     const problem = this.#compare(execution)
     if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
+    const mayBeVariant = execution.run.hasExpiredKey || execution.run.hasStartedJob
+    if (mayBeVariant && (await this.#explainByVariant(execution))) return null
     const { results, state, clock } = execution.outcome
     if (!this.#hasWaitedForSecond && clock.virtualMs > 0 && containsWholeSeconds(JSON.stringify([results, state]))) {
       this.#hasWaitedForSecond = true
@@ -152,12 +172,27 @@ export class SerialOracle {
     }
     await this.runSerialOrders()
     const confirmed = this.#compare(execution)
+    if (confirmed !== null && mayBeVariant && this.#deferred.size > 0)
+      this.#caveats.add(
+        'Keys can expire and jobs can run between the calls in more ways than were tried; one of those may have this outcome.',
+      )
     return confirmed?.isMinor && ignoresMinor ? null : confirmed
   }
 
   /** Returns the part of an outcome that is compared. */
   restrict(outcome: RaceOutcome): RaceOutcome {
     return dropPayloads(outcome, this.#counted)
+  }
+
+  /** Runs deferred variants until one explains a schedule, and returns whether one does. */
+  async #explainByVariant(execution: RaceExecution): Promise<boolean> {
+    for (const [key, variant] of this.#deferred) {
+      if (this.#deferredBudget-- <= 0) break
+      this.#deferred.delete(key)
+      for (const next of await this.#runVariant(variant)) this.#defer(next)
+      if (this.#compare(execution) === null) return true
+    }
+    return false
   }
 
   #compare(execution: RaceExecution): RaceProblem | null {
@@ -259,25 +294,38 @@ export class SerialOracle {
     }
   }
 
-  /** Runs an order once for each way in which keys can expire between its calls, and jobs can be postponed. `ttls` are the opportunities of the plain run. */
-  async #runWithExpiries(order: readonly string[], ttls: readonly number[]): Promise<void> {
-    const extend = (answers: readonly boolean[], all: readonly number[]): { answers: boolean[]; ttlMs: number }[] =>
-      all.flatMap((ttlMs, at) =>
-        at < answers.length ? [] : [{ answers: [...answers, ...Array(at - answers.length).fill(false), true], ttlMs }],
-      )
-    const queue = extend([], ttls)
-    for (const [i, { answers, ttlMs }] of queue.entries()) {
-      if (ttlMs >= this.expiryLimitMs) continue
-      // An expiry whose serial outcome is unknown could be mistaken for a race.
-      const next = i < maxExpiryRunsPerOrder ? await this.#runInOrder(order, answers) : null
-      if (next === null || next.execution.stuck.length > 0 || next.execution.checkFailure !== null)
-        this.expiryLimitMs = ttlMs || this.expiryLimitMs
-      else {
-        const hasExpiry = answers.some((answer, at) => answer && next.ttls[at] !== 0)
-        await this.#learn(order, answers, next.execution.outcome, hasExpiry)
-        queue.push(...extend(answers, next.ttls))
-      }
+  /** Runs an order once for each way in which keys can expire between its calls, and jobs can be postponed. `ttls` are those of the plain run. */
+  async #runVariants(order: readonly string[], ttls: readonly number[]): Promise<void> {
+    const queue = extendVariant(order, [], ttls)
+    for (const [i, variant] of queue.entries()) {
+      if (i < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
+      // A failure of `check` is never compared with further variants, so an expiry that it may reject must not happen.
+      else if (this.#options.check !== undefined && variant.ttlMs > 0)
+        this.#limitExpiries(variant.ttlMs, 'they can expire between calls in too many ways')
+      else this.#defer(variant)
     }
+  }
+
+  /** Learns the outcome of a variant, and returns those that extend it. */
+  async #runVariant({ order, answers, ttlMs }: SerialVariant): Promise<SerialVariant[]> {
+    if (ttlMs >= this.expiryLimitMs) return []
+    const { execution, ttls } = await this.#runInOrder(order, answers)
+    if (execution.stuck.length > 0 || execution.checkFailure !== null) {
+      this.#limitExpiries(ttlMs, `${execution.stuck.length > 0 ? 'a call does not finish' : 'check fails'} if one expires between calls`)
+      return []
+    }
+    const hasExpiry = answers.some((answer, at) => answer && ttls[at] !== 0)
+    await this.#learn(order, answers, execution.outcome, hasExpiry)
+    return extendVariant(order, answers, ttls)
+  }
+
+  #defer(variant: SerialVariant): void {
+    const key = JSON.stringify([variant.order, variant.answers])
+    if (!this.#samples.has(key)) this.#deferred.set(key, variant)
+  }
+
+  #limitExpiries(ttlMs: number, reason: string): void {
+    if (ttlMs > 0 && ttlMs < this.expiryLimitMs) [this.expiryLimitMs, this.#expiryLimitReason] = [ttlMs, reason]
   }
 
   /** @param answers whether each key expires that could have expired since the previous call, or each job is postponed; no by default */
@@ -285,15 +333,25 @@ export class SerialOracle {
     const ttls: number[] = []
     const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))
     const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
+    const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers]), () => new CallSleeps())
+    let startedCall = -1
     const strategy: SchedulingStrategy = {
       choose: (steps) => {
+        const sleep = sleeps.findSleep(steps, startedCall)
+        if (sleep >= 0) return sleep
         const hasAlternative = (job: number): boolean => steps.some(({ kind, startsJob }, i) => kind === 'start' || (startsJob && i > job))
         const job = steps.findIndex(({ startsJob }, i) => startsJob && !(hasAlternative(i) && ask(0)))
-        return job < 0 ? chooseSerially(steps, positions) : job
+        const index = job < 0 ? chooseSerially(steps, positions) : job
+        if (steps[index]?.kind === 'start') startedCall = steps[index].call
+        return index
       },
       decide: (question) => question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
     }
     const execution = await this.#executor.execute(strategy, { avoidedIds, isSerial: true, omitted: this.#findOmitted(order) })
+    const { trace, calls } = execution.run
+    if (sleeps.endRun(trace)) return this.#runInOrder(order, answers, avoidedIds)
+    for (const call of sleeps.waitingCalls)
+      this.#caveats.add(`${calls[call]?.name} seems to wait for a job, so the two overlap even in the serial orders.`)
     return { execution: { ...execution, outcome: this.restrict(execution.outcome) }, ttls }
   }
 
@@ -302,13 +360,22 @@ export class SerialOracle {
   }
 }
 
+/** Returns the variants that have these answers and say yes to one later opportunity among `ttls`. */
+function extendVariant(order: readonly string[], answers: readonly boolean[], ttls: readonly number[]): SerialVariant[] {
+  return ttls.flatMap((ttlMs, at) =>
+    at < answers.length ? [] : [{ order, answers: [...answers, ...Array(at - answers.length).fill(false), true], ttlMs }],
+  )
+}
+
 /**
- * Prefers the steps of calls that have started, then their timers, and only then starts the next call or, last, a job.
+ * Prefers the steps of calls that have started, then their timers, and only then starts the next call or, last, a job. A job that is offered
+ * with a timer comes first, since the call may be waiting for it.
  * @param positions by call, its position in the order
  */
 export function chooseSerially(steps: readonly StepChoice[], positions: readonly number[]): number {
+  const jobRank = steps.some(({ kind }) => kind === 'timer') ? 0 : Number.POSITIVE_INFINITY
   const ranks = steps.map(({ kind, call, startsJob }) =>
-    startsJob ? Number.POSITIVE_INFINITY : kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0,
+    startsJob ? jobRank : kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0,
   )
   return ranks.indexOf(Math.min(...ranks))
 }

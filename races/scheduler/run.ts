@@ -101,10 +101,8 @@ type RunEvent = 'start' | 'fault' | 'end'
 
 /** The real time for which the run waits for a server, a connection or other real I/O. */
 const ioTimeoutMs = 30_000
-/** The number of timers after which a serial run assumes that a call polls for one that has not started. */
+/** The number of timers after which a serial run assumes that a call polls for a call or a job that has not started. */
 const maxSerialTimers = 500
-/** The number of timers after which a serial run assumes that a call polls for the result of a job. */
-const maxTimersBeforeJob = 3
 /** The delays between lock queries. They affect only speed: an operation counts as blocked only if its server says so. */
 const pollMs = { first: 1, max: 50 }
 
@@ -448,16 +446,24 @@ export class Run {
     return ready
   }
 
-  /** A job starts between calls, or when a call can only be waiting for it. While it runs, nothing else starts. */
+  /**
+   * A job starts between calls, or when a call can only be waiting for it. While it runs, nothing else starts. If a call sleeps, the strategy
+   * must tell whether it waits for the job, and so gets both the jobs and the timer.
+   */
   #listEnabledSerially(ready: PendingStep[], timer: PendingStep | undefined): PendingStep[] {
     const timers = timer === undefined ? [] : [timer]
     const work = ready.filter(({ kind, startsJob }) => kind !== 'start' && !startsJob)
     if (this.#isJobUnderWay(this.settings.latencyMs)) return work.length > 0 ? work : timers
-    const isCallBusy = work.length > 0 || (timer?.isOptional?.() === false && this.#isCallWaitingForTimer(maxTimersBeforeJob))
+    const isCallUnderWay = this.#isCallUnderWay()
+    const sinceStart = this.trace.slice(this.trace.findLastIndex(({ kind }) => kind === 'start'))
+    const maySleep = isCallUnderWay && sinceStart.filter(({ kind }) => kind === 'timer').length < maxSerialTimers
     const jobs = ready.filter(({ startsJob }) => startsJob)
-    if (!isCallBusy && jobs.length > 0 && this.#isCallWaitingForTimer(Number.POSITIVE_INFINITY)) return jobs
-    const steps = isCallBusy ? ready.filter(({ startsJob }) => !startsJob) : ready
-    return this.#isCallWaitingForTimer(maxSerialTimers) || steps.length === 0 ? [...steps, ...timers] : steps
+    if (work.length === 0 && jobs.length > 0 && isCallUnderWay) {
+      const hasOwnTimer = this.#pending.some(({ kind, call }) => kind === 'timer' && call.index >= 0 && call.outcome === undefined)
+      return maySleep && hasOwnTimer ? [...jobs, ...timers] : jobs
+    }
+    const steps = work.length > 0 ? ready.filter(({ startsJob }) => !startsJob) : ready
+    return maySleep || steps.length === 0 ? [...steps, ...timers] : steps
   }
 
   /**
@@ -472,12 +478,10 @@ export class Run {
     return (isUnfinished && this.mayAwaitUnknownIo) || this.#pending.some(isWork)
   }
 
-  /** Whether a call of a serial run is unfinished, and fewer than `maxTimers` timers have fired since it started. */
-  #isCallWaitingForTimer(maxTimers: number): boolean {
+  /** Whether a call has started and not finished. */
+  #isCallUnderWay(): boolean {
     const starts = this.#pending.filter(({ kind }) => kind === 'start').length
-    if (this.calls.filter(({ outcome }) => outcome === undefined).length === starts) return false
-    const sinceStart = this.trace.slice(this.trace.findLastIndex(({ kind }) => kind === 'start'))
-    return sinceStart.filter(({ kind }) => kind === 'timer').length < maxTimers
+    return this.calls.filter(({ outcome }) => outcome === undefined).length > starts
   }
 
   #shareQueue(a: PendingStep, b: PendingStep): boolean {

@@ -87,6 +87,27 @@ describe.skipIf(redisSkipNote !== '')(`races with queue workers${redisSkipNote}`
     expect([result, [...seen]]).toMatchObject([passed, ['1']])
   })
 
+  it('finds a race between a call and its own job, however often the call sleeps', async () => {
+    async function enqueueAndAdd(): Promise<void> {
+      await enqueue()()
+      const n = Number(await redis.get('n'))
+      for (let i = 0; i < 5; i++) await sleep(10)
+      await redis.set('n', n + 1)
+    }
+    await expect(search(increment, { a: enqueueAndAdd })).rejects.toThrow('key n')
+  })
+
+  it('lets a job overlap a call that polls for it a few times', async () => {
+    async function poll(): Promise<void> {
+      await enqueue()()
+      for (let i = 0; i < 3 && !(await redis.get('n')); i++) await sleep(2000)
+      await redis.set('seen', String(await redis.get('n')))
+    }
+    const result = await search(increment, { poll })
+    expect(result).toMatchObject(passed)
+    expect(result.notes.join()).toContain('poll seems to wait for a job')
+  })
+
   it('runs a job for which a call waits', async () => {
     const result = await checkRaces({
       async setup() {
