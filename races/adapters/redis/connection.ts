@@ -220,6 +220,9 @@ export class ScheduledRedisConnection {
       if (text !== null) run.log.splice(run.log.lastIndexOf(operation.entry), 0, { call: call.name, text })
     }
     await Promise.all([...keys].map(([key, isWritten]) => isWritten && keyspace.saveInitialValue(key)))
+    const database = this.findDatabase()
+    for (const request of requests.filter((one) => canAccessAnyKey(one) && !isScript(one) && !isPublish(one)))
+      for (const name of await database.listKeys(request)) await keyspace.saveInitialValue(keyspace.track(database, name))
 
     if (run.isFenced) throw createEndedError()
     const [first] = step as [RedisRequest]
@@ -229,7 +232,7 @@ export class ScheduledRedisConnection {
     if (step.some(({ name }) => name === 'watch' || name === 'multi')) this.transactionOwner = call
     const sendAll = (): Promise<unknown[]> => Promise.all(step.map((request) => this.send(request, keyspace, 'call')))
     const isOnQueue = requests.some((request) => this.#isOnQueue(request))
-    const send = async (): Promise<unknown[]> => (isOnQueue ? (await queues.observe(this.findDatabase(), sendAll))[0] : sendAll())
+    const send = async (): Promise<unknown[]> => (isOnQueue ? (await queues.observe(database, sendAll))[0] : sendAll())
     const opaque = isOnQueue ? undefined : requests.find(usesRealClock)
     const replies = await (opaque === undefined ? send() : keyspace.withRealTtls([...keys.keys()], send))
     if (!requests.every(isReadOnlyCommand)) await blocked.retry()
@@ -239,8 +242,8 @@ export class ScheduledRedisConnection {
       if (opaque.name.startsWith('evalsha'))
         run.notes.add('A Redis script ran with the real clock, because it was loaded before the search began; load it in setup.')
     }
-    if (requests.some(({ name }) => /^(flushdb|flushall|swapdb)$/.test(name)))
-      run.notes.add('A call replaced a whole Redis database, but only the keys that the calls named were compared.')
+    for (const { name } of requests)
+      if (/^(flushdb|flushall|swapdb)$/.test(name)) run.unseen.add(`the keys that only Redis ${name.toUpperCase()} has changed`)
     return replies
   }
 

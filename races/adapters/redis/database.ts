@@ -1,6 +1,6 @@
 /** The adapter's own connection to one database of a Redis server. */
 import { thrownText } from '../../../core/errors.ts'
-import { keyBytes, type RedisArgument } from './commands.ts'
+import { encodeKey, keyBytes, type RedisArgument, type RedisRequest } from './commands.ts'
 import { readKeyScript } from './scripts.ts'
 
 /** A connection that no search schedules. Replies have buffers, and error replies are values. */
@@ -36,7 +36,7 @@ export class RedisDatabase {
     if (!(reply instanceof Error)) return reply
     const remedy = reply.message.startsWith('NOAUTH')
       ? 'connect the client in setup, so that the search can log in like it'
-      : 'use Redis 7 or newer, with a user that may run scripts and CLIENT commands'
+      : 'use Redis 7 or newer, with a user that may run scripts'
     throw new Error(`checkRaces: Redis failed to run ${name.toUpperCase()} (${thrownText(reply)}); ${remedy}`, { cause: reply })
   }
 
@@ -49,6 +49,13 @@ export class RedisDatabase {
   loadScript(source: string): void {
     if (!this.#scripts.has(source)) this.send('script', 'load', source).catch(() => {})
     this.#scripts.add(source)
+  }
+
+  /** Asks the server for the keys of a command. A client does not know those of modules, and key specifications lack that of SORT STORE. */
+  async listKeys({ name, args }: RedisRequest): Promise<string[]> {
+    // The server answers with an error if there are none.
+    const keys = await this.send('command', 'getkeys', name, ...args).catch(() => [])
+    return (keys as Buffer[]).map(encodeKey)
   }
 
   readKey(key: string): Promise<unknown> {

@@ -89,6 +89,12 @@ describe.skipIf(redisSkipNote !== '').each([2, 3] as const)(`races in node-redis
     await checkRaces({ setup, calls: { probe }, check: (_, results) => expect(JSON.stringify(results.probe)).toBe(expected) })
   })
 
+  it('compares a key that only the server can find among the arguments', async () => {
+    const copy = async () => void ((await redis.get('n')) === (await other.get('n')) || (await redis.sortStore('list', 'sorted')))
+    const calls = { copy, add: () => redis.incr('n') }
+    await expect(checkRaces({ setup: () => setup().then(() => redis.rPush('list', '1')), calls })).rejects.toThrow('key sorted')
+  })
+
   it('expires keys by virtual time and early', async () => {
     async function lock(): Promise<unknown[]> {
       await redis.setEx('lock', 10, 'held')
