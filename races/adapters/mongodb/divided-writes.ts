@@ -29,11 +29,14 @@ const namespaceNotFoundCode = 26
 export function performInSteps(request: MongoRequest, steps: WriteSteps): Promise<Buffer> {
   const { bytes, command } = request
   const { name, body, kind, writes } = command
-  const statements = [body, ...pickAll(body, 'updates'), ...pickAll(body, 'ops')]
-  const isAtomic = name !== 'aggregate' && writes.length === 1 && !statements.some(({ upsert }) => upsert)
+  const statements = [body, ...['updates', 'deletes', 'ops'].flatMap((field) => pickAll(body, field))]
+  const selectsMany = statements.some(({ multi, limit }) => multi || limit === 0)
+  const isAtomic = name !== 'aggregate' && writes.length === 1 && !selectsMany && !statements.some(({ upsert }) => upsert)
   if (kind !== 'write' || isAtomic || body['autocommit'] === false) return steps.perform(bytes)
   const write = new DividedWrite(request, steps)
-  if (name === 'bulkWrite' || !expectsReply(bytes) || bytes.length > maxMessageLength) return write.performWhole(bytes)
+  const isDivisible = name !== 'bulkWrite' && expectsReply(bytes) && bytes.length <= maxMessageLength
+  if (selectsMany || !isDivisible) write.noteUndividedPart()
+  if (!isDivisible) return steps.perform(bytes)
   if (name === 'aggregate') return write.performAggregation()
   return writes.length > 1 ? write.performStatements() : write.performStatement(bytes)
 }
@@ -47,9 +50,8 @@ class DividedWrite {
     this.#steps = steps
   }
 
-  performWhole(message: Buffer): Promise<Buffer> {
-    this.#steps.notes.add(`No command got between some parts of a MongoDB ${this.#request.command.name}, though the server allows that.`)
-    return this.#steps.perform(message)
+  noteUndividedPart(): void {
+    this.#steps.notes.add(`Parts of a MongoDB ${this.#request.command.name} ran as one step, though other commands can get between them.`)
   }
 
   /** Performs an `update` or a `delete` with several statements. */
@@ -59,6 +61,7 @@ class DividedWrite {
     const field = `${command.name}s`
     const statements = pickAll(body, field)
     const replies: MongoDocument[] = []
+    if (statements.length > maxParts) this.noteUndividedPart()
     for (let first = 0; first < Math.min(statements.length, maxParts); first++) {
       const part = statements.slice(first, first === maxParts - 1 ? undefined : first + 1)
       // The server recognizes the retry of a statement by its number within the command.
@@ -67,7 +70,7 @@ class DividedWrite {
       const previous = replies.at(-1)
       if (previous !== undefined)
         await this.#steps.pause(formatReply(previous), `continues with ${formatCommand(parseCommand(decodeMessage(message)))}`)
-      const replyBytes = await (part.length === 1 ? this.performStatement(message) : this.performWhole(message))
+      const replyBytes = await (part.length === 1 ? this.performStatement(message) : this.#steps.perform(message))
       const reply = decodeMessage(replyBytes)
       if (reply['ok'] === 0) return replyBytes
       replies.push(reply)
@@ -99,7 +102,10 @@ class DividedWrite {
     const pipeline = pickAll(body, 'pipeline')
     const query = { ...omitDriverFields(body), pipeline: pipeline.slice(0, -1), cursor: { batchSize: maxOutputDocuments + 1 } }
     const output = await this.#read(query)
-    if (output === undefined) return this.performWhole(bytes)
+    if (output === undefined) {
+      this.noteUndividedPart()
+      return this.#steps.perform(bytes)
+    }
     await this.#steps.pause('', `writes the output of its aggregation to ${command.writes[0]?.collection}`)
     if (isDeepStrictEqual(await this.#read(query), output)) return this.#steps.perform(bytes)
     const stages = [{ $documents: { $literal: output } }, pipeline.at(-1)]

@@ -175,7 +175,7 @@ class MongoProtocol implements WireProtocol {
   /** Finds out, before the next step, whether a command reads other collections through a view. */
   #checkForView(run: Run, { wire, command, access }: MongoRequest): void {
     const [name = ''] = access.used
-    if (command.collection === undefined || command.kind !== 'read' || this.#views.has(name)) return
+    if (command.collection === undefined || (command.kind !== 'read' && command.name !== 'aggregate') || this.#views.has(name)) return
     const options = { filter: { name: command.collection }, nameOnly: true, authorizedCollections: true }
     const check = async (): Promise<void> => {
       const reply = await runCommand(wire, { listCollections: 1, ...options, ...copyEnvelope(command) })
