@@ -1,5 +1,6 @@
 /** The CLI's access to streams, signals and the environment. Tests substitute it to run commands in-process. */
 import { isMainThread } from 'node:worker_threads'
+import { clock as timeSource } from '../core/clock.ts'
 import { type InterruptWatch, watchInterrupts } from './interrupt-thread.ts'
 import { addressSpaceLimit } from './jobs/address-space.ts'
 
@@ -22,7 +23,7 @@ export interface Io {
   onInterrupt(listener: () => void): () => void
   /** Reports SIGINT even while the thread is busy. Call it after `onInterrupt`. */
   readonly watchInterrupts?: (listener: () => void) => InterruptWatch
-  /** A monotonic clock in milliseconds. Defaults to `performance.now`. */
+  /** A monotonic clock in milliseconds. */
   readonly now?: () => number
   /** Exits the process immediately. */
   exitNow(status: number): void
@@ -30,7 +31,8 @@ export interface Io {
 
 export const exitStatus = { holds: 0, violated: 1, badInput: 2, inconclusive: 3, internal: 70, interrupted: 130 } as const
 
-export function clock({ now = () => performance.now() }: Io): () => number {
+/** Ctrl-C can be handled inside model code, where reading `performance.now` would be reported as impure. */
+export function clock({ now = timeSource.wall }: Io): () => number {
   return now
 }
 

@@ -1,7 +1,7 @@
 /** Runs a long operation with a progress line on stderr and graceful Ctrl-C handling. */
 
 import { handleInterrupts } from '../interrupt.ts'
-import type { Io } from '../io.ts'
+import { clock, type Io } from '../io.ts'
 import { progressLine, silentProgress } from './progress.ts'
 
 export interface ProgressContext {
@@ -12,7 +12,7 @@ export interface ProgressContext {
 }
 
 export async function withProgress<T>(io: Io, isSilent: boolean, run: (context: ProgressContext) => Promise<T>): Promise<T> {
-  const progress = isSilent ? silentProgress() : progressLine(io.stderr, 'random', io.now ?? (() => performance.now()))
+  const progress = isSilent ? silentProgress() : progressLine(io.stderr, 'random', clock(io))
   const interruption = handleInterrupts(io, progress, 'after this step')
   try {
     return await run({ signal: interruption.signal, showProgress: (text) => progress.show(text) })
