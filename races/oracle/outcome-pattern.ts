@@ -298,9 +298,10 @@ function toCanonicalText(value: Json): string {
   if (!isJsonObject(value)) return JSON.stringify(value)
   const rows = elementsOf(value)
   if (rows !== undefined) return `${unorderedKey}[${rows.map(toCanonicalText).sort()}]`
-  return `{${Object.entries(value)
-    .map(([key, member]) => `${JSON.stringify(key)}:${toCanonicalText(member)}`)
-    .sort()}}`
+  // This runs for every row of every schedule, so it delimits a key by its length instead of quoting it.
+  let text = '{'
+  for (const key of Object.keys(value).sort()) text += `${key.length}:${key}${toCanonicalText(value[key] as Json)},`
+  return `${text}}`
 }
 
 function matchUnordered(patterns: readonly ValuePattern[], rows: readonly Json[], clock: RunClock, conditions: MatchConditions): boolean {

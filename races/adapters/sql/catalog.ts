@@ -155,7 +155,10 @@ export class SqlCatalog {
       for (const table of tables.filter(hasCode)) codeSchemas.add(table.schema)
       if (qualifier !== undefined && this.#functions.has(name.toLowerCase())) codeSchemas.add(qualifier)
     }
-    const { written: direct, runsCode } = this.#findWrites(sql, [...named])
+    const { written: direct, runsCode: runsOwnCode } = this.#findWrites(sql, [...named])
+    // Reading a view runs the functions that it calls.
+    const views = [...named].filter(({ isStored, isMaterialized }) => !isStored && !isMaterialized)
+    const runsCode = runsOwnCode || this.#followCode(views, codeSchemas).some((object) => this.#canWrite(object))
     const statement = { schema: '', name: '', source: sql.isOpaque ? text() : spellings.join(' ') }
     const reached = runsCode ? this.#followCode([statement, ...named, ...direct], codeSchemas) : direct
     const relations = reached.filter(isRelation)
@@ -178,7 +181,7 @@ export class SqlCatalog {
       changed,
       written: relations.filter(isChangeable),
       filled: runsCode ? changed : targets,
-      isCheckThenWrite: runsCode || (changesRows && !readsOnlyOwnRows(sql, [...named])),
+      isCheckThenWrite: runsOwnCode || (changesRows && !readsOnlyOwnRows(sql, [...named])),
       unknownTargets: sql.targets.filter((target) => resolve(target).length === 0),
       unseen: [
         ...relations.flatMap(({ isForeign, name }) => (isForeign ? [`foreign table ${name}`] : [])),
@@ -210,6 +213,12 @@ export class SqlCatalog {
       const named = [...words].flatMap((word) => [...(this.#byName.get(word) ?? []), ...(this.#functions.get(word) ?? [])])
       return [...named.filter(isAtHand), ...(isRelation(object) ? this.#findChildren(object, true) : [])]
     })
+  }
+
+  /** Whether an object is a function whose code can write. */
+  #canWrite(object: SqlObject): boolean {
+    if (isRelation(object) || object.isStable) return false
+    return object.hasUnreadableCode || ['insert', 'update', 'delete', 'merge', 'execute'].some((word) => this.#listWords(object).has(word))
   }
 
   /** Returns the lowercase words and quoted names of a definition, including those in its literals. */

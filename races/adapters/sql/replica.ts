@@ -105,10 +105,8 @@ export class LaggingReplica {
   async #openKeeper(client: SqlClient): Promise<SideConnection> {
     if (this.#keepers.length === maxStates) throw new Error(`only the states before the first ${maxStates} commits are kept`)
     const keeper = await client.openSideConnection()
-    if (keeper.isBorrowed) {
-      await keeper.close()
-      throw new Error('the search cannot log in to hold a snapshot')
-    }
+    // Closing it would close the connection that the monitor borrows.
+    if (keeper.isBorrowed) throw new Error('the search cannot log in to hold a snapshot')
     this.#keepers.push(keeper)
     return keeper
   }

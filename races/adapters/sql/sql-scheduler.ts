@@ -157,12 +157,14 @@ export class SqlScheduler implements AdapterSession {
     }
     if (connection.database.catalog === undefined || (isIdle && connection.settings === undefined))
       void enqueue(() => this.#inspect(run, connection, isIdle))
-    if (request.isStream && isIdle)
+    if (request.isStream && isIdle) {
+      connection.hasQueried ||= client.isInTransaction()
       return enqueue(() =>
         this.#prepareTables(run, connection, sql, request.text).then(() =>
           run.phase === 'running' ? request.send() : Promise.reject(createEndedError()),
         ),
       )
+    }
     return this.#schedule(call, connection, request, sql)
   }
 

@@ -23,6 +23,7 @@ const catalog = new SqlCatalog(
     table('Stock'),
     table('audited', { hasTriggers: true }),
     table('totals', { isStored: false, isIndirect: true }),
+    table('transfers', { isStored: false, isIndirect: true, source: 'rule transfer' }),
     table('users', { schema: 'other' }),
     table('posts', { schema: 'other', parents: [{ schema: 'other', name: 'users', cascades: true }] }),
     table('Users', { schema: 'other' }),
@@ -79,8 +80,8 @@ describe('the analysis of a statement', () => {
     expect(analyze(sql).isCheckThenWrite).toBe(expected)
   })
 
-  it('follows a function into another schema, and on along its foreign keys', () => {
-    expect(analyze('select transfer()').written.map(({ schema, name }) => `${schema}.${name}`)).toEqual(
+  it.each(['select transfer()', 'select * from transfers'])('follows %s into another schema, and on along its foreign keys', (sql) => {
+    expect(analyze(sql).written.map(({ schema, name }) => `${schema}.${name}`)).toEqual(
       expect.arrayContaining(['other.users', 'other.posts']),
     )
   })

@@ -137,6 +137,7 @@ function listLabels({ database, relation: { schema, name } }: StoredTable): stri
 
 /** A binary ID must be one value, and not an array of bytes, to be recognized. */
 function encodeBinaryColumns(row: object): object {
+  if (!Object.values(row).some(Buffer.isBuffer)) return row
   return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, Buffer.isBuffer(value) ? value.toString('hex') : value]))
 }
 
