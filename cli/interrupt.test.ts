@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { check, defineModel } from '../checker/index.ts'
 import { handleInterrupts } from './interrupt.ts'
+import type { Io } from './io.ts'
 import { silentProgress } from './output/progress.ts'
 
 describe('handleInterrupts', () => {
@@ -8,12 +9,12 @@ describe('handleInterrupts', () => {
     let press = () => {}
     const io = {
       stderr: { write: () => {} },
-      onInterrupt: (listener) => {
+      onInterrupt: (listener: () => void) => {
         press = listener
         return () => {}
       },
     }
-    const { signal } = handleInterrupts(io, silentProgress())
+    const { signal } = handleInterrupts(io as unknown as Io, silentProgress())
     const model = defineModel({
       name: 'endless',
       about: 'A counter without an end',

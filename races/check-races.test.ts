@@ -189,7 +189,7 @@ describe('virtual time', () => {
 })
 
 describe('a pass that shows little', () => {
-  const listWarnings = async (options) => {
+  const listWarnings = async <App>(options: Parameters<typeof checkRaces<App, Record<string, (app: App) => unknown>>>[0]) => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
     onTestFinished(() => warn.mockRestore())
     warn.mockClear()

@@ -66,12 +66,12 @@ function scoreStep(entry: RaceLogEntry, steps: readonly RaceLogEntry[], subjects
   const { call, footprint, result = '', isBlocked, replyTo } = entry
   const text = shortenSql(entry.text).toLowerCase()
   const isFault = /^(crashes|loses)\b| expires early\b/.test(text) || steps.some((one) => one.replyTo === entry && /^loses/.test(one.text))
-  if (isFault || isBlocked || result.startsWith('error: ')) return 10
+  const isRepeated = steps.find((other) => other.call === call && other.text === entry.text && other.result === entry.result) !== entry
+  if (isFault || isBlocked || result.startsWith('error: ')) return isRepeated ? 1 : 10
   if (text === 'starts' || replyTo !== undefined) return 0
   const words = new Set(text.split(/[^\w$]+/))
   const isOnSubject = subjects.some((subject) => (/^\w+$/.test(subject) ? words.has(subject) : text.includes(subject)))
   const isConflict = steps.some((other) => other.call !== call && footprint && other.footprint && conflicts(footprint, other.footprint))
-  const isRepeated = steps.find((other) => other.call === call && other.text === entry.text && other.result === entry.result) !== entry
   const isWrite = !/^(select|find|get|read|begin|start)\b/.test(text)
   return isOnSubject || isConflict ? (isOnSubject ? 5 : 1) + Number(isWrite) * 2 + Number(isConflict) - Number(isRepeated) : 0
 }

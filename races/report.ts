@@ -65,7 +65,10 @@ export function summarizeRace(report: RaceReport): RaceSummary {
     .with({ kind: 'stuck' }, ({ calls }) => `deadlock: ${calls.join(' and ')} cannot finish, because no remaining step can end the wait`)
     .with({ kind: 'threw' }, ({ call, cause }) => {
       const message = errorOf(report.outcome.results[call]) ?? thrownText(cause)
-      return `${call} throws "${message}", which no call does in a serial order`
+      // ORMs wrap the server's error, which says what went wrong, in one that quotes the query.
+      const reason = cause instanceof Error && cause.cause instanceof Error ? cause.cause.message : ''
+      const text = message.includes(reason) ? `"${message}"` : `"${message}" (${reason})`
+      return `${call} throws ${text.replace(/\s*\n\s*/g, ' ')}, which no call does in a serial order`
     })
     .with({ kind: 'check' }, ({ message }) => `check failed: ${message}`)
     .with({ kind: 'outcome' }, () => 'no serial order has this outcome')
@@ -79,7 +82,7 @@ export function summarizeRace(report: RaceReport): RaceSummary {
       ? ['If this outcome is acceptable, give check to state what must hold, or observe to compare less.']
       : []),
     ...(problem.kind === 'outcome' && outcomes.some((line) => /[:,] effect /.test(line))
-      ? ['If a request may be repeated, send an Idempotency-Key header, or match it with the option harmless.']
+      ? ['If an effect may be repeated, give it an idempotency key, or match it with the option harmless.']
       : []),
     ...(problem.kind === 'threw' && victim === undefined
       ? [`If this error is acceptable, give a check that reads the result of ${problem.call}.`]

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { randomUUID } from 'node:crypto'
 import fs, { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { appendFile, mkdir, readFile, rename, rmdir, stat, writeFile } from 'node:fs/promises'
+import { appendFile, chown, mkdir, readFile, rename, rmdir, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -53,8 +53,22 @@ describe('files', () => {
       await sleep(5000)
       return [fresh, Date.now() - Number(fs.statSync(file, { bigint: true }).birthtimeMs)]
     }
-    const check = (_, { ages }) => void expect(ages).toEqual([1, 5001])
+    const check = (_: string, { ages }: { ages: unknown }) => void expect(ages).toEqual([1, 5001])
     expect(await checkRaces({ ...inDirectory(update), calls: { ages: measureAges }, check })).toMatchObject({ exhausted: true })
+  })
+
+  it('schedules a change of owner', async () => {
+    const { uid, gid } = fs.statSync(tmpdir())
+    expect(
+      await checkRaces(
+        inDirectory((file) =>
+          chown(file, uid, gid).then(
+            () => 'done',
+            () => 'done',
+          ),
+        ),
+      ),
+    ).toMatchObject(exhaustive)
   })
 
   it('lets a reader see a truncated file through saved callback functions, unless the file is replaced', async () => {

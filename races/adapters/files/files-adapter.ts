@@ -44,11 +44,14 @@ const callsByEffect = {
     'utimes',
     'futimes',
     'chmod',
+    'chown',
+    'lchown',
+    'lutimes',
   ],
   changesSecond: ['copyFile', 'link', 'symlink'],
   changesBoth: ['rename'],
   /** No other call can observe these, or they only prepare the next step. */
-  commutes: ['close', 'fstat', 'fsync', 'fdatasync', 'fchmod', 'fchown', 'mkdtemp'],
+  commutes: ['close', 'fstat', 'fsync', 'fdatasync', 'fchmod', 'fchown', 'mkdtemp', 'statfs'],
 } as const
 type FileEffect = keyof typeof callsByEffect
 

@@ -42,7 +42,10 @@ interface WatchedDatabase {
 }
 
 export class ChangedTables {
-  readonly #connections: Set<SqliteConnection> = new Set()
+  /** The files of each connection that may have written or locked. */
+  readonly #connections: Map<SqliteConnection, string[]> = new Map()
+  /** The connections that have changed rows, and whether each would wait for a lock. */
+  readonly #writers: Map<SqliteConnection, boolean> = new Map()
   readonly #databases: WatchedDatabase[] = []
   readonly #inserts: ParsedSql[] = []
   /** The labels of the tables that the first run changed. They are in every snapshot, since a write may store the old value by chance. */
@@ -50,6 +53,7 @@ export class ChangedTables {
 
   beginRun(): void {
     this.#connections.clear()
+    this.#writers.clear()
     this.#databases.length = this.#inserts.length = 0
   }
 
@@ -57,13 +61,9 @@ export class ChangedTables {
   async prepare(run: Run, connection: SqliteConnection, sql: ParsedSql): Promise<void> {
     if (sql.changesRows) this.#inserts.push(sql)
     if (sql.verbs.includes('attach')) run.unseen.add('a SQLite database that a call attaches')
-    if (this.#connections.has(connection)) return
-    this.#connections.add(connection)
     await reportFailure(run, async () => {
-      for (const { name, file } of await connection.query('pragma database_list')) {
-        if (file !== '' && this.#databases.some((database) => database.file === file)) continue
-        this.#databases.push({ connection, schema: String(name), file: String(file), initial: await readTables(connection, String(name)) })
-      }
+      if (!this.#connections.has(connection)) await this.#watch(connection)
+      if (sql.changesRows && !this.#writers.has(connection)) await this.#addWriter(run, connection)
     })
   }
 
@@ -80,13 +80,34 @@ export class ChangedTables {
           for (let i = 2; labels.has(label); i++) label = `table ${name} (${i})`
           labels.add(label)
           const [before, after] = [initial.get(name)?.rows ?? [], current.get(name)]
-          if (after === undefined) state[label] = null
+          if (after === undefined) state[label] = '<dropped>'
           else if (this.#regular?.has(label) || serializeRow(before) !== serializeRow(after.rows))
             state[label] = new Set(selectRows(before, replaceKeys(name, after, tokens), after.key))
         }
       })
     this.#regular ??= new Set(Object.keys(state))
     return state
+  }
+
+  async #watch(connection: SqliteConnection): Promise<void> {
+    const files: string[] = []
+    this.#connections.set(connection, files)
+    for (const row of await connection.query('pragma database_list')) {
+      const [schema, file] = [String(row['name']), String(row['file'])]
+      if (file !== '') files.push(file)
+      if (file === '' || !this.#databases.some((database) => database.file === file))
+        this.#databases.push({ connection, schema, file, initial: await readTables(connection, schema) })
+    }
+  }
+
+  /** Statements run one at a time here. In separate threads or processes they can overlap, and then need a busy timeout. */
+  async #addWriter(run: Run, connection: SqliteConnection): Promise<void> {
+    const waits = (await readBusyTimeout(connection)) > 0
+    const files = this.#connections.get(connection) ?? []
+    for (const [other, otherWaits] of this.#writers)
+      if (!(waits && otherWaits) && this.#connections.get(other)?.some((file) => files.includes(file)))
+        run.uncontrolled.add('writes to one SQLite file by connections without a busy timeout, which fail with SQLITE_BUSY if they overlap')
+    this.#writers.set(connection, waits)
   }
 
   /**
@@ -102,6 +123,11 @@ export class ChangedTables {
     }
     return tokens
   }
+}
+
+/** Returns the milliseconds for which a connection waits for a lock. */
+export async function readBusyTimeout(reader: SqliteReader): Promise<number> {
+  return Number((await reader.query('pragma busy_timeout'))[0]?.['timeout'])
 }
 
 async function reportFailure(run: Run, read: () => Promise<void>): Promise<void> {

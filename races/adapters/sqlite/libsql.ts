@@ -94,7 +94,7 @@ function describeCall(name: string, [first, second]: readonly unknown[]): { read
   const statements = given.map((one) => (typeof one === 'string' ? [one] : 'sql' in one ? [one.sql, one.args] : one))
   return {
     sql: statements.map(([sql]) => sql).join('; '),
-    parameters: statements.flatMap(([, args]) => (Object.keys(args ?? {}).length > 0 ? [args] : [])),
+    parameters: statements.map(([, args]) => args),
   }
 }
 

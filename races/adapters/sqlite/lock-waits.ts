@@ -5,7 +5,7 @@
 import type { OperationControl } from '../../scheduler/operation.ts'
 import type { LockMonitor, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { ParsedSql } from '../sql/statement.ts'
-import type { SqliteConnection } from './changed-tables.ts'
+import { readBusyTimeout, type SqliteConnection } from './changed-tables.ts'
 import { writesSqlite } from './statements.ts'
 
 interface OpenTransaction {
@@ -58,7 +58,7 @@ export class SqliteLockWaits implements LockMonitor {
   ): Promise<T> {
     const isContended = (): boolean => [...this.#transactions.keys()].some((other) => other !== connection)
     if (!isContended() || !connection.isOpen() || sql.verbs[0] === 'close') return perform()
-    const timeoutMs = Number((await connection.query('pragma busy_timeout'))[0]?.['timeout'])
+    const timeoutMs = await readBusyTimeout(connection)
     if (sql.tokens.includes('busy_timeout') || timeoutMs === 0) return perform()
     const open = this.#transactions.get(connection)
     const mayWait = !open?.hasRead || /^(commit|end)$/.test(sql.verbs[0] ?? '')

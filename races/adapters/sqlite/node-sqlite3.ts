@@ -112,7 +112,7 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
                 ? (refusal as Promise<never>)
                 : scheduleStatement(call, tables, {
                     sql: upkeep.includes(name) ? name : (this.sql ?? String(args[0])),
-                    parameters: copies.slice(this.sql === undefined ? 1 : 0).filter((one) => !Array.isArray(one) || one.length > 0),
+                    parameters: copies.slice(this.sql === undefined ? 1 : 0),
                     reader,
                     connection: connection ?? sqlite3,
                     locks,

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createClient } from '@libsql/client'
-import knex from 'knex'
+import { createClient, type InValue, type Transaction } from '@libsql/client'
+import knex, { type Knex } from 'knex'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
 import { raceOf } from '../../testing/outcomes.ts'
@@ -20,35 +20,53 @@ const schema = `pragma synchronous = off;
   create table orders (id integer primary key, buyer text);
   create table items (id integer primary key, order_id int references orders, buyer text)`
 const exhaustive = { serverOrders: { exhausted: true }, uncontrolled: [] }
-const twice = (call) => ({ ann: (db) => call(db, 'ann'), bob: (db) => call(db, 'bob') })
+const twice = <App = Db>(call: (db: App, buyer: string) => unknown) => ({
+  ann: (db: App) => call(db, 'ann'),
+  bob: (db: App) => call(db, 'bob'),
+})
 
-/** Both clients behind one interface: `query` resolves to rows, and `insert` to the new row's ID. */
-const clients = {
-  libsql: (file, create = createClient) => {
-    const client = create({ url: file === ':memory:' ? file : `file:${file}` })
-    const wrap = (handle) => ({
-      query: async (sql, args = []) => (await handle.execute(sql, args)).rows,
-      insert: async (sql, args) => Number((await handle.execute(sql, args)).lastInsertRowid),
-    })
-    const transact = async (body) => {
+/** Both clients behind one interface. `insert` resolves to the new row's ID. */
+interface Db {
+  query(sql: string, args?: InValue[]): Promise<Record<string, number>[]>
+  insert(sql: string, args?: InValue[]): Promise<number>
+  exec(sql: string): Promise<unknown>
+  close(): unknown
+  transact(body: (db: Db) => unknown, begin?: string): Promise<void>
+}
+
+function openLibsql(file: string, create = createClient): Db {
+  const client = create({ url: file === ':memory:' ? file : `file:${file}` })
+  const wrap = (handle: Pick<Transaction, 'execute'>): Db => ({
+    query: async (sql, args = []) => (await handle.execute({ sql, args })).rows as Record<string, number>[],
+    insert: async (sql, args = []) => Number((await handle.execute({ sql, args })).lastInsertRowid),
+    exec: (sql) => client.executeMultiple(sql),
+    close: () => client.close(),
+    transact: async (body) => {
       const transaction = await client.transaction()
       await body(wrap(transaction))
       await transaction.commit()
-    }
-    return { ...wrap(client), exec: (sql) => client.executeMultiple(sql), close: () => client.close(), transact }
-  },
-  sqlite3: (file) => {
-    const db = new sqlite3.Database(file)
-    const send = (method, ...args) =>
-      new Promise((resolve, reject) =>
-        db[method](...args, function (error, rows) {
-          if (error) reject(error)
-          else resolve(rows ?? this.lastID)
-        }),
-      )
+    },
+  })
+  return wrap(client)
+}
+
+function openSqlite3(file: string) {
+  const db = new sqlite3.Database(file)
+  const send = <T>(method: string, ...args: unknown[]) =>
+    new Promise<T>((resolve, reject) =>
+      db[method](...args, function (this: { lastID: T }, error: unknown, rows: T) {
+        if (error) reject(error)
+        else resolve(rows ?? this.lastID)
+      }),
+    )
+  const wrapped: Db = {
+    query: (sql, args = []) => send('all', sql, args),
+    insert: (sql, args = []) => send('run', sql, args),
+    exec: (sql) => send('exec', sql),
+    close: () => send('close'),
     // Like Sequelize, it opens a connection for each transaction.
-    const transact = async (body, begin = 'begin immediate') => {
-      const other = clients.sqlite3(file)
+    transact: async (body, begin = 'begin immediate') => {
+      const other = openSqlite3(file)
       try {
         await other.query(begin)
         await body(other)
@@ -56,31 +74,26 @@ const clients = {
       } finally {
         await other.close()
       }
-    }
-    const [query, insert] = ['all', 'run'].map(
-      (method) =>
-        (sql, args = []) =>
-          send(method, sql, args),
-    )
-    return { db, query, insert, exec: (sql) => send('exec', sql), close: () => send('close'), transact }
-  },
+    },
+  }
+  return { ...wrapped, db }
 }
-const withDatabase = (open, name = createFile, extra = '') => ({
+
+const withDatabase = <App extends Db>(open: (file: string) => App, name = createFile, extra = '') => ({
   setup: async () => {
     const db = open(name())
     await db.exec(`${schema}; ${extra}`)
     return db
   },
-  teardown: (db) => db.close(),
+  teardown: (db: App) => db.close(),
 })
-const take = async (db) => {
-  const [{ count }] = await db.query('select count from stock where id = 1')
-  await db.query('update stock set count = ? where id = 1', [count - 1])
-}
-const decrement = (db) => db.query('update stock set count = count - 1 where id = 1')
+const readNumber = async (db: Db, sql: string) => Object.values((await db.query(sql))[0] ?? {})[0] as number
+const readCount = (db: Db) => readNumber(db, 'select count from stock where id = 1')
+const take = async (db: Db) => void (await db.query('update stock set count = ? where id = 1', [(await readCount(db)) - 1]))
+const decrement = (db: Db) => db.query('update stock set count = count - 1 where id = 1')
 const skipNote = sqlite3 === undefined ? ' (skipped: the package sqlite3 is not built; run .ci/run tools install)' : ''
 
-for (const [name, open] of Object.entries(clients))
+for (const [name, open] of Object.entries<(file: string) => Db>({ libsql: openLibsql, sqlite3: openSqlite3 }))
   describe.skipIf(name === 'sqlite3' && sqlite3 === undefined)(`SQLite through ${name}${name === 'sqlite3' ? skipNote : ''}`, () => {
     const inMemory = withDatabase(open, () => ':memory:')
 
@@ -93,19 +106,18 @@ for (const [name, open] of Object.entries(clients))
     })
 
     it('accepts row IDs in any order, but not a reference to the row of another call', async () => {
-      const order = (findId) => async (db, buyer) => {
+      const order = (findId: (db: Db, id: number) => number | Promise<number>) => async (db: Db, buyer: string) => {
         const id = await findId(db, await db.insert('insert into orders (buyer) values (?)', [buyer]))
         await db.insert('insert into items (id, order_id, buyer) values (null, ?, ?)', [id, buyer])
       }
       expect(await checkRaces({ ...inMemory, calls: twice(order((_, id) => id)) })).toMatchObject(exhaustive)
-      const findLast = async (db) => (await db.query('select max(id) as id from orders'))[0].id
+      const findLast = (db: Db) => readNumber(db, 'select max(id) from orders')
       await raceOf(checkRaces({ ...inMemory, calls: twice(order(findLast)) }))
     })
 
     it('compares keys that the application chooses', async () => {
-      const copy = async (db) => {
-        const [{ count }] = await db.query('select count from stock')
-        await db.insert('insert into orders (id) values (?)', [count + (await db.query('select count from stock'))[0].count])
+      const copy = async (db: Db) => {
+        await db.insert('insert into orders (id) values (?)', [(await readCount(db)) + (await readCount(db))])
       }
       expect((await raceOf(checkRaces({ ...inMemory, calls: { copy, decrement } }))).message).toContain('id: 9')
     })
@@ -114,33 +126,45 @@ for (const [name, open] of Object.entries(clients))
       const extra = `with recursive n(i) as (select 2 union all select i + 1 from n where i < 1500) insert into stock select i, 0 from n;
         create view shelf as select * from stock;
         create trigger move instead of update on shelf begin update stock set count = new.count where id = old.id; end`
-      const call = async (db) => db.query('update shelf set count = ? where id = 1', [(await db.query('select * from shelf'))[0].count - 1])
+      const call = async (db: Db) => db.query('update shelf set count = ? where id = 1', [(await readCount(db)) - 1])
       const { message } = await raceOf(checkRaces({ ...withDatabase(open, () => ':memory:', extra), calls: twice(call) }))
       expect(message).toMatch(/this schedule: table stock .*count: 4/)
     })
 
     it('finds that a crash separates two writes, unless they share a transaction', async () => {
-      const buy = async (db) => {
+      const buy = async (db: Db) => {
         await decrement(db)
         await db.insert('insert into orders (buyer) values (?)', ['ann'])
       }
       const options = { ...withDatabase(open), faults: { crash: true } }
       expect((await raceOf(checkRaces({ ...options, calls: { buy } }))).message).toContain('crashes before insert into orders')
-      const atomic = { buy: (db) => db.transact(buy) }
+      const atomic = { buy: (db: Db) => db.transact(buy) }
       expect(await checkRaces({ ...options, faults: { crash: /insert|commit/ }, calls: atomic })).toMatchObject(exhaustive)
     })
   })
 
 describe('@libsql/client', () => {
   it('is scheduled as a CommonJS module too, and cannot wait for a lock', async () => {
-    const open = (file) => clients.libsql(file, require('@libsql/client').createClient)
+    const open = (file: string) => openLibsql(file, require('@libsql/client').createClient)
     const { message } = await raceOf(checkRaces({ ...withDatabase(open), calls: twice((db) => db.transact(take)) }))
     expect(message).toContain('SQLITE_BUSY')
+  })
+
+  it('is not exhaustive if two clients write to a file without a busy timeout', async () => {
+    const search = (timeout: number) => {
+      const file = createFile()
+      const [one, other] = [0, 1].map(() => openLibsql(file, (config) => createClient({ ...config, timeout }))) as [Db, Db]
+      const setup = () => one.exec('pragma synchronous = off; drop table if exists stock; create table stock as select 1 as id, 5 as count')
+      const calls = { ann: () => decrement(one), bob: () => decrement(other) }
+      return checkRaces({ setup, calls }).finally(() => [one.close(), other.close()])
+    }
+    expect(await search(0)).toMatchObject({ exhausted: false, uncontrolled: [expect.stringContaining('without a busy timeout')] })
+    expect(await search(1000)).toMatchObject({ exhausted: true })
   })
 })
 
 describe.skipIf(sqlite3 === undefined)(`sqlite3${skipNote}`, () => {
-  const open = clients.sqlite3
+  const open = openSqlite3
 
   it.each(['delete', 'wal'])(
     'lets immediate transactions wait, and fails deferred ones that have read, in journal mode %s',
@@ -153,25 +177,25 @@ describe.skipIf(sqlite3 === undefined)(`sqlite3${skipNote}`, () => {
   )
 
   it('times out a statement that waits for the transaction of its own call', async () => {
-    const call = (db) => db.transact(() => decrement(db))
+    const call = (db: Db) => db.transact(() => decrement(db))
     await expect(checkRaces({ ...withDatabase(open), calls: { call } })).rejects.toThrow(/every call fails: .*SQLITE_BUSY/)
   })
 
   it('keeps the order of prepared statements and of calls without callbacks', async () => {
-    const call = ({ db }, buyer) =>
+    const call = ({ db }: ReturnType<typeof open>, buyer: string) =>
       new Promise((resolve) =>
         db.serialize(() => {
-          const buyers = []
+          const buyers: string[] = []
           db.run('begin').prepare('insert into orders (buyer) values (?)').run(buyer).run(buyer).finalize()
           db.run('commit').each(
             'select buyer from orders where buyer = ?',
             [buyer],
-            (_, row) => buyers.push(row.buyer),
-            (_, count) => resolve(count === 2 && buyers.length === 2),
+            (_: unknown, row: { buyer: string }) => buyers.push(row.buyer),
+            (_: unknown, count: number) => resolve(count === 2 && buyers.length === 2),
           )
         }),
       )
-    const check = (_, { ann, bob }) => ann && bob
+    const check = (_: unknown, { ann, bob }: Record<string, unknown>) => ann === true && bob === true
     expect(await checkRaces({ ...withDatabase(open, () => ':memory:'), calls: twice(call), check, schedules: 40 })).toMatchObject(
       exhaustive,
     )
@@ -182,7 +206,7 @@ describe.skipIf(sqlite3 === undefined)(`sqlite3${skipNote}`, () => {
     await db.exec(schema)
     const statement = db.db.prepare('update stock set count = count - 1')
     const call = () => new Promise((resolve) => statement.run(() => resolve('done')))
-    const { exhausted, notes } = await checkRaces({ setup: () => db.exec('update stock set count = 5'), calls: twice(call) })
+    const { exhausted, notes } = await checkRaces({ setup: () => db.exec('update stock set count = 5'), calls: twice<unknown>(call) })
     expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('prepared before the search')])
     statement.finalize()
     await db.close()
@@ -195,9 +219,9 @@ describe.skipIf(sqlite3 === undefined)(`sqlite3${skipNote}`, () => {
       await db('stock').delete()
       await db('stock').insert({ count: 5 })
     }
-    const update = async (on) => void (await on('stock').update({ count: (await on('stock').first()).count - 1 }))
-    await raceOf(checkRaces({ setup, calls: twice(() => update(db)) }))
-    expect(await checkRaces({ setup, calls: twice(() => db.transaction(update)) })).toMatchObject(exhaustive)
+    const update = async (on: Knex) => void (await on('stock').update({ count: (await on('stock').first()).count - 1 }))
+    await raceOf(checkRaces({ setup, calls: twice<void>(() => update(db)) }))
+    expect(await checkRaces({ setup, calls: twice<void>(() => db.transaction(update)) })).toMatchObject(exhaustive)
     await db.destroy()
   })
 })

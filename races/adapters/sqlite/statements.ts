@@ -28,7 +28,7 @@ export function scheduleStatement<T>(call: RunCall, tables: ChangedTables, state
   run.hasLowLevelSteps = true
   return scheduleOperation(call, {
     ...statement,
-    text: () => [text.trim(), ...parameters.map(formatValue)].join(' '),
+    text: () => [text.trim(), ...parameters.map(formatValue).filter((one) => !/^(undefined|\[\]|\{\})$/.test(one))].join(' '),
     footprint: () => (isRead ? readsSqlite : writesSqlite),
     send: async (control) => {
       if (reader !== undefined && !isRead) await tables.prepare(run, reader, sql)
