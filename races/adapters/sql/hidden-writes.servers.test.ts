@@ -3,6 +3,8 @@ import mysql from 'mysql2/promise'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
+import { addedRemedy } from '../../../traces/replay/servers/testing/added-servers.ts'
+import { testedMysql } from '../../../traces/replay/transactions/testing/databases.ts'
 import { mariadbSkipNote, startTestMariadb } from '../../testing/mariadb.ts'
 import { postgresSkipNote, startTestPostgres } from '../../testing/postgres.ts'
 import type { TestServer } from '../../testing/twin.ts'
@@ -363,5 +365,23 @@ describe.skipIf(mariadbSkipNote !== '')(`hidden writes on MariaDB${mariadbSkipNo
     const query = await server.logIn('root')
     const { uncontrolled } = await checkRaces({ setup: () => server.admin('update counters set n = 0'), calls: { a: () => query(sql) } })
     expect(uncontrolled).toEqual([expect.stringContaining(sql)])
+  })
+})
+
+describe.skipIf(testedMysql === null)(`hidden writes on MySQL${testedMysql === null ? ` (skipped: ${addedRemedy})` : ''}`, () => {
+  const user = 'visitor@127.0.0.1'
+  const { admin, logIn } = useServer(
+    () => startTestMariadb('do 0', testedMysql),
+    connectMysql,
+    `${createCounter('counters')} ${createCounter('watched')} create table journal (n int);
+    create trigger copy after update on watched for each row insert into journal values (new.n);
+    create user ${user}; grant process on *.* to ${user}; grant select, update on app.* to ${user}`,
+  )
+
+  it('names a trigger that the user cannot list, if it writes', async () => {
+    const connections = [await logIn('visitor'), await logIn('visitor')] as const
+    const search = (table: string) => increment({ table, connections, setup: () => admin(`update ${table} set n = 0`) }, true)
+    await expectUnseen(search('watched'), 'triggers of table watched')
+    expect(await search('counters')).toMatchObject({ exhausted: true })
   })
 })

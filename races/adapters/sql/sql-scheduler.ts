@@ -185,8 +185,7 @@ export class SqlScheduler implements AdapterSession {
 
   async endRun(run: Run): Promise<void> {
     this.#run = undefined
-    for (const sql of this.#windows.listContested())
-      run.uncontrolled.add(`the commits of other calls while one statement runs (${summarize(sql)})`)
+    for (const text of this.#windows.listContested()) run.uncontrolled.add(describeInterior(text, parseSql(text, this.#dialect)))
     try {
       await this.#cancelStatements()
       for (const connection of this.#connections.values()) await this.#reset(connection, run)
@@ -417,8 +416,7 @@ export class SqlScheduler implements AdapterSession {
     const canWrap = !connection.hasSessionLocks && !this.#readsDiagnostics
     const canSplit = request.sendUncommitted !== undefined && removeCommit(request.sql ?? '') !== undefined
     if (plan === 'send' || (plan === 'wrap' && canWrap) || (plan === 'split' && canSplit)) return plan
-    if (isCompound(sql))
-      run.uncontrolled.add(`the statements within ${sql.verbs.length > 1 ? 'a batch' : 'a procedure'} (${summarize(request.sql ?? '')})`)
+    if (isCompound(sql)) run.uncontrolled.add(describeInterior(request.sql ?? '', sql))
     return 'send'
   }
 
@@ -523,8 +521,12 @@ export class SqlScheduler implements AdapterSession {
   }
 }
 
-function summarize(sql: string): string {
-  return clip(sql.replace(/\s+/g, ' ').trim(), 60)
+/** Names the points within a request at which no other step can run. */
+function describeInterior(text: string, sql: ParsedSql): string {
+  const what = isCompound(sql)
+    ? `the statements within ${sql.verbs.length > 1 ? 'a batch' : 'a procedure'}`
+    : 'the reads and writes within a statement'
+  return `${what} (${clip(text.replace(/\s+/g, ' ').trim(), 60)})`
 }
 
 /** Returns a function that calls `callback` in the current context. A pool or a socket would call it in that of another call. */

@@ -5,7 +5,7 @@
 import { type ParsedSql, type SqlDialectName, tokenizeSql } from './statement.ts'
 
 export interface TableAccess {
-  /** The lowercase name without a schema; `advisoryLock` or `anyTable`. */
+  /** The lowercase name without a schema, or `advisoryLock` or `anyTable`. */
   readonly table: string
   /** `read` takes no lock, `lock` changes nothing, and `update` includes deletions. */
   readonly kind: 'read' | 'lock' | 'update' | 'insert'
@@ -16,7 +16,7 @@ export interface TableAccess {
 }
 
 /** The table of every advisory lock. */
-export const advisoryLock = '<advisory lock>'
+const advisoryLock = '<advisory lock>'
 /** The table of dynamic SQL that names none. */
 export const anyTable = '<any>'
 
