@@ -47,18 +47,20 @@ export class SearchCoverage {
    */
   conclude(
     searched: Omit<RaceSearchResult, 'uncontrolled' | 'notes'>,
-    oracle: Pick<SerialOracle, 'notes' | 'serialOutcomes'>,
+    oracle: Pick<SerialOracle, 'notes' | 'unseen' | 'serialOutcomes'>,
   ): RaceSearchResult {
     const { faults = {}, replay, check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.#uncontrolled]
+    const unseen = [...this.#unseen, ...oracle.unseen]
+    const remedy = observe === undefined ? 'give check or observe' : 'give check'
     const unused = replay === undefined ? faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind)) : []
     const gaps = [
       ...(uncontrolled.length === 0 ? [] : [`The order of this I/O was not controlled: ${uncontrolled.join(', ')}.`]),
-      ...(this.#unseen.size === 0 ? [] : [`These writes were not compared: ${[...this.#unseen].join(', ')}; give check or observe.`]),
+      ...(unseen.length === 0 ? [] : [`These writes were not compared: ${unseen.join(', ')}; ${remedy}.`]),
       ...unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`),
     ]
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
-    const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other')
+    const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other') && !this.#hasSeveralRequests
     if (this.#reached.size === 0 || (hasOnlyHandlers && uncontrolled.length > 0))
       throw new Error(
         [
@@ -66,7 +68,7 @@ export class SearchCoverage {
           ...gaps,
         ].join(' '),
       )
-    const isShallow = hasOnlyHandlers && !this.#hasSeveralRequests && check === undefined && observe === undefined
+    const isShallow = hasOnlyHandlers && check === undefined && observe === undefined
     const warnings = [
       ...gaps,
       ...(isShallow

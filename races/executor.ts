@@ -62,7 +62,7 @@ export class RaceExecutor {
   readonly #sessions: AdapterSession[] = []
   readonly #cancellation: SearchCancellation
   readonly #knownWaits: Set<string> = new Set()
-  /** They must fail the search, and not the call that is retried. */
+  /** The errors of `restart`, which must fail the search, and not the call that is retried. */
   readonly #restartErrors: unknown[] = []
   /** The latest execution and its calls. */
   #userCode: Promise<unknown>[] = []

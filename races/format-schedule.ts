@@ -23,7 +23,7 @@ export function formatBriefSchedule(log: readonly RaceLogEntry[], differing: rea
   const whole = formatSchedule(log)
   if (whole.length <= maxBrief.lines && whole.join().length <= maxBrief.characters) return whole
   const steps = listSteps(log)
-  const subjects = differing.map((name) => name.replace(/^\S+ (\w+\.)?/, '').toLowerCase())
+  const subjects = differing.map((name) => name.replace(/^file .*\/|^\S+ (\w+\.)?/, '').toLowerCase())
   const scores = new Map(steps.map((entry) => [entry, scoreStep(entry, steps, subjects)]))
   const relevant = steps.filter((entry) => (scores.get(entry) as number) > 0)
   const ranked = sortBy(relevant.length > 0 ? relevant : steps, (entry) => -(scores.get(entry) as number))

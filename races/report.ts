@@ -78,12 +78,11 @@ export function summarizeRace(report: RaceReport): RaceSummary {
     ...(victim === undefined
       ? []
       : ['To avoid the deadlock, take locks in the same order in every call, or retry the aborted transaction.']),
-    ...(problem.kind === 'outcome'
-      ? ['If this outcome is acceptable, give check to state what must hold, or observe to compare less.']
-      : []),
-    ...(problem.kind === 'outcome' && outcomes.some((line) => /[:,] effect /.test(line))
-      ? ['If an effect may be repeated, give it an idempotency key, or match it with the option harmless.']
-      : []),
+    ...(problem.kind !== 'outcome'
+      ? []
+      : outcomes.some((line) => /[:,] effect /.test(line))
+        ? ['If an effect may be repeated, give it an idempotency key, match it with the option harmless, or give check.']
+        : ['If this outcome is acceptable, give check to state what must hold, or observe to compare less.']),
     ...(problem.kind === 'threw' && victim === undefined
       ? [`If this error is acceptable, give a check that reads the result of ${problem.call}.`]
       : []),

@@ -1,4 +1,4 @@
-/** Adds the outgoing effects of a run to its outcome. */
+/** Represents the outgoing effects of a run in its outcome. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { OutgoingEffect } from '../scheduler/types.ts'
 import { elementsOf, type RaceOutcome, unorderedKey } from './outcome.ts'
@@ -10,16 +10,18 @@ export function isEffectName(name: string): boolean {
   return name.startsWith(prefix)
 }
 
-/** Returns the payloads of the effects, by names such as `effect POST /charges`. Equal idempotency keys count once. */
+/** Returns the payloads of the effects, by names such as `effect POST /charges`. */
 export async function groupEffects(effects: Iterable<OutgoingEffect>, harmless?: RegExp): Promise<Record<string, Set<unknown>>> {
-  const groups = new Map<string, Map<unknown, unknown>>()
+  const counted = new Map<unknown, { readonly name: string; readonly payload: unknown }>()
   for (const { name, text, read } of effects) {
     if (harmless !== undefined && text.search(harmless) >= 0) continue
-    const { payload, idempotencyKey = {} } = await read()
-    const group = getOrMake(groups, prefix + name, () => new Map<unknown, unknown>())
-    if (!group.has(idempotencyKey)) group.set(idempotencyKey, payload)
+    const { payload, idempotencyKey, resource } = await read()
+    const key = resource ?? (idempotencyKey ? `${name} ${idempotencyKey}` : {})
+    if (resource !== undefined || !counted.has(key)) counted.set(key, { name, payload })
   }
-  return Object.fromEntries([...groups].map(([name, group]) => [name, new Set(group.values())]))
+  const groups = new Map<string, Set<unknown>>()
+  for (const { name, payload } of counted.values()) getOrMake(groups, prefix + name, () => new Set()).add(payload)
+  return Object.fromEntries(groups)
 }
 
 /** Returns an outcome in which these effects or files have only their number. */

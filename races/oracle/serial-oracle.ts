@@ -26,7 +26,7 @@ export interface SerialOutcome {
 
 /** The runs of one serial order with the same expiries. */
 interface SerialSamples {
-  /** It lacks a call if a fault may leave that call undone. */
+  /** The order lacks a call if a fault may leave that call undone. */
   readonly order: readonly string[]
   /** Whether no key expires and no job is postponed. */
   readonly isPlain: boolean
@@ -97,6 +97,11 @@ export class SerialOracle {
     return [...this.#samples.values()].flatMap(({ order, isPlain, patterns }) =>
       !isPlain || this.#findOmitted(order) !== undefined ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
     )
+  }
+
+  /** What the comparison leaves out, as noun phrases. */
+  get unseen(): string[] {
+    return [...this.#counted].map((name) => `the content of ${name}, which varies between serial runs`)
   }
 
   get notes(): string[] {
@@ -199,7 +204,6 @@ export class SerialOracle {
     const { run, stuck, checkFailure, inspected } = execution
     if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
     const outcome = this.restrict(execution.outcome)
-    for (const name of this.#counted) run.unseen.add(`the content of ${name}, which varies between serial runs`)
     const { results, clock } = outcome
     const hasCheck = this.#options.check !== undefined
     // These faults perform part of a call twice, so no order of single calls need explain the results.

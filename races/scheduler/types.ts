@@ -71,8 +71,14 @@ export interface OutgoingEffect {
   readonly name: string
   /** What the option `harmless` is matched against. */
   readonly text: string
-  /** Called after the run. Effects with the same name and key count once. */
-  readonly read: () => Promise<{ readonly payload: unknown; readonly idempotencyKey?: string | undefined }>
+  /** Called after the run. */
+  readonly read: () => Promise<{
+    readonly payload: unknown
+    /** Effects with the same name and key count once. */
+    readonly idempotencyKey?: string | undefined
+    /** What the effect overwrites, as a `PUT` does. Only the last effect on it counts. */
+    readonly resource?: string | undefined
+  }>
 }
 
 /** One line of a run's report. */

@@ -1,8 +1,8 @@
 /** Provides the files' part of a run's outcome. */
 import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
-import { readFileSync, statSync } from 'node:fs'
-import { basename } from 'node:path'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { basename, dirname, join, sep } from 'node:path'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
@@ -24,14 +24,28 @@ export class ChangedFiles {
   /** By origin, whether every run without a fault has removed the new file again, as happens to a temporary file. */
   readonly #isTemporary: Map<string, boolean> = new Map()
 
+  /** The directories that the first run uses, each as its segments. */
+  readonly #directories: Map<string, string[]> = new Map()
+  /** The names of directories that tell files apart; `undefined` during the first run. */
+  #stableNames: ReadonlySet<string> | undefined
+
   beginRun(): void {
     this.#files.clear()
   }
 
+  /** Call it for every path that `setup` or a call uses. */
+  noteDirectory(directory: string): void {
+    if (this.#stableNames === undefined) this.#directories.set(directory, directory.split(sep))
+  }
+
+  /** Call it before a file or a directory is renamed. */
+  trackContents(call: RunCall, from: string, to: string): void {
+    for (const name of listContents(from)) for (const directory of [from, to]) this.track(call, join(directory, name), false)
+  }
+
   /** Call it before a file may change. */
   track(call: RunCall, path: string, appends: boolean): void {
-    // The lines of a log depend on the schedule, and nothing depends on them.
-    if (path.endsWith('.log')) return
+    if (isLog(path)) return
     const create = (): TrackedFile => {
       const created = [...this.#files.values()].filter((file) => file.call === call && file.initial === null)
       return { initial: readContent(path), call, origin: `${call.index} ${created.length}`, isAppendOnly: true }
@@ -39,10 +53,7 @@ export class ChangedFiles {
     getOrMake(this.#files, path, create).isAppendOnly &&= appends
   }
 
-  /**
-   * Returns the contents that differ from the initial ones; a deleted file is `null`. Names leave out the directory, which `setup` may
-   * recreate for every run.
-   */
+  /** Returns the contents that differ from the initial ones; a deleted file is `null`. */
   snapshot({ fault, notes }: Run): Record<string, unknown> {
     const byName = new Map<string, unknown[]>()
     for (const [path, { initial, call, origin, isAppendOnly }] of this.#files) {
@@ -55,10 +66,42 @@ export class ChangedFiles {
         continue
       }
       const lines = isAppendOnly ? content?.subarray(initial?.length).toString().match(/.+/g) : undefined
-      getOrMake(byName, `file ${basename(path)}`, () => []).push(lines ? new Set(lines) : content && summarize(content))
+      getOrMake(byName, this.#label(path), () => []).push(lines ? new Set(lines) : content && summarize(content))
     }
     return Object.fromEntries([...byName].map(([name, contents]) => [name, contents.length === 1 ? contents[0] : new Set(contents)]))
   }
+
+  /**
+   * Call it after each run. Labels keep the names of directories that the first run used, so they omit those that `setup` generates anew.
+   * They also omit numbers, which may be IDs, and the ancestors that all directories share.
+   */
+  endRun(): void {
+    const paths = [...this.#directories.values()]
+    const isShared = (name: string, depth: number): boolean => paths.every((other) => other[depth] === name)
+    this.#stableNames ??= new Set(paths.flatMap((names) => names.filter((name, depth) => /\D/.test(name) && !isShared(name, depth))))
+  }
+
+  #label(path: string): string {
+    const directories = dirname(path)
+      .split(sep)
+      .filter((name) => this.#stableNames?.has(name))
+    return `file ${[...directories, basename(path)].join('/')}`
+  }
+}
+
+/** The lines of a log depend on the schedule, and nothing depends on them. */
+export function isLog(path: string): boolean {
+  return /\.log(\.|$)/.test(basename(path))
+}
+
+function listContents(directory: string): string[] {
+  return runOutside(() => {
+    try {
+      return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    } catch {
+      return []
+    }
+  })
 }
 
 /** Reading a device or a pipe could block, so anything but a regular file has a placeholder. */

@@ -84,8 +84,52 @@ describe('files', () => {
   })
 
   it('compares what synchronous calls write', async () => {
-    const { message } = await raceOf(checkRaces(inDirectory(async (file) => writeFileSync(file, increment(await readFile(file))))))
+    const pause = controlled(async (text: unknown) => text)
+    const options = inDirectory(async (file) => writeFileSync(file, increment(await pause(fs.readFileSync(file)))))
+    const { message, replay } = await raceOf(checkRaces(options))
     expect(message).toContain('file count.json = { count: 1 }')
+    await raceOf(checkRaces({ ...options, replay }))
+  })
+
+  it('compares what a marked function writes', async () => {
+    const [load, save] = [controlled((file: string) => readFile(file, 'utf8')), controlled(replace)]
+    const { message } = await raceOf(checkRaces(inDirectory(async (file) => save(file, increment(await load(file))))))
+    expect(message).toContain('file count.json = { count: 1 }')
+  })
+
+  it('compares the files of a renamed directory', async () => {
+    const publish = (name: string) => async (file: string) => {
+      const draft = `${file}-draft-${name}`
+      fs.mkdirSync(draft)
+      writeFileSync(join(draft, name), await readFile(file))
+      await replace(file, 'new')
+      fs.renameSync(draft, `${file}-${name}`)
+    }
+    expect((await raceOf(checkRaces(inDirectory(publish('a'), publish('b'))))).message).toContain('file b = { count: 0 }')
+  })
+
+  it('tells files of one name apart by their directories', async () => {
+    const at = (file: string, ...names: string[]) => join(file, '..', ...names)
+    const upload = async (file: string) => writeFile(at(file, (await readFile(file, 'utf8')) === 'new' ? 'new' : 'old', 'post'), 'text')
+    const move = async (file: string) => {
+      await replace(file, 'new')
+      for (const name of fs.readdirSync(at(file, 'old'))) await rename(at(file, 'old', name), at(file, 'new', name))
+    }
+    const options = inDirectory(upload, move)
+    const setup = () => {
+      const file = options.setup()
+      for (const name of ['old', 'new']) fs.mkdirSync(at(file, name))
+      return file
+    }
+    expect((await raceOf(checkRaces({ ...options, setup }))).message).toContain('this schedule: file old/post')
+  })
+
+  it('keeps a crashed call from removing its lock synchronously', async () => {
+    const save = async (file: string) => {
+      if (await mkdir(`${file}.lock`).catch(() => true)) return { ok: false }
+      return replace(file, 'new').finally(() => fs.rmdirSync(`${file}.lock`))
+    }
+    await raceOf(checkRaces({ ...inDirectory(save), calls: { save }, faults: { crash: true } }))
   })
 
   it('ignores the order of appended lines, and follows streams', async () => {

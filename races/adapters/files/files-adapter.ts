@@ -4,15 +4,16 @@
  */
 import { constants, readFile } from 'node:fs'
 import { devNull } from 'node:os'
-import { basename, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { formatValue } from '../../format-value.ts'
 import { currentContext, rawContext, runOutside } from '../../scheduler/context.ts'
+import { InjectedFault } from '../../scheduler/faults.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { scheduleOperation } from '../../scheduler/operation.ts'
 import { controlledRequests } from '../../scheduler/real-io.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
-import { ChangedFiles } from './changed-files.ts'
+import { ChangedFiles, isLog } from './changed-files.ts'
 import { FileTimes } from './file-times.ts'
 
 type SystemCall = (...args: unknown[]) => unknown
@@ -81,7 +82,15 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
     const other = effect === 'changesSecond' || effect === 'changesBoth' ? [resolve(String(second))] : []
     const changed = [...(effect === 'changesFirst' || effect === 'changesBoth' || flags & writeFlags ? [path] : []), ...other]
     const call = currentContext()?.call
+    const isModule = changed.length === 0 && modulePath.test(path)
+    if (!isModule) changes.noteDirectory(/^(mkdir|readdir)$/.test(name) ? path : dirname(path))
     const send = (): unknown => {
+      if (call !== undefined && !changed.every(isLog)) {
+        // A synchronous cleanup would not run after a crash either.
+        if (call.hasCrashed) throw new InjectedFault('crash')
+        call.run.hasLowLevelSteps = true
+        if (name === 'rename') changes.trackContents(call, path, other[0] as string)
+      }
       // The `open` of a descriptor has said how the file changes, unless that was before the calls.
       if (call !== undefined) for (const one of changed) changes.track(call, one, file !== undefined || (flags & constants.O_APPEND) !== 0)
       const target = typeof first === 'number' ? first : changed.at(-1)
@@ -105,7 +114,8 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
     if (!isAsync) return send()
     const sendLater = async (): Promise<unknown> => send()
     if (call === undefined) return (rawContext()?.call.index !== -1 && effect !== 'commutes' && refuseIfFenced()) || sendLater()
-    if (effect === 'commutes' || (changed.length === 0 && modulePath.test(path)) || isLateTransfer(call, file))
+    // A function that the user has marked is one operation.
+    if (effect === 'commutes' || isModule || currentContext()?.onRealIo !== undefined || isLateTransfer(call, file))
       return call.run.holdUntil(sendLater(), 'a file system call')
     call.run.hasLowLevelSteps = true
     const verb = isOpen && changed.length > 0 ? 'open for writing' : name.replace(/FileHandle|Buffers?|String/, '')
@@ -123,10 +133,9 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
       if (binding?.[name] === undefined) continue
       const { FSReqCallback, kUsePromises } = binding
       patches.replace(binding, name, (original) => (...args) => {
-        const context = rawContext()
         // A descriptor that was opened before `setup`, such as a logger's, has an unknown path.
         const isUnknown = typeof args[0] === 'number' && !descriptors.has(args[0])
-        if (context === undefined || context.onRealIo !== undefined || isUnknown) return original?.apply(binding, args)
+        if (rawContext() === undefined || isUnknown) return original?.apply(binding, args)
         const request = args.find((arg) => arg instanceof FSReqCallback)
         const perform = (): unknown =>
           original?.apply(binding, request === undefined ? args : args.with(args.indexOf(request), kUsePromises))
@@ -144,6 +153,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
       times.clear()
     },
     beginRun: async () => changes.beginRun(),
+    endRun: async () => changes.endRun(),
     snapshot: async (run) => changes.snapshot(run),
   }
 }

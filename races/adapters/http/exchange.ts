@@ -15,7 +15,7 @@ import { everything } from '../../scheduler/footprint.ts'
 import { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { PendingStep } from '../../scheduler/run.ts'
-import type { OutgoingEffect, RaceLogEntry } from '../../scheduler/types.ts'
+import type { OutgoingEffect, RaceLogEntry, StepChoice } from '../../scheduler/types.ts'
 import { describeRequest, redactTokens } from './describe-request.ts'
 import type { LocalServers } from './local-servers.ts'
 import { MessageScanner } from './message-scanner.ts'
@@ -185,7 +185,7 @@ export class HttpExchange {
   #scheduleSend(): void {
     const { call } = this.context
     const { run } = call
-    const footprint = this.#merger?.reachesApplication(call, this.#endpoint) ? run.memoryOf(call) : everything
+    const footprint = this.#merger?.mergesSteps(call, this.#endpoint) ? run.memoryOf(call) : everything
     if (this.#merger?.canSendAtOnce(call, this.#endpoint)) this.#send()
     else this.#step = run.addStep(call, { id: this.#id, kind: 'send', footprint: () => footprint, fire: () => this.#send() })
   }
@@ -194,7 +194,7 @@ export class HttpExchange {
     const { call } = this.context
     const { run } = call
     // The test's request to the application is how a call starts, and not something that the application does.
-    const isOutgoing = !this.#merger?.reachesApplication(call, this.#endpoint)
+    const isOutgoing = !this.#merger?.reachesApplication(this.#endpoint)
     if (isOutgoing && run.injectFault(call, 'crash', this.text)) run.record(call, `crashes before ${this.text}`, this.#location)
     if (call.hasCrashed) {
       if (countRefusal(run)) this.#socket?.destroy(new InjectedFault('crash'))
@@ -234,13 +234,15 @@ export class HttpExchange {
     // If the handler had steps of its own, its response gets a line after them.
     const entry = run.log.at(-1) === sent.entry ? sent.entry : run.record(call, `response to ${this.text}`)
     entry.result = status ?? 'no response'
-    const steps = run.trace.slice(sent.position)
-    const isFromApplication = this.peer !== undefined && steps.some((step) => step.kind === 'send' && step.call === call.index)
+    const isOperation = (step: StepChoice): boolean => this.peer !== undefined && step.kind === 'send' && step.call === call.index
+    // A request without a step of its own was classified in the first run.
+    const isFromApplication =
+      run.trace[sent.position - 1]?.id === this.#id && listDescendants(run.trace, sent.position - 1).some(isOperation)
     const isRefused = Number(status) >= 400
     if (!isRefused && call.index >= 0) run.reached.add(this.peer === undefined ? 'server' : 'handler')
     if (this.#effect !== undefined && (isRefused || (isFromApplication && this.#merger !== undefined))) run.effects.delete(this.#effect)
-    if (this.#merger !== undefined && isFromApplication) {
-      this.#merger.learn(call, this.#endpoint)
+    if (this.#merger !== undefined && run.trace.slice(sent.position).some(isOperation)) {
+      this.#merger.learn(call, this.#endpoint, isFromApplication)
       this.#deliver()
       return
     }
@@ -268,6 +270,12 @@ export class HttpExchange {
 
 /** By client socket, the exchange that used it last. */
 const owners = new WeakMap<Socket, HttpExchange>()
+
+/** Returns the steps that the step at this index created, directly or through others. */
+function listDescendants(trace: readonly StepChoice[], origin: number): StepChoice[] {
+  const indexes = new Set([origin])
+  return trace.filter(({ causes: [creator = -1] }, i) => indexes.has(creator) && indexes.add(i))
+}
 
 function internalsOf(socket: Socket): SocketInternals {
   return socket as unknown as SocketInternals

@@ -313,6 +313,45 @@ describe('outgoing effects', () => {
     )
   })
 
+  it.each([null, ''])('counts requests with the idempotency key %j separately', async (key) => {
+    const url = await serve(answer)
+    await raceOf(checkRaces(notifyOnce(() => fetch(url, { method: 'POST', body: JSON.stringify({ idempotency_key: key }) }))))
+  })
+
+  it('compares the last PUT of a resource', async () => {
+    const url = await serve(answer)
+    const publish = async () => void (await fetch(`${url}/count`, { method: 'PUT', body: String(await atomic()) }))
+    expect((await raceOf(checkRaces(twice(publish)))).message).toContain('effect PUT /count')
+  })
+
+  it('does not take a slow provider for the application because of concurrent operations', async () => {
+    const url = await serve((req, res) => req.resume().on('end', () => setTimeout(() => res.end(), 20)))
+    const pay = async () => void ((await atomic()) === 1 && (await Promise.all([fetch(url, { method: 'POST' }), get()])))
+    expect(await checkRaces({ ...twice(pay), schedules: 60 })).toMatchObject({ uncontrolled: [] })
+  })
+
+  it('does not take a request for an effect if the application answers it from memory', async () => {
+    let payment: Promise<unknown> | undefined
+    const url = await serve(async (_, res) => {
+      payment ??= atomic()
+      res.end(String(await payment))
+    })
+    const setup = () => {
+      payment = undefined
+      return reset()
+    }
+    const options = { ...twice(() => fetch(url, { method: 'POST' })), setup, observe: () => get(), schedules: 40 }
+    expect(await checkRaces({ ...options, faults: { duplicate: true } })).toMatchObject({ uncontrolled: [] })
+  })
+
+  it('says that it only counts requests, also with observe', async () => {
+    const url = await serve(answer)
+    let length = 0
+    const call = async () => void (await fetch(url, { method: 'POST', body: 'x'.repeat(++length) }))
+    const { exhausted, notes } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
+    expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('which varies between serial runs; give check.')])
+  })
+
   it('counts requests with new idempotency keys separately', async () => {
     const url = await serve(answer)
     await raceOf(checkRaces(notifyOnce(() => send(url, { method: 'POST', headers: { 'Idempotency-Key': randomUUID() } }))))

@@ -25,9 +25,8 @@ export function toEffect({ method, target, headers, readBody }: SentRequest): Ou
     const body = parseBody(bytes, headers.get('content-type') ?? '')
     const path = target.replace(/^\w+:\/\/[^/?#]*/, '')
     const [, key] = [...headers, ...Object.entries(typeof body === 'object' ? body : {})].find(([name]) => keyName.test(name)) ?? []
-    // Repeating a request with an idempotent method has no further effect.
-    const content = /^(put|delete)$/i.test(method) ? `${path} ${bytes.toString('latin1')}` : undefined
-    return { payload: { path, body }, idempotencyKey: key === undefined ? content : String(key) }
+    if (key && typeof key !== 'object') return { payload: { path, body }, idempotencyKey: String(key) }
+    return { payload: { path, body }, resource: /^(put|delete)$/i.test(method) ? path : undefined }
   }
   // The name must be equal in all runs, so it leaves out the segments that may be IDs.
   return { name: redactTokens(text).replace(/\/(?!v\d+\b)[^/]*(\d|\*\*\*)[^/]*/g, '/*'), text, read }

@@ -11,6 +11,8 @@ export class StepMerger {
   #isLearning = true
   /** The requests that reached a handler with operations, each with the index of its call. */
   readonly #requests: Set<string> = new Set()
+  /** The requests whose handlers certainly had operations. The steps during the others may have been concurrent work of the client. */
+  readonly #applicationRequests: Set<string> = new Set()
   /** By the index of a call, the number of requests that its start step created. Several must be able to arrive in any order. */
   readonly #initialRequests: number[] = []
 
@@ -19,21 +21,27 @@ export class StepMerger {
     if (this.#isLearning && isStarting(call)) this.#initialRequests[call.index] = (this.#initialRequests[call.index] ?? 0) + 1
   }
 
-  /** Called when a handler that had operations of its own has responded. */
-  learn(call: RunCall, request: string): void {
-    if (this.#isLearning) this.#requests.add(`${call.index} ${request}`)
+  /** Called when a handler has responded after operations of the same call. */
+  learn(call: RunCall, request: string, isFromApplication: boolean): void {
+    if (!this.#isLearning) return
+    this.#requests.add(`${call.index} ${request}`)
+    if (isFromApplication) this.#applicationRequests.add(request)
   }
 
   stopLearning(): void {
     this.#isLearning = false
   }
 
-  reachesApplication(call: RunCall, request: string): boolean {
+  reachesApplication(request: string): boolean {
+    return this.#applicationRequests.has(request)
+  }
+
+  mergesSteps(call: RunCall, request: string): boolean {
     return this.#requests.has(`${call.index} ${request}`)
   }
 
   canSendAtOnce(call: RunCall, request: string): boolean {
-    return isStarting(call) && this.#initialRequests[call.index] === 1 && this.reachesApplication(call, request)
+    return isStarting(call) && this.#initialRequests[call.index] === 1 && this.mergesSteps(call, request)
   }
 }
 

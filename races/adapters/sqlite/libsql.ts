@@ -3,9 +3,10 @@
  * fails with `SQLITE_BUSY`, as it does in production.
  */
 import { pathToFileURL } from 'node:url'
+import { getOrMake } from '../../../core/get-or-make.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { formatValue } from '../../format-value.ts'
-import { currentCall, rawContext } from '../../scheduler/context.ts'
+import { currentCall } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
@@ -43,17 +44,14 @@ export function adaptLibsql({ patches, onModule }: AdapterEnvironment, tables: C
   const transactions = new Map<LibsqlHandle, RunCall>()
 
   function patchModule(libsql: LibsqlModule): void {
-    const findReader = (handle: LibsqlHandle): SqliteConnection =>
-      readers.get(handle) ?? (readers.set(handle, createReader(libsql, handle)).get(handle) as SqliteConnection)
     for (const { prototype } of [libsql.Sqlite3Client, libsql.Sqlite3Transaction])
       for (const name of methodNames.filter((one) => one in prototype))
         patches.replace(prototype, name, (original) => {
           return function method(...args) {
             const perform = async (): Promise<unknown> => original?.apply(this, args)
             const call = currentCall()
-            if (rawContext()?.onRealIo !== undefined) return perform()
             if (call === undefined) return (name !== 'rollback' && refuseIfFenced()) || perform()
-            const reader = findReader(this)
+            const reader = getOrMake(readers, this, () => createReader(libsql, this))
             const send = async (): Promise<unknown> => {
               const result = await perform()
               if (name !== 'transaction') return result

@@ -16,6 +16,7 @@ interface Sqlite3Handle extends EventEmitter {
   readonly sql?: string
   readonly open?: boolean
   all(sql: string, callback: Callback): void
+  bind(...args: unknown[]): this
   close(callback: Callback): void
 }
 
@@ -23,13 +24,17 @@ type Sqlite3Methods = Record<string, (this: Sqlite3Handle, ...args: unknown[]) =
 
 interface Sqlite3Module {
   readonly Database: (new (file: string, mode: number) => Sqlite3Handle) & { readonly prototype: Sqlite3Methods }
-  readonly Statement: { readonly prototype: Sqlite3Methods }
+  readonly Statement: (new (
+    database: Sqlite3Handle,
+    sql: string,
+    callback: Callback,
+  ) => Sqlite3Handle) & { readonly prototype: Sqlite3Methods }
   readonly OPEN_READONLY: number
 }
 
 /** What a callback receives. A statement keeps the counts of its latest run, so a late reply needs a copy. */
 interface Sqlite3Reply {
-  readonly receiver: object
+  readonly receiver: object | undefined
   readonly results: unknown[]
   readonly counts: { readonly lastID?: number; readonly changes?: number }
 }
@@ -42,8 +47,11 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
   const locks = new SqliteLockWaits()
   /** By database, and by each statement that was prepared during the search. */
   const connections = new WeakMap<Sqlite3Handle, SqliteConnection>()
-  /** The native code drops the callbacks of a statement that it could not prepare. */
-  const unprepared = new WeakSet<object>()
+  /**
+   * A statement is prepared at once, and so may overtake the creation of its table. If that fails, its first operation prepares a
+   * replacement. If that fails too, its later operations get `undefined`, and their callbacks are dropped as in the native code.
+   */
+  const replacements = new WeakMap<Sqlite3Handle, () => Promise<Sqlite3Handle | undefined>>()
   /** Orders the statements whose database is unknown. */
   let latest: SqliteConnection | undefined
 
@@ -55,16 +63,22 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
     }
 
     patches.replace(Database.prototype, 'prepare', (original) => {
-      return function prepare(...args) {
-        const callback = takeCallback(args)
-        // With parameters, the callback is called again when they are bound.
-        const statement = original?.call(this, ...args, function (this: unknown, error: unknown) {
-          if (error) unprepared.add(statement)
-          if (callback !== undefined) callback.call(this, error)
-          else if (error) statement.emit('error', error)
-        }) as Sqlite3Handle
+      const prepareNow = (database: Sqlite3Handle, sql: string): Promise<Sqlite3Handle> =>
+        new Promise((resolve, reject) => {
+          const statement = new Statement(database, sql, (error) => (error ? reject(error) : resolve(statement)))
+        })
+      return function prepare(sql, ...args) {
+        const replace = (): Promise<Sqlite3Handle> => {
+          const replacement = prepareNow(this, String(sql))
+          replacements.set(statement, () => replacement.catch(() => undefined))
+          return replacement
+        }
+        const isScheduled = currentCall() !== undefined
+        const statement = isScheduled
+          ? new Statement(this, String(sql), (error) => error && replacements.set(statement, replace))
+          : (original?.call(this, sql, ...args) as Sqlite3Handle)
         connections.set(statement, findConnection(this) as SqliteConnection)
-        return statement
+        return isScheduled ? statement.bind(...args) : statement
       }
     })
 
@@ -73,10 +87,9 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
       for (const name of [...queries, ...upkeep, 'exec'].filter((one) => one in prototype))
         patches.replace(prototype, name, (original) => {
           return function method(...args) {
-            const context = rawContext()
-            const call = context?.onRealIo === undefined ? currentCall() : undefined
+            const call = currentCall()
             const reader = findConnection(this)
-            if (context !== undefined) latest = reader ?? latest
+            if (rawContext() !== undefined) latest = reader ?? latest
             const refusal = call === undefined && !upkeep.includes(name) ? refuseIfFenced() : undefined
             if (call === undefined && refusal === undefined) return original?.apply(this, args)
 
@@ -84,18 +97,21 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
             const callback = takeCallback(args)
             // The application may reuse its arguments before the statement is sent.
             const copies = args.map((arg) => (Array.isArray(arg) ? [...arg] : arg?.constructor === Object ? { ...arg } : arg))
-            const perform = (): Promise<Sqlite3Reply> =>
-              new Promise((resolve, reject) => {
-                if (unprepared.has(this)) return resolve({ receiver: unprepared, results: [], counts: {} })
+            const perform = async (): Promise<Sqlite3Reply> => {
+              const target = replacements.has(this) ? await replacements.get(this)?.() : this
+              if (target === undefined) return { receiver: undefined, results: [], counts: {} }
+              return new Promise((resolve, reject) => {
                 const receive: Callback = function (error, ...results) {
                   const { lastID, changes } = Object(this)
                   if (error) reject(error)
                   else resolve({ receiver: Object(this), results, counts: name === 'run' ? { lastID, changes } : {} })
                 }
-                ;(name === 'each' ? all : original)?.call(this, ...copies, receive)
+                const send = name === 'each' ? all : original
+                send?.call(target, ...copies, receive)
               })
+            }
             const deliver = ({ receiver, results, counts }: Sqlite3Reply): void => {
-              if (receiver === unprepared) return
+              if (receiver === undefined) return
               Object.assign(receiver, counts)
               const rows = name === 'each' ? (results[0] as unknown[]) : undefined
               for (const values of rows?.map((row) => [row]) ?? [results]) callback?.call(receiver, null, ...values)

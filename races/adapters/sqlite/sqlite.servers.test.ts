@@ -186,9 +186,10 @@ describe.skipIf(sqlite3 === undefined)(`sqlite3${skipNote}`, () => {
       new Promise((resolve) =>
         db.serialize(() => {
           const buyers: string[] = []
-          db.run('begin').prepare('insert into orders (buyer) values (?)').run(buyer).run(buyer).finalize()
+          db.run('begin').run('create table if not exists guests (buyer)')
+          db.prepare('insert into guests values (?)').run(buyer).run(buyer).finalize()
           db.run('commit').each(
-            'select buyer from orders where buyer = ?',
+            'select buyer from guests where buyer = ?',
             [buyer],
             (_: unknown, row: { buyer: string }) => buyers.push(row.buyer),
             (_: unknown, count: number) => resolve(count === 2 && buyers.length === 2),
