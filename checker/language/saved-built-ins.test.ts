@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events'
+import { performance } from 'node:perf_hooks'
 import { inspect, isDeepStrictEqual, types } from 'node:util'
 import lodash from 'lodash'
 import { describe, expect, it } from 'vitest'
@@ -78,6 +79,8 @@ describe('a built-in function that was saved before the check', () => {
     expect(() => check(model)).toThrow('adds or deletes a member')
   })
 
+  const savedIsSet = types.isSet
+
   type Test = (value: unknown) => unknown
   const succeeds =
     (test: Test): Test =>
@@ -114,7 +117,7 @@ describe('a built-in function that was saved before the check', () => {
     })
 
   describe.each<[string, Test]>([
-    ['isSet', types.isSet],
+    ['isSet', savedIsSet],
     ['structuredClone, whose error is caught', succeeds(structuredClone)],
     ['a method of Set, whose error is caught', succeeds(Function.prototype.call.bind(Set.prototype.has))],
   ])('if it is %s', (_, saved) => {
@@ -150,7 +153,7 @@ describe('a built-in function that was saved before the check', () => {
     let saved: Test = () => false
     const test: Test = (value) => saved(value)
     expect(check(defineSet(test)).verdict).toBe('holds')
-    saved = types.isSet
+    saved = savedIsSet
     expect(check(defineSet(test)).verdict).toBe('violated')
   })
 
@@ -162,6 +165,8 @@ describe('a built-in function that was saved before the check', () => {
   it.each<[string, Test]>([
     ['the wrappers', (value) => types.isSet(structuredClone(value))],
     ["Node's own modules", (value) => isDeepStrictEqual(inspect(value), new EventEmitter())],
+    ['the clock', () => performance.mark.bind(performance)],
+    ['a member with the name of a variable', (value) => ({ savedIsSet: value }).savedIsSet],
     ['lodash', (value) => lodash.cloneDeep(value)],
     ['a refinement', () => refinement],
   ])('is not assumed for a model that uses %s', (_, test) => {

@@ -86,19 +86,29 @@ function searchFrom(root: object, read: Reader): SavedBuiltIns {
 }
 
 /** Names that only the scopes of Node's own modules have. Those have saved every built-in function, but examine a value before passing it. */
-const nodeVariable = /^(primordials|internalBinding|ERR_INVALID_ARG_TYPE|[A-Z][A-Za-z]+Prototype[A-Z]\w+)$/
+const nodeVariable = /^(primordials|internalBinding|ERR_INVALID_ARG_\w+|ERR_ILLEGAL_CONSTRUCTOR|[A-Z][A-Za-z]+Prototype[A-Z]\w+)$/
+
+/** A name in `object.name` or `{ name: value }`, which may coincide with that of a variable. */
+const memberName = /(?<!\.\.)\.[\p{ID_Continue}$]+|[{,]\s*[\p{ID_Continue}$]+:/gu
+const variableUse = /([\p{ID_Continue}$]+)(\.)?/gu
 
 /** Lists the members of a function, and the variables and exports of modules that its source names. */
 function listUsedValues(closure: object, read: Reader): unknown[] {
   const { scopes, members } = read(closure)
   if (scopes.some((scope) => Object.keys(scope).some((variable) => nodeVariable.test(variable)))) return []
   const words = [...listWords(closure)]
-  const readVariable = (name: string): unknown =>
-    Object.getOwnPropertyDescriptor(scopes.find((scope) => Object.hasOwn(scope, name)) ?? globalThis, name)?.value
-  const used = new Set(words.map(readVariable))
-  // A module counts whole unless each use names an export, which `module[name]` and `run(module)` do not.
-  const bareWords = Function.prototype.toString.call(closure).match(/[\p{ID_Continue}$]+(?![.\p{ID_Continue}$])/gu)
-  const values = [...listOwnMembers(closure), ...members, ...[...new Set(bareWords)].map(readVariable)]
+  const readVariable = (name: string, owners: readonly object[] = scopes): unknown =>
+    Object.getOwnPropertyDescriptor(owners.find((owner) => Object.hasOwn(owner, name)) ?? {}, name)?.value
+  const values = [...listOwnMembers(closure), ...members, ...words.map((word) => readVariable(word, [globalThis]))]
+  const used = new Set<unknown>()
+  for (const [, name = '', dot] of Function.prototype.toString
+    .call(closure)
+    .replace(memberName, (text) => (text[0] === '.' ? '.' : ' '))
+    .matchAll(variableUse)) {
+    used.add(readVariable(name))
+    // A module counts whole unless each use names an export, which `module[name]` and `run(module)` do not.
+    if (dot === undefined) values.push(readVariable(name))
+  }
   for (const value of used) {
     // A test runner wraps some modules in proxies.
     if (typeof value === 'object' && types.isProxy(value)) for (const part of read(value as object).members) used.add(part)
