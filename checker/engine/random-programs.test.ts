@@ -307,13 +307,13 @@ const listAt = (v: Holder, path: readonly string[]): unknown[] => {
   const found = at(v, path)
   return Array.isArray(found) ? (found as unknown[]) : []
 }
-const path = fc.array(step, { maxLength: 2 }).map((inner) => ['value', ...inner])
-const key = fc.constantFrom('a', 'b', '0')
+const anyPath = fc.array(step, { maxLength: 2 }).map((inner) => ['value', ...inner])
+const anyKey = fc.constantFrom('a', 'b', '0')
 const write = (
   name: string,
   of: (p: readonly string[], k: string, newValue: Json, q: readonly string[]) => Writer,
 ): fc.Arbitrary<Program<Writer>> =>
-  fc.tuple(path, key, value, path).map(([p, k, newValue, q]) => ({
+  fc.tuple(anyPath, anyKey, value, anyPath).map(([p, k, newValue, q]) => ({
     text: `${name}(${p.join('.')}, ${k}, ${text(newValue)}, ${q.join('.')})`,
     run: of(p, k, newValue, q),
   }))
