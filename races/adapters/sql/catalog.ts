@@ -186,6 +186,7 @@ export class SqlCatalog {
       unseen: [
         ...relations.flatMap(({ isForeign, name }) => (isForeign ? [`foreign table ${name}`] : [])),
         ...reached.filter(({ hasUnreadableCode }) => hasUnreadableCode).map(describeUnreadableCode),
+        ...(sql.tokens.includes('setval') || mentions('setval') ? ['the positions of sequences that setval changes'] : []),
         ...(canEscape ? ['the tables of other schemas that dynamic SQL or code with a hidden definition can write'] : []),
       ],
       isPrivileged: mentions('definer') || relations.some((table) => !table.isStored && this.#listWords(table).has('rule')),

@@ -57,6 +57,14 @@ export class HiddenWindows {
     })
   }
 
+  /** Whether a request of this run has several statements and a lock, which the analysis may have assumed to protect them. */
+  reliesOnLocks(): boolean {
+    return this.#requests.some(
+      ({ accesses, locked }) =>
+        new Set(accesses.map(({ statement }) => statement)).size > 1 && locked.length + listLocked(accesses).length > 0,
+    )
+  }
+
   /** Returns the texts of the requests of this run for which another call has such a commit. */
   listContested(): string[] {
     const byCall = new Map<RunCall, SentRequest[]>()

@@ -200,7 +200,7 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
       if locks then perform from counters for update; end if; select n into seen from counters; update counters set n = seen + 1; end $$;
     create procedure bump_twice() language plpgsql as $$ begin call bump(true); commit; call bump(true); end $$;
     create function run(command text) returns void language plpgsql as $$ begin execute command; end $$;
-    create extension dblink; create extension pgcrypto; create extension moddatetime;
+    create extension dblink; create extension pgcrypto; create extension moddatetime; create sequence tickets;
     create table stamped (id uuid default public.gen_random_uuid(), at timestamp);
     create trigger stamp before update on stamped for each row execute function moddatetime(at);
     create materialized view totals as select sum(n) as n from counters with no data;
@@ -269,6 +269,7 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
   it.each([
     ["select dblink_exec('elsewhere', 'delete from journal') from journal", 'function dblink_exec'],
     ["select lo_unlink(lo_from_bytea(0, 'a'))", 'large objects'],
+    ["select setval('tickets', 1)", 'sequences that setval changes'],
   ])('names the writes of %s', async (sql, what) => {
     await expectUnseen(runTwice(sql), what)
   })

@@ -25,7 +25,7 @@ const catalogQueries = {
   settings: "select @@lower_case_table_names as folds, version() like '%MariaDB%' as isMariadb",
   functions: selectFrom(
     'routines',
-    "routine_definition as source, is_deterministic = 'YES' or sql_data_access in ('NO SQL', 'READS SQL DATA') as isReadOnly",
+    "routine_definition as source, sql_data_access in ('NO SQL', 'READS SQL DATA') as isReadOnly",
     'routine_schema',
     'routine_name',
   ),

@@ -186,6 +186,10 @@ export class SqlScheduler implements AdapterSession {
   async endRun(run: Run): Promise<void> {
     this.#run = undefined
     for (const text of this.#windows.listContested()) run.uncontrolled.add(describeInterior(text, parseSql(text, this.#dialect)))
+    if (this.#windows.reliesOnLocks())
+      run.notes.add(
+        'The statements within a function, trigger or batch ran as one step. If the calls lock different rows there, a race may remain.',
+      )
     try {
       await this.#cancelStatements()
       for (const connection of this.#connections.values()) await this.#reset(connection, run)
