@@ -23,7 +23,7 @@ import { findObjects } from '../language/object-contents.ts'
 import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
 import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
 import { type Judgement, type LivenessProperty, requireJudgement, violationMessage } from '../language/properties.ts'
-import { findSavedBuiltIns } from '../language/saved-built-ins.ts'
+import { findSavedBuiltIns, forgetSavedBuiltIns } from '../language/saved-built-ins.ts'
 import type { FlatSlot, StateObject } from '../language/state.ts'
 import type { PropertyKind, Trace, TraceStep } from '../language/trace.ts'
 import { View } from '../language/view.ts'
@@ -96,6 +96,7 @@ type EffectResult = { readonly after: State; readonly effects: readonly Effect[]
  * const firstSteps = initialStates().flatMap(transitions)
  */
 export function simulation(program: Program): Simulation {
+  forgetSavedBuiltIns(program.model)
   const { shape, cellCodec } = program
   const { slots } = shape
   let reads = new Set<number>()

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events'
 import { performance } from 'node:perf_hooks'
 import { inspect, isDeepStrictEqual, types } from 'node:util'
 import lodash from 'lodash'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { bag, cell, cells, check, defineModel, fifo, monitor, network, program, refinement, set, simulation } from '../index.ts'
 import { compileModel } from '../testing/text-model.ts'
 import { findSavedBuiltIns } from './saved-built-ins.ts'
@@ -151,10 +151,21 @@ describe('a built-in function that was saved before the check', () => {
 
   it('is found in a variable that was reassigned after an earlier check', () => {
     let saved: Test = () => false
-    const test: Test = (value) => saved(value)
-    expect(check(defineSet(test)).verdict).toBe('holds')
+    const model = defineSet(
+      Array.from({ length: 40 }).reduce<Test>(
+        (inner) => (value) => inner(value),
+        (value) => saved(value),
+      ),
+    )
+    expect(check(model).verdict).toBe('holds')
     saved = savedIsSet
-    expect(check(defineSet(test)).verdict).toBe('violated')
+    expect(check(model).verdict).toBe('violated')
+  })
+
+  it('is found in a global variable whose name is computed', () => {
+    Reflect.set(globalThis, 'savedTest', savedIsSet)
+    onTestFinished(() => void Reflect.deleteProperty(globalThis, 'savedTest'))
+    expect(check(defineSet((value) => Reflect.get(globalThis, ['saved', 'Test'].join(''))(value))).verdict).toBe('violated')
   })
 
   it('is assumed if the model calls a method of Set.prototype inside `try`', () => {

@@ -24,25 +24,26 @@ const none: SavedBuiltIns = { isNative: false, isCloning: false }
 const all: SavedBuiltIns = { isNative: true, isCloning: true }
 
 const savedBySpec: WeakMap<object, SavedBuiltIns> = new WeakMap()
+const trustedSpecs: WeakSet<object> = new WeakSet()
 
-/** Searches on the first call for a model. Without an inspector, assumes the worst. */
+/** Searches once per check or simulation of a model. Without an inspector, assumes the worst. */
 export function findSavedBuiltIns({ model: { spec }, tlc }: Program): SavedBuiltIns {
-  if (tlc !== null) return none
+  if (tlc !== null || trustedSpecs.has(spec)) return none
   return getOrMake(savedBySpec, spec, () => proxyWrappers.run(() => withHiddenReferences((read) => searchFrom(spec, read))) ?? all)
 }
 
 /** Skips the search, which can take most of a second, for a model that is our own or that was loaded with the wrappers installed. */
 export function assumeNoSavedBuiltIns(model: Model): Model {
-  savedBySpec.set(model.spec, none)
+  trustedSpecs.add(model.spec)
   return model
 }
 
-type Reader = (subject: object) => HiddenReferences
+/** Makes the next use of a model search again, since its variables may have been reassigned. Within a check, only pure code has run. */
+export function forgetSavedBuiltIns({ spec }: Model): void {
+  if (proxyWrappers.installed.length === 0) savedBySpec.delete(spec)
+}
 
-/** The results of `listUsedValues`. Models share most of their functions, and the inspector takes up to a millisecond for each. */
-const variablesByFunction: WeakMap<object, readonly unknown[]> = new WeakMap()
-/** The variables of this many functions that are nearest to a model are read again, in case they were reassigned. */
-const freshFunctions = 32
+type Reader = (subject: object) => HiddenReferences
 
 /** Lists values that work on proxies, and that would lead the search to far more functions than a model has, or to other models. */
 function listHarmless(): unknown[] {
@@ -59,7 +60,6 @@ function searchFrom(root: object, read: Reader): SavedBuiltIns {
   // Compilers keep private fields in weak maps. Only the entries of reached keys count, whenever garbage is collected.
   const weakMaps: WeakMap<object, unknown>[] = []
   let isNative = false
-  let functions = 0
   for (const value of reached) {
     const name = proxyWrappers.findName(value)
     if (name !== undefined && name !== 'isSet') return all
@@ -76,8 +76,7 @@ function searchFrom(root: object, read: Reader): SavedBuiltIns {
       // Only a bound function is native and has no name in its source.
       if (/^function [^(]+\(\) \{ \[native code\] \}$/.test(source)) continue
       isNative ||= /\bSet\.prototype\b/.test(source) && /\bcatch\b/.test(source)
-      if (functions++ < freshFunctions) variablesByFunction.delete(value)
-      members = getOrMake(variablesByFunction, value, () => listUsedValues(value, read))
+      members = listUsedValues(value, read)
     }
     const attached = weakMaps.map((map) => WeakMap.prototype.get.call(map, value))
     for (const member of [...members, ...attached]) if (Object(member) === member) reached.add(member as object)
@@ -90,21 +89,22 @@ const nodeVariable = /^(primordials|internalBinding|ERR_INVALID_ARG_\w+|ERR_ILLE
 
 /** A name in `object.name` or `{ name: value }`, which may coincide with that of a variable. */
 const memberName = /(?<!\.\.)\.[\p{ID_Continue}$]+|[{,]\s*[\p{ID_Continue}$]+:/gu
+const wholeGlobalObject = /\bglobal(This)?\b(?!\.| \w)/
 const variableUse = /([\p{ID_Continue}$]+)(\.)?/gu
 
 /** Lists the members of a function, and the variables and exports of modules that its source names. */
 function listUsedValues(closure: object, read: Reader): unknown[] {
   const { scopes, members } = read(closure)
   if (scopes.some((scope) => Object.keys(scope).some((variable) => nodeVariable.test(variable)))) return []
-  const words = [...listWords(closure)]
+  const [source, words] = [Function.prototype.toString.call(closure), [...listWords(closure)]]
   const readVariable = (name: string, owners: readonly object[] = scopes): unknown =>
     Object.getOwnPropertyDescriptor(owners.find((owner) => Object.hasOwn(owner, name)) ?? {}, name)?.value
   const values = [...listOwnMembers(closure), ...members, ...words.map((word) => readVariable(word, [globalThis]))]
+  // A global whose name is computed can be any of those that programs have added.
+  if (wholeGlobalObject.test(source) || words.some((word) => readVariable(word) === globalThis))
+    for (const name of Object.keys(globalThis)) values.push(readVariable(name, [globalThis]))
   const used = new Set<unknown>()
-  for (const [, name = '', dot] of Function.prototype.toString
-    .call(closure)
-    .replace(memberName, (text) => (text[0] === '.' ? '.' : ' '))
-    .matchAll(variableUse)) {
+  for (const [, name = '', dot] of source.replace(memberName, (text) => (text[0] === '.' ? '.' : ' ')).matchAll(variableUse)) {
     used.add(readVariable(name))
     // A module counts whole unless each use names an export, which `module[name]` and `run(module)` do not.
     if (dot === undefined) values.push(readVariable(name))
