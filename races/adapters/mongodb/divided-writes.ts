@@ -134,8 +134,12 @@ class DividedWrite {
       this.#steps.notes.add(`The indexes of ${command.collection} cannot be listed, so its upserts were assumed to be atomic.`)
       return true
     }
-    const keys = pickAll(reply, 'cursor', 'firstBatch').flatMap(({ unique, key }) => (unique ? [Object.keys(key as MongoDocument)] : []))
-    return [['_id'], ...keys].some((key) => isDeepStrictEqual(key.sort(), fields))
+    const indexes = [{ unique: true, key: { _id: 1 } }, ...pickAll(reply, 'cursor', 'firstBatch')].filter(
+      ({ unique, key }) => unique && isDeepStrictEqual(Object.keys(key as MongoDocument).sort(), fields),
+    )
+    if (indexes.length > 0 && indexes.every((index) => 'partialFilterExpression' in index))
+      this.#steps.notes.add(`A partial index of ${command.collection} was assumed to cover its upserts, and so to make them atomic.`)
+    return indexes.length > 0
   }
 }
 
