@@ -24,6 +24,8 @@ export interface SqlObject extends QualifiedName {
   readonly hasUnreadableCode?: boolean
   /** Whether it is a function that reads from the snapshot of the statement that calls it. */
   readonly isStable?: boolean
+  /** Whether it is a function in C. Calling one adds no commit step, for which released replay strings have no choice. */
+  readonly isCompiled?: boolean
 }
 
 /** A table or a view. */
@@ -155,7 +157,7 @@ export class SqlCatalog {
       for (const table of tables.filter(hasCode)) codeSchemas.add(table.schema)
       if (qualifier !== undefined && this.#functions.has(name.toLowerCase())) codeSchemas.add(qualifier)
     }
-    const { written: direct, runsCode: runsOwnCode } = this.#findWrites(sql, [...named])
+    const { written: direct, runsCode: runsOwnCode, runsStatements } = this.#findWrites(sql, [...named])
     // Reading a view runs the functions that it calls.
     const views = [...named].filter(({ isStored, isMaterialized }) => !isStored && !isMaterialized)
     const runsCode = runsOwnCode || this.#followCode(views, codeSchemas).some((object) => this.#canWrite(object))
@@ -181,7 +183,7 @@ export class SqlCatalog {
       changed,
       written: relations.filter(isChangeable),
       filled: runsCode ? changed : targets,
-      isCheckThenWrite: runsOwnCode || (changesRows && !readsOnlyOwnRows(sql, [...named])),
+      isCheckThenWrite: runsStatements || (changesRows && !readsOnlyOwnRows(sql, [...named])),
       unknownTargets: sql.targets.filter((target) => resolve(target).length === 0),
       unseen: [
         ...relations.flatMap(({ isForeign, name }) => (isForeign ? [`foreign table ${name}`] : [])),
@@ -251,12 +253,16 @@ export class SqlCatalog {
     )
   }
 
-  #findWrites(sql: ParsedSql, named: readonly SqlRelation[]): { readonly written: readonly SqlRelation[]; readonly runsCode: boolean } {
+  #findWrites(
+    sql: ParsedSql,
+    named: readonly SqlRelation[],
+  ): { readonly written: readonly SqlRelation[]; readonly runsCode: boolean; readonly runsStatements: boolean } {
     const { tokens, verbs } = sql
     const onlyInserts = verbs.every((verb) => verb === 'insert') && !tokens.includes('update') && !tokens.includes('delete')
     const written = !sql.changesRows ? [] : onlyInserts ? named : closeOver(named, (table) => this.#findChildren(table, true))
-    const callsFunction = tokens.some((token, i) => tokens[i + 1] === '(' && this.#functions.has(token))
-    return { written, runsCode: sql.isOpaque || callsFunction || written.some(hasCode) }
+    const called = tokens.flatMap((token, i) => (tokens[i + 1] === '(' && this.#functions.get(token)) || [])
+    const runsStatements = sql.isOpaque || called.some(({ isCompiled }) => !isCompiled) || written.some(hasCode)
+    return { written, runsCode: runsStatements || called.length > 0, runsStatements }
   }
 }
 

@@ -274,6 +274,11 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     await expectUnseen(runTwice(sql), what)
   })
 
+  it('gives a function in C no commit step', async () => {
+    const { schedules } = await runTwice("select lo_unlink(lo_from_bytea(0, 'a'))")
+    expect(schedules).toBe(2)
+  })
+
   it('compares a materialized view that a call refreshes', async () => {
     const [first, second] = [await logIn('postgres'), await logIn('postgres')]
     const calls = {
