@@ -29,6 +29,7 @@ import {
   simulation,
 } from './index.ts'
 import { loadWithWrappers } from './language/model-scope.ts'
+import { assumeNoSavedBuiltIns } from './language/saved-built-ins.ts'
 import type { Slot } from './language/slots.ts'
 import { anyReads, listReads, listWrites, recordReads, recordWrites, setReads, setWrites } from './testing/ordinary-code.ts'
 import { referenceExplore } from './testing/reference.ts'
@@ -170,7 +171,7 @@ function plainResults(code: string, subject: Subject): { result: string; after: 
 /** A model that steps through the subject's values. `extend` adds actions, properties and other parts. */
 function modelOf(subject: Subject, extend: (on: Untyped) => object, parts: object): Model {
   const { values, slot, put } = subject
-  return defineModel({
+  const model = defineModel({
     name: 'subject',
     about: '',
     state: () => ({ phase: cell(0), out: cell(''), x: slot(structuredClone(values[0])) }),
@@ -184,6 +185,8 @@ function modelOf(subject: Subject, extend: (on: Untyped) => object, parts: objec
     properties: () => ({}),
     ...parts,
   })
+  // As on the command line. Searching the libraries for each of these models would take far longer than checking it.
+  return assumeNoSavedBuiltIns(model)
 }
 
 const explorers: Readonly<Record<string, (model: Model) => boolean>> = {
