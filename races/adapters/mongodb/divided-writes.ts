@@ -32,8 +32,10 @@ export function performInSteps(request: MongoRequest, steps: WriteSteps): Promis
   const statements = [body, ...['updates', 'deletes', 'ops'].flatMap((field) => pickAll(body, field))]
   const selectsMany = statements.some(({ multi, limit }) => multi || limit === 0)
   const isAtomic = name !== 'aggregate' && writes.length === 1 && !selectsMany && !statements.some(({ upsert }) => upsert)
-  if (kind !== 'write' || isAtomic || body['autocommit'] === false) return steps.perform(bytes)
+  if (kind !== 'write' || body['autocommit'] === false) return steps.perform(bytes)
   const write = new DividedWrite(request, steps)
+  if (pickAll(body, 'documents').length > 1) write.noteUndividedPart()
+  if (isAtomic) return steps.perform(bytes)
   const isDivisible = name !== 'bulkWrite' && expectsReply(bytes) && bytes.length <= maxMessageLength
   if (selectsMany || !isDivisible) write.noteUndividedPart()
   if (!isDivisible) return steps.perform(bytes)

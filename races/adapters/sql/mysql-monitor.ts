@@ -23,12 +23,7 @@ const catalogQueries = {
   keys: `${selectFrom('statistics', 'min(column_name) as name')} and non_unique = 0 group by 1, 2, index_name having count(*) = 1`,
   counters: `${selectFrom('columns', 'column_name as name, data_type as type')} and extra like '%auto_increment%'`,
   settings: "select @@lower_case_table_names as folds, version() like '%MariaDB%' as isMariadb",
-  functions: selectFrom(
-    'routines',
-    "routine_definition as source, sql_data_access in ('NO SQL', 'READS SQL DATA') as isReadOnly",
-    'routine_schema',
-    'routine_name',
-  ),
+  functions: selectFrom('routines', 'routine_definition as source', 'routine_schema', 'routine_name'),
   triggerGrants: `select null as s from information_schema.user_privileges where ${isTriggerGrant}
     union select table_schema from information_schema.schema_privileges where ${isTriggerGrant}`,
 }
@@ -96,11 +91,12 @@ export class MysqlMonitor implements SqlMonitor {
     })
     return new SqlCatalog(
       relations,
-      functions.map(({ s, t, source, isReadOnly }) => ({
+      functions.map(({ s, t, source }) => ({
         schema: String(s),
         name: String(t),
         source: source ? String(source) : null,
-        hasUnreadableCode: !source && !Number(isReadOnly),
+        // The server does not enforce a declaration such as READS SQL DATA.
+        hasUnreadableCode: !source,
       })),
       { dialect: 'mysql', ignoresCase: Number(settings[0]?.folds) > 0 },
     )
