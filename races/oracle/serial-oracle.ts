@@ -99,7 +99,7 @@ export class SerialOracle {
     )
   }
 
-  /** What the comparison leaves out, as noun phrases. */
+  /** The effects and files whose contents are not compared, as noun phrases. */
   get unseen(): string[] {
     return [...this.#counted].map((name) => `the content of ${name}, which varies between serial runs`)
   }

@@ -76,7 +76,7 @@ export interface OutgoingEffect {
     readonly payload: unknown
     /** Effects with the same name and key count once. */
     readonly idempotencyKey?: string | undefined
-    /** What the effect overwrites, as a `PUT` does. Only the last effect on it counts. */
+    /** The target resource of a `PUT` or `DELETE`. The last write to it wins. */
     readonly resource?: string | undefined
   }>
 }

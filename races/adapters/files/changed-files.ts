@@ -72,7 +72,7 @@ export class ChangedFiles {
   }
 
   /**
-   * Call it after each run. Labels keep the names of directories that the first run used, so they omit those that `setup` generates anew.
+   * Call it after each run. Labels include only the path segments that the first run used, which excludes random temporary directories.
    * They also omit numbers, which may be IDs, and the ancestors that all directories share.
    */
   endRun(): void {

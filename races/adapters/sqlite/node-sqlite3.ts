@@ -32,7 +32,7 @@ interface Sqlite3Module {
   readonly OPEN_READONLY: number
 }
 
-/** What a callback receives. A statement keeps the counts of its latest run, so a late reply needs a copy. */
+/** The `this` and arguments of a callback. Each run of a statement overwrites `lastID` and `changes`, so a late reply has a copy. */
 interface Sqlite3Reply {
   readonly receiver: object | undefined
   readonly results: unknown[]
