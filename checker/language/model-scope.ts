@@ -7,7 +7,7 @@ import timers, { setTimeout } from 'node:timers'
 import { DiagnosticLog, logMistakes, mistakeWrappers } from './mistakes.ts'
 import { isModel, type Model } from './model.ts'
 import { proxyWrappers } from './native-functions.ts'
-import { assumeNoSavedBuiltIns, forgetSavedBuiltIns } from './saved-built-ins.ts'
+import { forgetSavedBuiltIns } from './saved-built-ins.ts'
 import type { Wrappers } from './wrappers.ts'
 
 /** Runs a check of a model with all wrappers, and records its mistakes for `Program.warnings`. */
@@ -40,10 +40,7 @@ export function* iterateWithWrappers<Y, R>(run: Generator<Y, R, void>, log: Diag
 export async function loadWithWrappers<T>(load: () => Promise<T>): Promise<T> {
   const restore = install([proxyWrappers, mistakeWrappers])
   try {
-    const loaded = await load()
-    const hasPreloads = /(^|\s)(-r|--require|--import)\b/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))
-    if (isModel(loaded) && !hasPreloads) assumeNoSavedBuiltIns(loaded)
-    return loaded
+    return await load()
   } finally {
     restore()
   }

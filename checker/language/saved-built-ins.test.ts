@@ -5,6 +5,7 @@ import lodash from 'lodash'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { bag, cell, cells, check, defineModel, fifo, monitor, network, program, refinement, set, simulation } from '../index.ts'
 import { compileModel } from '../testing/text-model.ts'
+import { loadWithWrappers } from './model-scope.ts'
 import { findSavedBuiltIns } from './saved-built-ins.ts'
 
 describe('a built-in function that was saved before the check', () => {
@@ -141,6 +142,10 @@ describe('a built-in function that was saved before the check', () => {
     it('is found without the purity check, and with value semantics', () => {
       expect(check(defineSet(saved), { checkPurity: false }).verdict).toBe('violated')
       expect(check(defineSet(saved, true)).verdict).toBe('violated')
+    })
+
+    it('is found in a model that the command line has loaded', async () => {
+      expect(check(await loadWithWrappers(async () => defineSet(saved))).verdict).toBe('violated')
     })
 
     it('is found by a simulation without a check', () => {

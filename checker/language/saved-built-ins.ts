@@ -32,7 +32,7 @@ export function findSavedBuiltIns({ model: { spec }, tlc }: Program): SavedBuilt
   return getOrMake(savedBySpec, spec, () => proxyWrappers.run(() => withHiddenReferences((read) => searchFrom(spec, read))) ?? all)
 }
 
-/** Skips the search, which can take most of a second, for a model that is our own or that was loaded with the wrappers installed. */
+/** Skips the search, which can take most of a second, for a model that is our own. */
 export function assumeNoSavedBuiltIns(model: Model): Model {
   trustedSpecs.add(model.spec)
   return model
