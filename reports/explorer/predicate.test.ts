@@ -6,11 +6,11 @@ import { compilePredicate, examplePredicate } from './predicate.ts'
 
 const sim = simulation(program(raft))
 const [initial = []] = sim.initialStates()
-const test = (text: string, limitMs = 1000): number => compilePredicate(text, sim, limitMs)([initial])
+const test = (text: string, limitMs = 30_000): number => compilePredicate(text, sim, limitMs)([initial])
 
 function refused(text: string): string {
   try {
-    test(text, 100)
+    test(text, text.includes('while (true)') ? 100 : undefined)
   } catch (error) {
     if (isUserError(error)) return error.message
     throw error

@@ -36,6 +36,8 @@ export function compilePredicate(text: string, sim: Simulation, limitMs: number 
   const run = new Script('run()')
   return (states) => {
     context['run'] = () => states.findIndex((state) => satisfies(state))
+    // The first call of a simulation searches the model's closures, which must not count against the predicate.
+    for (const state of states.slice(0, 1)) sim.observe(state, `the predicate ${label}`, () => true)
     const before = cpuUsage()
     for (;;) {
       try {
