@@ -15,7 +15,8 @@ export interface WriteSteps {
   perform(message: Buffer): Promise<Buffer>
   /** Ends the current step with a result for the report, and resolves in the next step. */
   pause(result: string, nextText: string): Promise<void>
-  readonly notes: Set<string>
+  /** Records that other commands could get between parts of the write that ran as one step. `what` is a noun phrase. */
+  reportUndivided(what: string): void
 }
 
 /** Every step multiplies the schedules, so the last part of a bulk write has all remaining statements. */
@@ -26,7 +27,7 @@ const maxOutputDocuments = 1000
 const namespaceNotFoundCode = 26
 
 /** Performs a command in one or more steps, and resolves to its reply. */
-export function performInSteps(request: MongoRequest, steps: WriteSteps): Promise<Buffer> {
+export async function performInSteps(request: MongoRequest, steps: WriteSteps): Promise<Buffer> {
   const { bytes, command } = request
   const { name, body, kind, writes } = command
   const statements = [body, ...['updates', 'deletes', 'ops'].flatMap((field) => pickAll(body, field))]
@@ -34,13 +35,13 @@ export function performInSteps(request: MongoRequest, steps: WriteSteps): Promis
   const isAtomic = name !== 'aggregate' && writes.length === 1 && !selectsMany && !statements.some(({ upsert }) => upsert)
   if (kind !== 'write' || body['autocommit'] === false) return steps.perform(bytes)
   const write = new DividedWrite(request, steps)
-  if (pickAll(body, 'documents').length > 1) write.noteUndividedPart()
-  if (isAtomic) return steps.perform(bytes)
   const isDivisible = name !== 'bulkWrite' && expectsReply(bytes) && bytes.length <= maxMessageLength
-  if (selectsMany || !isDivisible) write.noteUndividedPart()
-  if (!isDivisible) return steps.perform(bytes)
+  if (pickAll(body, 'documents').length > 1 || !(isAtomic || isDivisible)) write.reportUndivided()
+  if (isAtomic || !isDivisible) return steps.perform(bytes)
   if (name === 'aggregate') return write.performAggregation()
-  return writes.length > 1 ? write.performStatements() : write.performStatement(bytes)
+  const reply = await (writes.length > 1 ? write.performStatements() : write.performStatement(bytes))
+  if (selectsMany && Number(decodeMessage(reply)['n']) > 1) write.reportUndivided()
+  return reply
 }
 
 class DividedWrite {
@@ -52,8 +53,8 @@ class DividedWrite {
     this.#steps = steps
   }
 
-  noteUndividedPart(): void {
-    this.#steps.notes.add(`Parts of a MongoDB ${this.#request.command.name} ran as one step, though other commands can get between them.`)
+  reportUndivided(): void {
+    this.#steps.reportUndivided(`the parts of a MongoDB ${this.#request.command.name} of several documents`)
   }
 
   /** Performs an `update` or a `delete` with several statements. */
@@ -63,7 +64,7 @@ class DividedWrite {
     const field = `${command.name}s`
     const statements = pickAll(body, field)
     const replies: MongoDocument[] = []
-    if (statements.length > maxParts) this.noteUndividedPart()
+    if (statements.length > maxParts) this.reportUndivided()
     for (let first = 0; first < Math.min(statements.length, maxParts); first++) {
       const part = statements.slice(first, first === maxParts - 1 ? undefined : first + 1)
       // The server recognizes the retry of a statement by its number within the command.
@@ -105,7 +106,7 @@ class DividedWrite {
     const query = { ...omitDriverFields(body), pipeline: pipeline.slice(0, -1), cursor: { batchSize: maxOutputDocuments + 1 } }
     const output = await this.#read(query)
     if (output === undefined) {
-      this.noteUndividedPart()
+      this.reportUndivided()
       return this.#steps.perform(bytes)
     }
     await this.#steps.pause('', `writes the output of its aggregation to ${command.writes[0]?.collection}`)
@@ -133,14 +134,14 @@ class DividedWrite {
     const fields = listEqualities(filter).sort()
     const reply = await runCommand(wire, { listIndexes: command.collection, ...copyEnvelope(command) })
     if (reply['ok'] === 0 && reply['code'] !== namespaceNotFoundCode) {
-      this.#steps.notes.add(`The indexes of ${command.collection} cannot be listed, so its upserts were assumed to be atomic.`)
+      this.#steps.reportUndivided(`upserts into ${command.collection}, whose indexes cannot be listed`)
       return true
     }
     const indexes = [{ unique: true, key: { _id: 1 } }, ...pickAll(reply, 'cursor', 'firstBatch')].filter(
       ({ unique, key }) => unique && isDeepStrictEqual(Object.keys(key as MongoDocument).sort(), fields),
     )
     if (indexes.length > 0 && indexes.every((index) => 'partialFilterExpression' in index))
-      this.#steps.notes.add(`A partial index of ${command.collection} was assumed to cover its upserts, and so to make them atomic.`)
+      this.#steps.reportUndivided(`upserts into ${command.collection}, which its partial index may not cover`)
     return indexes.length > 0
   }
 }

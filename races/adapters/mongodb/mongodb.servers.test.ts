@@ -75,6 +75,17 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
     await checkRaces({ setup, calls: { write }, check: (_, results) => expect(results.write).toBe(expected) })
   })
 
+  it('names a write of several documents as uncontrolled if another call could get between them', async () => {
+    const insert = (owners: string[]) => async () => void (await wallets.insertMany(owners.map((owner) => ({ owner }))))
+    const updateAll = async () => void (await wallets.updateMany({}, { $inc: { credits: 1 } }))
+    const searchWith = (a: () => Promise<unknown>, b: () => Promise<unknown>) => checkRaces({ setup, calls: { a, b }, separate: true })
+    const undivided = (name: string) => ({ exhausted: false, uncontrolled: [`the parts of a MongoDB ${name} of several documents`] })
+    expect(await searchWith(insert(['bob', 'eve']), () => wallets.countDocuments())).toMatchObject(undivided('insert'))
+    expect(await searchWith(insert(['bob']), updateAll)).toMatchObject(undivided('update'))
+    expect(await search(insert(['bob', 'eve']))).toMatchObject(passed)
+    expect(await search(updateAll)).toMatchObject(passed)
+  })
+
   it.each([{ $merge: 'totals' }, { $out: 'totals' }])('finds a stale total that %j writes', async (stage) => {
     async function add(): Promise<void> {
       await increment()

@@ -4,7 +4,7 @@ import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { countRefusal, createEndedError } from '../../scheduler/fence.ts'
-import type { Footprint } from '../../scheduler/footprint.ts'
+import { conflicts, type Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, IdTracking } from '../adapter.ts'
@@ -35,6 +35,14 @@ export function adaptMongodb({ cancellation }: AdapterEnvironment): WireProtocol
   return new MongoProtocol(cancellation)
 }
 
+interface ScheduledCommand {
+  readonly call: RunCall
+  readonly isInsert: boolean
+  readonly footprint: Footprint
+  /** See `WriteSteps.reportUndivided`. */
+  undivided?: string
+}
+
 class MongoProtocol implements WireProtocol {
   readonly recognize: (bytes: Buffer) => boolean = isRequest
   readonly #cancellation: SearchCancellation
@@ -44,6 +52,7 @@ class MongoProtocol implements WireProtocol {
   readonly #cursors: Set<unknown> = new Set()
   /** The commands that the run is performing. */
   readonly #running: Set<Promise<unknown>> = new Set()
+  #scheduled: ScheduledCommand[] = []
   #transactions: MongoTransactions = new MongoTransactions()
   /** The number of unanswered requests that may be waiting for a write. */
   #tailingCount = 0
@@ -62,6 +71,7 @@ class MongoProtocol implements WireProtocol {
     this.#changes = ids && new ChangedDocuments()
     this.#transactions = new MongoTransactions()
     this.#cursors.clear()
+    this.#scheduled = []
     run.on('end', () => this.#tailingCount > 0 && run.uncontrolled.add(tailingIo))
   }
 
@@ -74,6 +84,12 @@ class MongoProtocol implements WireProtocol {
       run.notes.add('A call left a transaction open, which was rolled back.')
     await Promise.allSettled(this.#running)
     await this.#transactions.abort(() => true)
+    for (const { call, isInsert, footprint, undivided } of this.#scheduled) {
+      // Insertions commute unless they violate a unique index.
+      const isAffectedBy = (other: ScheduledCommand): boolean =>
+        other.call !== call && conflicts(footprint, other.footprint) && !(isInsert && other.isInsert && run.serverErrors.length === 0)
+      if (undivided !== undefined && this.#scheduled.some(isAffectedBy)) run.uncontrolled.add(undivided)
+    }
   }
 
   async snapshot(run: Run): Promise<Record<string, unknown>> {
@@ -109,11 +125,19 @@ class MongoProtocol implements WireProtocol {
   }
 
   #schedule(call: RunCall, { forward }: WireRequest, request: MongoRequest): Promise<Buffer> {
-    const { bytes, command } = request
+    const { bytes, command, access } = request
+    const scheduled: ScheduledCommand = {
+      call,
+      isInsert: command.name === 'insert',
+      footprint: { reads: access.used, writes: access.written },
+    }
+    this.#scheduled.push(scheduled)
     const footprint = (): Footprint => this.#computeFootprint(request)
     const send = ({ operation, pause }: OperationControl): Promise<Buffer> =>
       performInSteps(request, {
-        notes: call.run.notes,
+        reportUndivided: (what) => {
+          scheduled.undivided = what
+        },
         perform: (message) => {
           const part = message === bytes ? request : { ...request, bytes: message, command: parseCommand(decodeMessage(message)) }
           return this.#transactions.sendWhenFree(operation, part, () => this.#track(this.#perform(call, forward, part)))

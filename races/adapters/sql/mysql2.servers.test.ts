@@ -58,6 +58,17 @@ describe.skipIf(mariadbSkipNote !== '')(`the mysql2 adapter${mariadbSkipNote}`, 
   })
   afterAll(() => server?.stop())
 
+  it('names the writes of a routine that it cannot read, whatever the routine declares', async () => {
+    await pool.query('create function bump() returns int reads sql data begin update counters set n = 1 where id = 1; return 1; end')
+    await pool.query("create user caller@127.0.0.1 identified by 'secret'")
+    const admin = await mysql.createConnection(server.url)
+    await admin.query(`grant select, execute on ${admin.config.database}.* to caller@127.0.0.1`)
+    await admin.query('grant process on *.* to caller@127.0.0.1').finally(() => admin.end())
+    const caller = mysql.createPool(server.url.replace('root@', 'caller:secret@'))
+    const result = await checkRaces({ ...twice(() => rows('select bump()', caller)), schedules: 2 }).finally(() => caller.end())
+    expect(result.notes.join()).toContain('whatever function bump writes')
+  })
+
   it.each<[string, () => Promise<unknown>]>([
     ['a pool', () => increment(pool)],
     ['a transaction', () => transact((connection) => increment(connection))],

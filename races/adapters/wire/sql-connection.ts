@@ -171,10 +171,12 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
       // A pool that pipelines sends the statements of waiting calls in the context of the first, which may also have sent them itself.
       const isPipelined = (this.#contested.get(request) ?? this.#endedCount) < this.#endedCount
       this.#shared.hasAmbiguousStatement ||= mayBeHandedOver && isPipelined && this.#owner === call
-      if (isPipelined) call.run.notes.add('Late replies were not tried between the pipelined statements of a SQL connection.')
       this.#owner = owner
       claim(owner)
-      return scheduler.submit(owner, this, { ...statement, send }).finally(() => this.#endedCount++)
+      return scheduler.submit(owner, this, { ...statement, send }).finally(() => {
+        this.#endedCount++
+        if (this.#waitingCount > 0) call.run.notes.add('Late replies were not tried between the pipelined statements of a SQL connection.')
+      })
     }
     scheduler.observe(this, sql)
     return send().finally(scheduler.trackDirect(sql ?? statement.text()))
