@@ -38,6 +38,16 @@ describe('checkRaces', () => {
     expect(fixed).toMatchObject({ schedules: 1, exhausted: false, notes: [expect.stringContaining('does not fit')] })
   })
 
+  it('reports a lost update across hundreds of sleeps', async () => {
+    const increment = async ({ store, get }: Counter) => {
+      const next = (await get()) + 1
+      for (let i = 0; i < 600; i++) await sleep(10)
+      store.count = next
+      return next
+    }
+    expect((await raceOf(checkRaces(twice(increment)))).message).toContain('first, then second: first = 1, second = 2')
+  })
+
   it('exhausts a correct program', async () => {
     expect(await checkRaces(twice((counter) => counter.atomic()))).toMatchObject({ exhausted: true, uncontrolled: [] })
   })
@@ -208,6 +218,31 @@ describe('a pass that shows little', () => {
     const blind = twice(async ({ racy }) => (await racy()) && 'done')
     expect(await listWarnings(blind)).toEqual([expect.stringContaining('No call changed data that the search can see')])
     await raceOf(checkRaces({ ...blind, observe: ({ store }) => store }))
+  })
+
+  it('warns if the calls leave the observed value unchanged, unless they change other data', async () => {
+    const forgetful = twice(async ({ get }) => `saved ${(await get()) + 1}`)
+    expect(await listWarnings({ ...forgetful, observe: ({ store }) => store })).toEqual([expect.stringContaining('what observe returns')])
+    const increment = twice(async ({ atomic }) => void (await atomic()))
+    expect(await listWarnings({ ...increment, observe: ({ store }) => store.count >= 0 })).toEqual([])
+  })
+
+  it('does not warn if only the observed value shows a change', async () => {
+    const mark = twice(async ({ get, store }) => void Object.assign(store, { marks: [await get()] }))
+    const failUnlessMarked = ({ store }: Counter) => Reflect.get(store, 'marks').length
+    const waitUnlessMarked = ({ store }: Counter) => 'marks' in store || new Promise(() => {})
+    for (const observe of [({ store }: Counter) => store, failUnlessMarked, waitUnlessMarked])
+      expect(await listWarnings({ ...mark, observe })).toEqual([])
+  })
+
+  it('warns if a call waits for another, unless check decides', async () => {
+    const poll = async ({ get }: Counter) => {
+      while ((await get()) === 0) await sleep(10)
+    }
+    const options = { setup: createCounter, calls: { poll, add: ({ atomic }: Counter) => atomic() }, schedules: 3 }
+    const observed = { ...options, observe: ({ store }: Counter) => store }
+    expect(await listWarnings(observed)).toEqual([expect.stringContaining('poll seems to wait for another call')])
+    expect(await listWarnings({ ...options, check: ({ store }) => store.count === 1 })).toEqual([])
   })
 })
 

@@ -2,7 +2,7 @@
 import { clip } from '../core/text/text.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isRejection } from './oracle/refusal.ts'
-import type { SerialOracle, SerialOutcome } from './oracle/serial-oracle.ts'
+import type { SerialOracle } from './oracle/serial-oracle.ts'
 import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
 import type { Run } from './scheduler/run.ts'
 
@@ -45,10 +45,7 @@ export class SearchCoverage {
    * @param searched how far the search got, as if it had no blind spots
    * @throws Error if nothing was explored, or `requireExhaustive` is not met
    */
-  conclude(
-    searched: Omit<RaceSearchResult, 'uncontrolled' | 'notes'>,
-    oracle: Pick<SerialOracle, 'notes' | 'unseen' | 'serialOutcomes'>,
-  ): RaceSearchResult {
+  async conclude(searched: Omit<RaceSearchResult, 'uncontrolled' | 'notes'>, oracle: SerialOracle): Promise<RaceSearchResult> {
     const { faults = {}, replay, check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.#uncontrolled]
     const unseen = [...this.#unseen, ...oracle.unseen]
@@ -73,9 +70,10 @@ export class SearchCoverage {
       ...gaps,
       ...(isShallow
         ? ['No HTTP handler reached a scheduling point, so only the order of whole requests was varied.']
-        : this.#inspectSerialOrders(oracle.serialOutcomes)),
+        : await this.#inspectSerialOrders(oracle)),
+      ...oracle.warnings,
     ]
-    const notes = [...this.notes, ...warnings, ...oracle.notes]
+    const notes = [...new Set([...this.notes, ...warnings, ...oracle.notes])]
     const isComplete = gaps.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)
@@ -86,16 +84,16 @@ export class SearchCoverage {
   }
 
   /** Returns a warning if the serial orders suggest that the calls never reach the code under test, or that its work is invisible. */
-  #inspectSerialOrders(serial: readonly SerialOutcome[]): string[] {
-    const { calls, check } = this.#options
-    const [names, outcomes] = [Object.keys(calls), serial.map(({ pattern }) => pattern.outcome)]
+  async #inspectSerialOrders(oracle: SerialOracle): Promise<string[]> {
+    const { calls, check, observe } = this.#options
+    const [names, outcomes] = [Object.keys(calls), oracle.serialOutcomes.map(({ pattern }) => pattern.outcome)]
     const [name = ''] = names
     if (outcomes.every(({ results }) => names.every((one) => isRejection(results[one])))) {
       const example = clip(JSON.stringify(outcomes[0]?.results[name]), 120)
       return [`Every call is refused even without concurrency, such as ${name} with ${example}; make setup allow one to succeed.`]
     }
-    if (check !== undefined || outcomes.some((outcome) => Object.keys(outcome.state).length > 0 || !serial[0]?.pattern.matches(outcome)))
-      return []
-    return ['No call changed data that the search can see, and no result depends on the order of the calls; give check or observe.']
+    if (check !== undefined || (await oracle.findsChange())) return []
+    const [data, remedy] = observe === undefined ? ['data that the search can see', 'check or observe'] : ['what observe returns', 'check']
+    return [`No call changed ${data}, and no result depends on the order of the calls; give ${remedy}.`]
   }
 }

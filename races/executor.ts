@@ -21,8 +21,10 @@ export interface ExecutionSettings {
   readonly startsTogether?: boolean
   /** See `RunSettings`. */
   readonly isSerial?: boolean
-  /** The name of a call that does nothing in this run. */
-  readonly omitted?: string | undefined
+  /** The names of the calls that do nothing in this run. */
+  readonly omitted?: readonly string[]
+  /** Whether to throw if `observe` does not return soon, because it may wait for an omitted call. */
+  readonly limitsObserve?: boolean
   /** See `IdTracking`. */
   readonly avoidedIds?: readonly number[] | undefined
   /** Whether to record source locations, which is slow. */
@@ -181,8 +183,9 @@ export class RaceExecutor {
         }
         signal.throwIfAborted()
         if (this.#restartErrors.length > 0) throw this.#restartErrors[0]
-        const evaluation = await runInContext({ call: epilogue.background }, () => this.#evaluate(run, app, firstMs))
-        return { run, replay: tokens.join('') + (run.hasLowLevelSteps ? '~' : ''), ...evaluation }
+        const evaluation = runInContext({ call: epilogue.background }, () => this.#evaluate(run, app, firstMs))
+        if (settings.limitsObserve && !(await settlesWithin(evaluation, idleTimeoutMs))) throw new Error('observe waits for the calls')
+        return { run, replay: tokens.join('') + (run.hasLowLevelSteps ? '~' : ''), ...(await evaluation) }
       } finally {
         await runInContext({ call: epilogue.background }, async () => teardown?.(app))
       }
@@ -193,7 +196,7 @@ export class RaceExecutor {
   }
 
   /** Returns the bodies of the calls, and gives the run `recover` as its final call. */
-  #prepareCalls(run: Run, initialApp: unknown, omitted: string | undefined): (readonly [string, () => unknown])[] {
+  #prepareCalls(run: Run, initialApp: unknown, omitted: readonly string[] = []): (readonly [string, () => unknown])[] {
     const { calls, restart, recover, retry: retries = true, maxPause } = this.#options
     let app = initialApp
     if (recover !== undefined)
@@ -207,7 +210,7 @@ export class RaceExecutor {
       },
     }
     return Object.entries(calls).map(([name, call]) => {
-      const body = (): unknown => (name === omitted ? undefined : this.#watch(call(app)))
+      const body = (): unknown => (omitted.includes(name) ? undefined : this.#watch(call(app)))
       return [name, run.settings.faults === undefined ? body : () => runAttempts({ ...plan, body })]
     })
   }

@@ -4,6 +4,7 @@
  * A key that can expire may do so between two calls without any race, so those serial runs count for a schedule in which a key
  * expires. If `check` rejects one of them, the test evidently assumes that the key lives on, and the search does not let it expire.
  */
+import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import type { RaceExecution, RaceExecutor } from '../executor.ts'
@@ -85,6 +86,11 @@ export class SerialOracle {
   #deferredBudget: number = maxDeferredVariants
   /** Remarks on the serial runs, as sentences. */
   readonly #caveats: Set<string> = new Set()
+  /** Where the serial runs were not serial, as sentences. */
+  readonly #overlaps: Set<string> = new Set()
+  /** For each order without variants, the operations of its calls and their results. */
+  readonly #operations: Map<string, string> = new Map()
+  #hasWrittenAtServer = false
   #hasWaitedForSecond = false
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor) {
@@ -115,7 +121,28 @@ export class SerialOracle {
         ? [`Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because ${this.#expiryLimitReason}.`]
         : []),
       ...this.#caveats,
+      ...this.#overlaps,
     ]
+  }
+
+  /** The notes which mean that a race may have passed for a serial outcome. */
+  get warnings(): string[] {
+    return this.#options.check === undefined ? [...this.#overlaps] : []
+  }
+
+  /** Returns whether the calls change anything: stored data, effects, or what an operation or a call returns in another order. */
+  async findsChange(): Promise<boolean> {
+    const patterns = this.serialOutcomes.map(({ pattern }) => pattern)
+    const [first] = patterns
+    if (first === undefined || patterns.some(({ outcome }) => !first.matches(outcome))) return true
+    if (Object.keys(first.outcome.state).some((name) => name !== 'observed')) return true
+    if (this.#options.observe === undefined) return false
+    // The calls may preserve the observed value, as they do a total.
+    if (this.#hasWrittenAtServer || new Set(this.#operations.values()).size > 1) return true
+    const settings = { isSerial: true, omitted: Object.keys(this.#options.calls), limitsObserve: true }
+    // `observe` may fail without the data that the calls create.
+    const idle = await this.#executor.execute({ choose: () => 0 }, settings).catch(() => this.#options.signal?.throwIfAborted())
+    return idle === undefined || !first.matches(idle.outcome, () => true)
   }
 
   /**
@@ -139,6 +166,8 @@ export class SerialOracle {
           cause: checkFailure?.cause,
         })
       haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
+      this.#hasWrittenAtServer ||= run.log.some(({ footprint }) => footprint?.writes.length)
+      this.#operations.set(String(order), JSON.stringify(sortBy(run.log, ({ call }) => call).map(({ text, result }) => [text, result])))
       await this.#learn(order, [], plain.execution.outcome)
       await this.#runVariants(order, plain.ttls)
     }
@@ -351,11 +380,14 @@ export class SerialOracle {
       },
       decide: (question) => question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
     }
-    const execution = await this.#executor.execute(strategy, { avoidedIds, isSerial: true, omitted: this.#findOmitted(order) })
-    const { trace, calls } = execution.run
+    const omitted = Object.keys(this.#options.calls).filter((name) => !order.includes(name))
+    const execution = await this.#executor.execute(strategy, { avoidedIds, isSerial: true, omitted })
+    const { trace, calls, overlappedCalls } = execution.run
     if (sleeps.endRun(trace)) return this.#runInOrder(order, answers, avoidedIds)
-    for (const call of sleeps.waitingCalls)
-      this.#caveats.add(`${calls[call]?.name} seems to wait for a job, so the two overlap even in the serial orders.`)
+    const noteOverlap = (name: string | undefined, awaited: string): unknown =>
+      this.#overlaps.add(`${name} seems to wait for ${awaited}, so the two overlap even in the serial orders; give check.`)
+    for (const call of sleeps.waitingCalls) noteOverlap(calls[call]?.name, 'a job')
+    for (const name of overlappedCalls) noteOverlap(name, 'another call')
     return { execution: { ...execution, outcome: this.restrict(execution.outcome) }, ttls }
   }
 

@@ -101,8 +101,6 @@ type RunEvent = 'start' | 'fault' | 'end'
 
 /** The real time for which the run waits for a server, a connection or other real I/O. */
 const ioTimeoutMs = 30_000
-/** The number of timers after which a serial run assumes that a call polls for a call or a job that has not started. */
-const maxSerialTimers = 500
 /** The delays between lock queries. They affect only speed: an operation counts as blocked only if its server says so. */
 const pollMs = { first: 1, max: 50 }
 
@@ -129,6 +127,8 @@ export class Run {
   readonly reached: Set<'server' | 'handler' | 'other'> = new Set()
   /** The errors with which servers have answered operations. */
   readonly serverErrors: string[] = []
+  /** The names of the calls that were still under way when another started. */
+  readonly overlappedCalls: Set<string> = new Set()
   /** The kinds of fault that the run could have injected. */
   readonly offeredFaults: Set<RaceFaultKind> = new Set()
   /** The fault that the run has injected. */
@@ -339,6 +339,7 @@ export class Run {
   }
 
   #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
+    for (const other of this.#listCallsUnderWay()) if (other !== call) this.overlappedCalls.add(other.name)
     this.runningCall = call
     this.record(call, 'starts')
     const finish = (isError: boolean) => (value: unknown) => {
@@ -454,9 +455,10 @@ export class Run {
     const timers = timer === undefined ? [] : [timer]
     const work = ready.filter(({ kind, startsJob }) => kind !== 'start' && !startsJob)
     if (this.#isJobUnderWay(this.settings.latencyMs)) return work.length > 0 ? work : timers
-    const isCallUnderWay = this.#isCallUnderWay()
-    const sinceStart = this.trace.slice(this.trace.findLastIndex(({ kind }) => kind === 'start'))
-    const maySleep = isCallUnderWay && sinceStart.filter(({ kind }) => kind === 'timer').length < maxSerialTimers
+    const isCallUnderWay = this.#listCallsUnderWay().length > 0
+    // A call that has used up its share of the steps probably polls for a call or a job that has not started.
+    const sinceStart = this.trace.length - this.trace.findLastIndex(({ kind }) => kind === 'start')
+    const maySleep = isCallUnderWay && sinceStart < this.settings.maxSteps / (this.calls.length + 1)
     const jobs = ready.filter(({ startsJob }) => startsJob)
     if (work.length === 0 && jobs.length > 0 && isCallUnderWay) {
       const hasOwnTimer = this.#pending.some(({ kind, call }) => kind === 'timer' && call.index >= 0 && call.outcome === undefined)
@@ -478,10 +480,10 @@ export class Run {
     return (isUnfinished && this.mayAwaitUnknownIo) || this.#pending.some(isWork)
   }
 
-  /** Whether a call has started and not finished. */
-  #isCallUnderWay(): boolean {
-    const starts = this.#pending.filter(({ kind }) => kind === 'start').length
-    return this.calls.filter(({ outcome }) => outcome === undefined).length > starts
+  /** Lists the calls that have started and not finished. */
+  #listCallsUnderWay(): RunCall[] {
+    const hasStarted = (call: RunCall): boolean => !this.#pending.some((step) => step.kind === 'start' && step.call === call)
+    return this.calls.filter((call) => call.outcome === undefined && hasStarted(call))
   }
 
   #shareQueue(a: PendingStep, b: PendingStep): boolean {
