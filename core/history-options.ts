@@ -19,6 +19,8 @@ export interface Reading {
   readonly neverWritten?: 'violation' | 'ignored'
   /** Overrides the specification's initial state. */
   readonly initial?: Value
+  /** What a deleted key of `key-value` reads as: null (the default), or the initial value. */
+  readonly deleted?: 'null' | 'initial'
 }
 
 export type FailReading = 'did-not-happen' | 'observed'
@@ -40,6 +42,7 @@ export const readingNames: OptionNames<Reading> = {
   nil: ['value', 'unknown'],
   neverWritten: ['violation', 'ignored'],
   initial: true,
+  deleted: ['null', 'initial'],
 }
 
 const badOption = (message: string): HistoryError => new HistoryError('option', message)

@@ -2,11 +2,14 @@
  * Collects, in one pass over a history, the facts that decide how it is interpreted and that its warnings report. It works on events and
  * uses bounded memory, so it serves both in-memory and streamed histories.
  */
+import type { Reading } from '../core/history-options.ts'
 import { plural } from '../core/text/quantities.ts'
-import { isList, type Value } from '../core/value.ts'
+import { equal, isList, type Value } from '../core/value.ts'
+import { withDeletedAsInitial } from './deleted-as-initial.ts'
 import { keyValueWithEmptyAsMissing } from './empty-as-missing.ts'
 import type { HistoryEvent } from './history.ts'
 import { returnsValue } from './operation.ts'
+import { describeMissingPartition } from './partition.ts'
 import { classifyResult } from './result-convention.ts'
 import type { Spec } from './spec.ts'
 import { keyValue } from './specs/key-value.ts'
@@ -32,6 +35,9 @@ export class HistorySurvey {
   #hasRealResults = false
   #readsNull = false
   #storesEmptyText = false
+  /** The key of the first invocation, or null if it has none. */
+  #firstKey: Value | undefined
+  #hasSeveralKeys = false
 
   constructor(spec: Spec) {
     this.#spec = spec
@@ -42,6 +48,9 @@ export class HistorySurvey {
     const { process, type, f, value = null } = event
     if (type === 'invoke') {
       this.#open.set(process, event)
+      const { key = null } = event
+      if (this.#firstKey === undefined) this.#firstKey = key
+      else this.#hasSeveralKeys ||= !equal(key, this.#firstKey)
       const count = this.#calls.get(f)
       if (count === undefined) this.#calls.set(f, { invoked: 1, succeeded: 0 })
       else count.invoked++
@@ -69,8 +78,9 @@ export class HistorySurvey {
    * history both stores `""` and reads null, it distinguishes the two, and a missing key is null.
    * @param isExplicit whether the user gave the initial value, rather than the format
    */
-  resolveMissingKey(initial: Value | undefined, isExplicit: boolean): StartingPoint {
+  resolveMissingKey(initial: Value | undefined, isExplicit: boolean, deleted: Reading['deleted'] = 'null'): StartingPoint {
     const spec = this.#spec
+    if (deleted === 'initial') return { spec: withDeletedAsInitial(spec, initial === undefined ? spec.initial : initial), initial }
     if (spec !== keyValue || initial !== '') return { spec, initial }
     if (this.#storesEmptyText && this.#readsNull) return { spec, initial: isExplicit ? initial : null }
     return { spec: keyValueWithEmptyAsMissing, initial }
@@ -103,6 +113,7 @@ export class HistorySurvey {
     const echoes = this.#echoing.size > 0 && !this.#hasRealResults
     return [
       ...(failedReads === null ? [] : [`The verdict is weak evidence, because ${failedReads}.`]),
+      ...(this.#hasSeveralKeys ? describeMissingPartition(this.#spec) : []),
       ...(echoes ? [describeEchoes([...this.#echoing])] : []),
     ]
   }

@@ -11,10 +11,13 @@
  *
  * The cache stores only the words of `#bits` from the first remaining operation to the last linearized one, so the size of an entry depends
  * on the concurrency rather than on the length of the history. A legal observer is linearized without trying alternatives. Among the
- * candidates of one class, only the one that returns first is tried.
+ * candidates of one class, only the one that returns first is tried. Completed updates are tried in order of return, and then crashed ones.
+ *
+ * The frontier of a configuration is the earliest return among its remaining operations. After a refutation, the greatest frontier is the
+ * first return that cannot be linearized.
  */
 import { extended } from '../../core/growing-array.ts'
-import { illegal, type SpecMachine } from './machine.ts'
+import { illegal } from './machine.ts'
 
 /** An operation reduced to its `SpecMachine` class and the positions of its call and return. */
 export interface CallEntry {
@@ -24,11 +27,36 @@ export interface CallEntry {
   readonly return: number
 }
 
+/** A specification's transitions between states that are identified by numbers. See `SpecMachine` for the first three methods. */
+export interface StateSpace {
+  observes(classId: number): boolean
+  step(state: number, classId: number): number
+  /** Must be called before the next `step`. */
+  statesOf(step: number): readonly number[]
+  /** Equal states have equal hashes. */
+  hashOf(state: number): number
+  isSame(a: number, b: number): boolean
+  /** Called for a state that `step` produced if the search will not use it again. */
+  release?(state: number): void
+}
+
+export interface DepthFirstOptions {
+  /** Tries the most recently called crashed operations first. Most take effect soon after their call, or never. */
+  readonly prefersRecent?: boolean
+  /** Records what `statesAt` needs. */
+  readonly keepsStates?: boolean
+}
+
+/** The resulting state of a candidate that has not been applied yet. */
+const unapplied = -1
+/** The most states that are kept of those at the greatest frontier. They may include duplicates. */
+const maxLastStates = 64
+
 /** `paused` means that the step limit was reached, and `full` that the cache exceeded its memory limit. */
 export type SearchResult = 'holds' | 'violated' | 'paused' | 'full'
 
 export class DepthFirstLinearizer {
-  readonly #machine: SpecMachine
+  readonly #machine: StateSpace
   readonly #entries: readonly CallEntry[]
   readonly #initial: readonly number[]
   #initialNext = 0
@@ -50,20 +78,36 @@ export class DepthFirstLinearizer {
   readonly #used: Int32Array
 
   /**
-   * The candidates of all frames, as pairs of an operation (or `-1 - k` for crashed class k) and the resulting state. Between two frames
-   * lies an undo record: the operation taken and the state before it.
+   * A stack of the untried candidates of all frames, as pairs of an operation (or `-1 - k` for crashed class k) and the resulting state.
+   * Between two frames lies an undo record: the operation taken and the state before it.
    */
   readonly #candidates: number[] = []
+  /** For each frame, the offset of its candidates. */
   readonly #frames: number[] = []
+  readonly #frontiers: number[] = []
   readonly #path: number[] = []
   #state = -1
   readonly #cache: ConfigurationCache
   readonly #longest: number[] = []
   /** The length of the common prefix of `#path` and `#longest`. */
   #commonPrefix = 0
+  #greatestFrontier = Number.NEGATIVE_INFINITY
+  readonly #lastStates: number[] = []
+  /** Triples for the steps that advanced the frontier: the frontiers before and after, and the resulting state. */
+  readonly #advances: number[] | null
+  /** The direction in which crashed classes are tried: 1 or -1. */
+  readonly #crashedOrder: number
   steps = 0
 
-  constructor(machine: SpecMachine, entries: readonly CallEntry[], initial: readonly number[], maxBytes: number) {
+  constructor(
+    machine: StateSpace,
+    entries: readonly CallEntry[],
+    initial: readonly number[],
+    maxBytes: number,
+    { prefersRecent = false, keepsStates = false }: DepthFirstOptions = {},
+  ) {
+    this.#crashedOrder = prefersRecent ? -1 : 1
+    this.#advances = keepsStates ? [] : null
     this.#machine = machine
     this.#entries = entries
     this.#initial = initial
@@ -95,14 +139,28 @@ export class DepthFirstLinearizer {
     this.#bits = new Int32Array((n >> 5) + 1)
     this.#highest = new Int32Array(n + 1)
     this.#used = new Int32Array(this.#crashedClass.length)
-    this.#cache = new ConfigurationCache(this.#used.length, maxBytes)
+    this.#cache = new ConfigurationCache(machine, this.#used.length, maxBytes)
   }
 
   get bytes(): number {
-    return this.#cache.bytes
+    return this.#cache.bytes + 8 * (this.#advances?.length ?? 0)
   }
 
-  /** The longest partial linearization that was backtracked from, as entry indexes. */
+  /** After a refutation: some of the states in which the first return that cannot be linearized was due. */
+  get lastStates(): readonly number[] {
+    return this.#lastStates
+  }
+
+  /** After a refutation with `keepsStates`: the states in which all operations that return before `position` have just been linearized. */
+  statesAt(position: number): number[] {
+    const advances = this.#advances ?? []
+    const states: number[] = []
+    for (let at = 0; at < advances.length; at += 3)
+      if ((advances[at] as number) < position && position <= (advances[at + 1] as number)) states.push(advances[at + 2] as number)
+    return states
+  }
+
+  /** The first partial linearization that reached the greatest frontier, as entry indexes. */
   get longest(): readonly number[] {
     return this.#longest
   }
@@ -131,78 +189,103 @@ export class DepthFirstLinearizer {
 
   /** Takes the top frame's next candidate that leads to an unvisited configuration. Returns false if there is none. */
   #advance(): boolean {
-    const frames = this.#frames
     const candidates = this.#candidates
-    const top = frames.length - 2
-    while ((frames[top] as number) < candidates.length) {
-      const at = frames[top] as number
-      frames[top] = at + 2
-      const candidate = candidates[at] as number
-      const before = this.#state
-      this.#take(candidate)
-      this.#state = candidates[at + 1] as number
-      this.steps++
-      if (this.#cache.add(this.#state, this.#firstWord(), this.#lastWord(), this.#bits, this.#used)) {
-        this.#candidates.push(candidate, before)
-        this.#pushFrame()
-        return true
+    const start = this.#frames[this.#frames.length - 1] as number
+    const before = this.#state
+    while (candidates.length > start) {
+      const proposed = candidates.pop() as number
+      const candidate = candidates.pop() as number
+      const next = proposed === unapplied ? this.#apply(candidate) : proposed
+      if (next === illegal) continue
+      if (candidate >= 0 || !this.#machine.isSame(next, before)) {
+        this.#take(candidate)
+        this.steps++
+        if (this.#cache.add(next, this.#firstWord(), this.#lastWord(), this.#bits, this.#used)) {
+          this.#state = next
+          candidates.push(candidate, before)
+          this.#pushFrame()
+          return true
+        }
+        this.#undo(candidate)
       }
-      this.#undo(candidate)
-      this.#state = before
+      if (next !== before) this.#machine.release?.(next)
     }
     return false
   }
 
-  /** Pops the top frame and undoes the operation that led to it. */
-  #backtrack(): void {
-    const start = this.#frames[this.#frames.length - 1] as number
-    this.#frames.length -= 2
-    this.#candidates.length = start
-    if (this.#frames.length === 0) return
-    const before = this.#candidates.pop() as number
-    this.#undo(this.#candidates.pop() as number)
-    this.#state = before
+  /** Returns the first state that a candidate leads to, or `illegal`. Pushes its other states, and the next crashed class after its own. */
+  #apply(candidate: number): number {
+    if (candidate < 0) this.#proposeCrashed(-1 - candidate + this.#crashedOrder)
+    const classId = (candidate < 0 ? this.#crashedClass[-1 - candidate] : this.#class[candidate]) as number
+    const next = this.#machine.step(this.#state, classId)
+    if (next >= illegal) return next
+    const states = this.#machine.statesOf(next)
+    for (let i = states.length - 1; i > 0; i--) this.#candidates.push(candidate, states[i] as number)
+    return states[0] as number
   }
 
-  /** Pushes a frame with the legal minimal operations: those called before every remaining operation's return. */
+  /** Pushes the first crashed class, from `first` on, that has an unused operation called before the frontier. */
+  #proposeCrashed(first: number): void {
+    const frontier = this.#frontiers[this.#frontiers.length - 1] as number
+    for (let k = first; k >= 0 && k < this.#crashedClass.length; k += this.#crashedOrder) {
+      const entry = this.#crashedEntries[k]?.[this.#used[k] as number]
+      if (entry === undefined || (this.#entries[entry] as CallEntry).call > frontier) continue
+      this.#candidates.push(-1 - k, unapplied)
+      return
+    }
+  }
+
+  /** Pops the top frame, which has no candidates left, and undoes the operation that led to it. */
+  #backtrack(): void {
+    this.#frames.pop()
+    this.#frontiers.pop()
+    if (this.#frames.length === 0) return
+    this.#state = this.#candidates.pop() as number
+    this.#undo(this.#candidates.pop() as number)
+  }
+
+  /** Pushes a frame with the minimal operations: those called before every remaining operation's return. */
   #pushFrame(): void {
     const candidates = this.#candidates
-    const start = candidates.length
-    this.#frames.push(start, start)
     const n = this.#count
-    let bound = Number.POSITIVE_INFINITY
+    let frontier = Number.POSITIVE_INFINITY
     const minimal: number[] = []
-    for (let i = this.#nextOpen[n] as number; i !== n && (this.#call[i] as number) < bound; i = this.#nextOpen[i] as number) {
+    for (let i = this.#nextOpen[n] as number; i !== n && (this.#call[i] as number) < frontier; i = this.#nextOpen[i] as number) {
       minimal.push(i)
-      bound = Math.min(bound, this.#return[i] as number)
+      frontier = Math.min(frontier, this.#return[i] as number)
     }
+    this.#recordFrontier(frontier)
+    this.#frames.push(candidates.length)
     minimal.sort((a, b) => (this.#return[a] as number) - (this.#return[b] as number))
     const tried = new Set<number>()
+    const updates: number[] = []
     for (const i of minimal) {
       const classId = this.#class[i] as number
       if (tried.has(classId)) continue
       tried.add(classId)
       this.steps++
-      const next = this.#machine.step(this.#state, classId)
-      if (next === illegal) continue
-      if (this.#machine.observes(classId)) {
-        candidates.length = start
-        candidates.push(i, next)
+      if (!this.#machine.observes(classId)) updates.push(i)
+      else if (this.#machine.step(this.#state, classId) !== illegal) {
+        candidates.push(i, this.#state)
         return
       }
-      this.#propose(i, next)
     }
-    for (let k = 0; k < this.#crashedClass.length; k++) {
-      const entry = this.#crashedEntries[k]?.[this.#used[k] as number]
-      if (entry === undefined || (this.#entries[entry] as CallEntry).call > bound) continue
-      const next = this.#machine.step(this.#state, this.#crashedClass[k] as number)
-      if (next !== illegal && next !== this.#state) this.#propose(-1 - k, next)
-    }
+    this.#proposeCrashed(this.#crashedOrder > 0 ? 0 : this.#crashedClass.length - 1)
+    for (let i = updates.length - 1; i >= 0; i--) candidates.push(updates[i] as number, unapplied)
   }
 
-  #propose(candidate: number, next: number): void {
-    if (next >= 0) this.#candidates.push(candidate, next)
-    else for (const one of this.#machine.statesOf(next)) this.#candidates.push(candidate, one)
+  /** Pushes the frontier of a new configuration, and keeps the evidence that a refutation needs. */
+  #recordFrontier(frontier: number): void {
+    const previous = this.#frontiers[this.#frontiers.length - 1] ?? Number.NEGATIVE_INFINITY
+    this.#frontiers.push(frontier)
+    if (frontier === previous) return
+    this.#advances?.push(previous, frontier, this.#state)
+    if (frontier > this.#greatestFrontier) {
+      this.#greatestFrontier = frontier
+      this.#lastStates.length = 0
+      this.#saveLongest()
+    }
+    if (frontier === this.#greatestFrontier && this.#lastStates.length < maxLastStates) this.#lastStates.push(this.#state)
   }
 
   #take(candidate: number): void {
@@ -224,7 +307,6 @@ export class DepthFirstLinearizer {
   }
 
   #undo(candidate: number): void {
-    if (this.#path.length > this.#longest.length) this.#saveLongest()
     this.#path.pop()
     this.#commonPrefix = Math.min(this.#commonPrefix, this.#path.length)
     if (candidate < 0) {
@@ -240,6 +322,7 @@ export class DepthFirstLinearizer {
   /** Saves the current path as the longest, copying only the part after their common prefix. */
   #saveLongest(): void {
     for (let i = this.#commonPrefix; i < this.#path.length; i++) this.#longest[i] = this.#path[i] as number
+    this.#longest.length = this.#path.length
     this.#commonPrefix = this.#path.length
   }
 
@@ -258,6 +341,7 @@ export class DepthFirstLinearizer {
  * state, the first word's index, the number of words, the words, and the counts of used crashed operations.
  */
 class ConfigurationCache {
+  readonly #states: StateSpace
   readonly #crashed: number
   readonly #maxBytes: number
   #arena: Int32Array = new Int32Array(1024)
@@ -265,7 +349,8 @@ class ConfigurationCache {
   #count = 0
   #heads: Int32Array = new Int32Array(256).fill(-1)
 
-  constructor(crashed: number, maxBytes: number) {
+  constructor(states: StateSpace, crashed: number, maxBytes: number) {
+    this.#states = states
     this.#crashed = crashed
     this.#maxBytes = maxBytes
   }
@@ -281,7 +366,7 @@ class ConfigurationCache {
   /** Adds a configuration and returns true, unless an equal one that used no more crashed operations was already visited. */
   add(state: number, base: number, top: number, bits: Int32Array, used: Int32Array): boolean {
     const words = Math.max(0, top - base + 1)
-    let hash = Math.imul(state + 1, 0x9e3779b1) ^ Math.imul(base + 1, 0x85ebca6b)
+    let hash = Math.imul(this.#states.hashOf(state) + 1, 0x9e3779b1) ^ Math.imul(base + 1, 0x85ebca6b)
     for (let w = base; w <= top; w++) {
       hash = Math.imul(hash ^ (bits[w] as number), 0xc2b2ae35)
       hash ^= hash >>> 15
@@ -289,8 +374,8 @@ class ConfigurationCache {
     const arena = this.#arena
     const bucket = hash & (this.#heads.length - 1)
     for (let at = this.#heads[bucket] as number; at !== -1; at = arena[at] as number) {
-      if (arena[at + 1] === hash && arena[at + 2] === state && arena[at + 3] === base && arena[at + 4] === words) {
-        if (this.#covers(at + 5, base, top, bits, used)) return false
+      if (arena[at + 1] === hash && arena[at + 3] === base && arena[at + 4] === words) {
+        if (this.#covers(at + 5, base, top, bits, used) && this.#states.isSame(arena[at + 2] as number, state)) return false
       }
     }
     this.#append(hash, state, base, top, words, bits, used)

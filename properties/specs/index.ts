@@ -77,3 +77,8 @@ export const specs: ReadonlyMap<string, Spec> = new Map(
     bank,
   ].map((spec) => [spec.name, spec as unknown as Spec]),
 )
+
+/** Whether the specification has other operations than the built-in one of its name, if there is one. */
+export function isCustomSpec({ name, operations }: Spec): boolean {
+  return specs.get(name)?.operations !== operations
+}

@@ -1,0 +1,41 @@
+/** Supports maps in which a deleted key reads as the initial value, as in a Go map whose missing keys read as 0. */
+import { HistoryError } from '../core/history-error.ts'
+import { showValue, type Value } from '../core/value.ts'
+import type { HistoryJudgement } from './decision.ts'
+import type { Spec } from './spec.ts'
+import { keyValue } from './specs/key-value.ts'
+
+/**
+ * Returns the specification `key-value` with a `delete` that writes `initial`.
+ * @throws HistoryError `option` for any other specification
+ */
+export function withDeletedAsInitial(spec: Spec, initial: Value): Spec {
+  if (spec.operations !== keyValue.operations)
+    throw new HistoryError('option', `--deleted initial applies only to key-value, not to ${spec.name}; remove it`)
+  if (initial === null) return spec
+  return {
+    ...spec,
+    operations: { ...spec.operations, delete: () => ({ state: initial }) },
+    access: (operation) => (operation.f === 'delete' ? { writes: initial } : (spec.access?.(operation) ?? {})),
+    // Both assume that a deleted key is empty.
+    monitors: [],
+    foresight: null,
+  }
+}
+
+/**
+ * Returns a warning if a violation disappears when deleted keys read as the initial value.
+ * @param judgeWith checks the same history against another specification
+ */
+export function suggestDeletedAsInitial(
+  judgement: HistoryJudgement,
+  { spec, initial = spec.initial }: { readonly spec: Spec; readonly initial: Value | undefined },
+  judgeWith: (spec: Spec) => HistoryJudgement,
+): string[] {
+  if (judgement.verdict !== 'violated' || spec.operations !== keyValue.operations || initial === null) return []
+  if (judgeWith(withDeletedAsInitial(spec, initial)).verdict !== 'holds') return []
+  return [
+    `The history holds if a deleted key reads as the initial value ${showValue(initial)} instead of null. If it should, add ` +
+      `--deleted initial (in code, reading: { deleted: 'initial' }).`,
+  ]
+}

@@ -1,0 +1,66 @@
+/** Divides a history into independent objects, and detects specifications for which the default division by key may be wrong. */
+import { thrownText } from '../core/errors.ts'
+import { HistoryError } from '../core/history-error.ts'
+import { keyOf, type Value } from '../core/value.ts'
+import type { Operation, Spec } from './spec.ts'
+import { isCustomSpec } from './specs/index.ts'
+
+/**
+ * Returns a string that identifies the object on which the operation acts.
+ * @throws HistoryError `specification` if `partition` throws or does not return plain data
+ */
+export function objectNameOf(operation: Operation, { name, partition }: Spec): string {
+  const { f, input, key, process } = operation
+  if (partition === undefined) return key === undefined ? '' : keyOf(key)
+  const refuse = (problem: string): HistoryError =>
+    new HistoryError(
+      'specification',
+      `${name}: partition failed for ${f} (event ${operation.call}): ${problem}; it must return plain data that names the operation's object`,
+    )
+  let object: Value | undefined
+  try {
+    object = partition({ f, input, key, process })
+    if (object !== undefined) return keyOf(object, 'its result')
+  } catch (error) {
+    throw refuse(thrownText(error))
+  }
+  throw refuse('it returned undefined')
+}
+
+/** Labels each operation with its object, unless the objects are the keys. */
+export function assignObjects(operations: readonly Operation[], spec: Spec): readonly Operation[] {
+  if (spec.partition === undefined) return operations
+  const names = operations.map((operation) => objectNameOf(operation, spec))
+  if (operations.every(({ key }, i) => key !== undefined && keyOf(key) === names[i])) return operations
+  return operations.map((operation, i) => ({ ...operation, objectName: names[i] as string }))
+}
+
+/** Returns the key under which a verdict about the operation's object is reported, or undefined if the object is not one key. */
+export function reportedKeyOf(operation: Operation | null | undefined): Value | undefined {
+  return operation?.objectName === undefined ? operation?.key : undefined
+}
+
+/** The operations of the specifications that have been seen to read `operation.key`. */
+const keyReaders = new WeakSet<Spec['operations']>()
+
+/** Returns the operation to pass to the specification: one that records a read of its key, if that would call for a warning. */
+export function watchKey(operation: Operation, spec: Spec): Operation {
+  const { key } = operation
+  if (key === undefined || spec.partition !== undefined || keyReaders.has(spec.operations) || !isCustomSpec(spec)) return operation
+  return {
+    ...operation,
+    get key(): Value {
+      keyReaders.add(spec.operations)
+      return key
+    },
+  }
+}
+
+/** Returns the warning for a history with several keys, if the specification has read a key and has no `partition`. */
+export function describeMissingPartition(spec: Spec): string[] {
+  if (spec.partition !== undefined || !keyReaders.has(spec.operations)) return []
+  return [
+    `${spec.name} reads the key of an operation, but each key was checked separately, so the verdict is wrong if an operation affects ` +
+      'other keys. Add "partition: () => null" to the specification to check all keys together, or "partition: ({ key }) => key" if they are independent.',
+  ]
+}
