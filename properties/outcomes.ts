@@ -21,6 +21,11 @@ export function validateOutcomes(result: unknown, f: string, spec: Spec): readon
   return outcomes as readonly Outcome[]
 }
 
+/** Whether the source of an operation sets `completes`. An operation may also leave that to another function. */
+export function mentionsFailure({ operations }: Spec, f: string): boolean {
+  return /\bcompletes\b/.test(String(operations[f]))
+}
+
 function describeDefect(outcome: unknown): string | null {
   const kind = Object.prototype.toString.call(outcome).slice('[object '.length, -1)
   if (kind !== 'Object') {

@@ -30,20 +30,32 @@ export const rowFields = [
   'found',
   'type',
   'time',
+  'transaction',
 ] as const
 
 export type RowField = (typeof rowFields)[number]
 
 /** The entries that take one of a few words. A name that ends in a dot is followed by a code. */
 const choices: ReadonlyMap<string, readonly string[]> = new Map([
-  ['status.', ['ok', 'fail', 'info']],
+  ['status.', ['ok', 'fail', 'info', 'refused']],
   ['type.', ['invoke', 'ok', 'fail', 'info']],
   ['failures', ['fail', 'info']],
   ['cells', ['text', 'numbers']],
   ['empty', ['null', 'text']],
 ])
 
-const entryNames = [...rowFields, 'duration-ns', 'duration-us', 'duration-ms', 'duration-s', 'ignore', 'f.', ...choices.keys()]
+const entryNames = [
+  ...rowFields,
+  'duration-ns',
+  'duration-us',
+  'duration-ms',
+  'duration-s',
+  'ignore',
+  'rows',
+  'f.',
+  'flag.',
+  ...choices.keys(),
+]
 
 /** @throws HistoryError `option` for an entry that would have no meaning */
 export function validateFieldMap(map: FieldMap): void {
@@ -66,10 +78,9 @@ export function validateFieldMap(map: FieldMap): void {
 /** Parses one `--map` argument, and merges it with the previous ones. */
 export function parseFieldMap(text: string, previous: FieldMap = {}): FieldMap {
   const map = new Map(Object.entries(previous))
-  // A comma that no further entry follows belongs to a column's name.
-  for (const entry of text.split(/,(?=[^,=]+=)/)) {
-    const [name = '', ...rest] = entry.split('=').map((part) => part.trim())
-    const value = rest.join('=')
+  for (const entry of splitEntries(text)) {
+    const at = codeEntry.test(entry) ? entry.lastIndexOf('=') : entry.indexOf('=')
+    const [name, value] = at < 0 ? [entry.trim(), ''] : [entry.slice(0, at).trim(), entry.slice(at + 1).trim()]
     const before = map.get(name) ?? value
     if (before !== value && name !== 'ignore')
       throw new HistoryError('option', `--map: ${name} is both ${before} and ${value}; remove one of them`)
@@ -78,6 +89,24 @@ export function parseFieldMap(text: string, previous: FieldMap = {}): FieldMap {
   const result = Object.fromEntries(map)
   validateFieldMap(result)
   return result
+}
+
+/** An entry whose name contains text from the file, and so any character. */
+const codeEntry = /^\s*(?:f|status|type|flag)\./
+
+/** Splits at the commas between entries, but not at those in a code or in the name of a column. */
+function splitEntries(text: string): string[] {
+  const entries: string[] = []
+  for (const piece of text.split(',')) {
+    const last = entries.at(-1)
+    const isOpenCode = last !== undefined && codeEntry.test(last) && !last.includes('=')
+    const isOpenStatus = last !== undefined && /^\s*status\./.test(last) && !/=\s*(?:ok|fail|info|refused)\s*$/.test(last)
+    const startsEntry = codeEntry.test(piece) || entryNames.includes(piece.split('=')[0]?.trim() ?? '')
+    const continues = isOpenCode || (isOpenStatus && !startsEntry) || (!piece.includes('=') && !codeEntry.test(piece))
+    if (last !== undefined && continues) entries[entries.length - 1] = `${last},${piece}`
+    else entries.push(piece)
+  }
+  return entries
 }
 
 /** The inverse of `parseFieldMap`. */
@@ -93,7 +122,8 @@ export function formatMapOption(map: FieldMap): string {
 }
 
 /** Returns the meaning that the map gives to a code, which may differ in letter case. */
-export function findCode(map: FieldMap, field: 'f' | 'status' | 'type', code: string): string | undefined {
+export function findCode(map: FieldMap, field: 'f' | 'status' | 'type' | 'flag', code: string): string | undefined {
   const name = `${field}.${code}`
-  return map[name] ?? Object.entries(map).find(([other]) => other.toLowerCase() === name.toLowerCase())?.[1]
+  for (const other in map) if (other.toLowerCase() === name.toLowerCase()) return map[name] ?? map[other]
+  return undefined
 }

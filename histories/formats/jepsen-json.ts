@@ -25,6 +25,7 @@ function readEvent(reader: JsonReader): RawEvent {
   event.time = object['time']
   event.key = object['key']
   event.index = object['index']
-  for (const name in object) if (name === 'observed' || !isEventField(name)) noteOther(event, name, object[name] as Value)
+  for (const name in object)
+    if (name === 'observed' || name === 'final' || !isEventField(name)) noteOther(event, name, object[name] as Value)
   return event
 }

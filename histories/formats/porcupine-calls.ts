@@ -15,8 +15,10 @@ import {
 } from '../../properties/outcome-fields.ts'
 import { classifyVersionField } from '../../properties/specs/versioned-values.ts'
 import type { PorcupineCall } from './etcd-request.ts'
+import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import { describeIndeterminate, readVersionedCall, showsExpectedVersion, type VersionedExchange } from './porcupine-versions.ts'
 import type { ReadNotes } from './read-notes.ts'
+import { guessField } from './row-names.ts'
 
 export type Fields = { readonly [name: string]: Value }
 
@@ -56,8 +58,12 @@ function normalizeNames(record: Fields): Fields {
 }
 
 /** @returns the calls, in the order of the records; null for one that did not happen */
-export function interpretCalls(records: readonly PorcupineRecord[], notes: ReadNotes): (PorcupineCall | null)[] {
-  const requests = records.map(parseRequest)
+export function interpretCalls(records: readonly PorcupineRecord[], map: FieldMap, notes: ReadNotes): (PorcupineCall | null)[] {
+  const requests = records.map((record) => parseRequest(record, records, map, notes))
+  const field = locateOperation(records[0]?.input ?? null, map)
+  for (const name of Object.keys(map))
+    if (name.startsWith('f.') && !listCodes(records, field).some((code) => `f.${code}`.toLowerCase() === name.toLowerCase()))
+      notes.warn(name, () => `The entry ${name} of --map has no effect: no Input has that operation.`)
   const exchangeAt = (record: PorcupineRecord, i: number): VersionedExchange => ({ ...record, ...(requests[i] as Request) })
   const hasVersions =
     !notes.context.hasCustomSpec &&
@@ -70,18 +76,69 @@ export function interpretCalls(records: readonly PorcupineRecord[], notes: ReadN
   return records.map((record, i) => outputs.read(record, requests[i] as Request))
 }
 
-function parseRequest({ input, refuse }: PorcupineRecord): Request {
-  const { op, f = op, method = f, operation = method, key, ...rest } = isRecord(input) ? normalizeNames(input) : {}
-  const code = key !== undefined && /^\d$/.test(String(operation)) ? Number(operation) : null
-  const name = code === null ? operation : operationCodes[code]
-  const refuseInput = (expected: string): never => refuse(`found the Input ${showValue(input, 60)}, expected ${expected}`)
-  if (typeof name !== 'string') return refuseInput(`the name of its operation under op, as in ${porcupineExample}`)
-  if (code !== null && Object.keys(rest).some((field) => field !== 'value' && classifyVersionField(field) === null))
-    return refuseInput('only Op, Key, Value and Version when Op is a number; give the operation a name')
-  const argument = unwrapValue(rest)
+/** Returns the field of an input that names its operation. */
+function locateOperation(input: Value, map: FieldMap): string | undefined {
+  const names = isRecord(input) ? Object.keys(input) : []
+  const wanted = map['f'] === undefined ? ['operation', 'method', 'f', 'op'] : [normalizeName(map['f'].slice('input.'.length))]
+  return wanted.map((one) => names.find((name) => normalizeName(name) === one)).find((name) => name !== undefined)
+}
+
+function listCodes(records: readonly PorcupineRecord[], field: string | undefined): string[] {
+  const cells = records.map(({ input }) => (field !== undefined && isRecord(input) ? (input[field] ?? null) : null))
+  return [...new Set(cells.filter((cell) => typeof cell !== 'object').map(String))]
+}
+
+/** Builds the option that names the operations. The proposed field is the one with the fewest distinct values, preferably words. */
+function suggestOperationField(input: Value, records: readonly PorcupineRecord[], map: FieldMap): string {
+  const known = locateOperation(input, map)
+  const rank = (name: string): number => (guessField(name) === 'f' || guessField(name) === 'type' ? 0 : listCodes(records, name).length)
+  const candidates = Object.keys(isRecord(input) ? input : {}).filter((name) => !/^(?:key|value)$/.test(guessField(name) ?? ''))
+  const field = known ?? candidates.filter((name) => listCodes(records, name).length > 0).sort((a, b) => rank(a) - rank(b))[0]
+  if (field === undefined) return 'give the specification a decode function'
+  const codes = listCodes(records, field).filter((code) => /^(?:\d+|true|false)$/.test(code) && findCode(map, 'f', code) === undefined)
+  const names = Object.fromEntries(codes.slice(0, 10).map((code) => [`f.${code}`, 'NAME']))
+  return `add ${formatMapOption({ ...(known === undefined && { f: `Input.${field}` }), ...names })}`
+}
+
+function parseRequest(
+  { input, place, refuse }: PorcupineRecord,
+  records: readonly PorcupineRecord[],
+  map: FieldMap,
+  notes: ReadNotes,
+): Request {
+  const field = locateOperation(input, map)
+  const members = isRecord(input) ? Object.entries(input) : []
+  const operation = members.find(([name]) => name === field)?.[1]
+  const key = members.find(([name]) => name !== field && normalizeName(name) === 'key')?.[1]
+  const given = Object.fromEntries(members.filter(([name]) => name !== field && normalizeName(name) !== 'key'))
+  const rest = normalizeNames(given)
+  const mapped = findCode(map, 'f', String(operation))
+  const code = mapped === undefined && key !== undefined && /^\d$/.test(String(operation)) ? Number(operation) : null
+  const name = mapped ?? (code === null ? operation : operationCodes[code])
+  const refuseInput = (expected: string): never =>
+    refuse(`found the Input ${showValue(input, 60)}, expected ${expected}; ${suggestOperationField(input, records, map)}`)
+  if (typeof name !== 'string') return refuseInput('the name of its operation under op')
+  if (code !== null && Object.keys(rest).some((other) => other !== 'value' && classifyVersionField(other) === null))
+    return refuseInput('only Op, Key, Value and Version when Op is a number')
+  const unwrapped = unwrapValue(rest)
+  const argument = unwrapped === rest ? chooseValue(given, rest, place, notes) : unwrapped
   // Go writes the zero value of fields that an operation does not use.
-  const isUnused = (isLookupName(name) || /^delete$/i.test(name)) && isZero(argument)
-  return { f: /^[A-Z]+[a-z]*$/.test(name) ? name.toLowerCase() : name, code, key, argument: isUnused ? null : argument }
+  const { spec, hasCustomSpec } = notes.context
+  const f = /^[A-Z]+[a-z]*$/.test(name) && !(hasCustomSpec && Object.hasOwn(spec?.operations ?? {}, name)) ? name.toLowerCase() : name
+  const takesArgument = hasCustomSpec && spec?.operations[f]?.length === 2
+  const isUnused = (isLookupName(name) || /^delete$/i.test(name)) && isZero(argument) && !takesArgument
+  return { f, code, key, argument: isUnused ? null : argument }
+}
+
+/** Returns the recorded value for a custom specification, and the one with normalized names and without wrappers for the others. */
+function chooseValue(recorded: Value, unwrapped: Value, place: string, notes: ReadNotes): Value {
+  if (!notes.context.hasCustomSpec || equal(recorded, unwrapped)) return unwrapped
+  const isUnwrapped = notes.offerUnwrapping(() => ({
+    place,
+    question: `whether the specification gets ${showValue(recorded, 40)} or ${showValue(unwrapped, 40)}`,
+    remedy: 'give the specification a decode function to state the layout',
+  }))
+  return isUnwrapped ? unwrapped : recorded
 }
 
 /** A sole field called `value` or the like is the value itself. */
@@ -107,7 +164,7 @@ function requireDefaultCodes(records: readonly PorcupineRecord[], requests: read
     if (code === 1 && putsOnlyZero && requests.some((request) => request.code === 0)) continue
     first.refuse(
       `found the Op ${code}, which means ${operationCodes[code]} by default, but no operation with this Op has a value to write; ` +
-        'give the operations names, such as "Op": "delete"',
+        `add ${formatMapOption({ [`f.${code}`]: 'NAME' })}, with a name such as delete`,
     )
   }
 }
@@ -121,11 +178,17 @@ class OutputReader {
   readonly #deletesReportPresence: boolean
   /** Whether writes have a `found` flag too, which shows that all operations share one Go struct and its zero values. */
   readonly #writesHavePresenceFlag: boolean
+  /** The outcome fields that report a success at least once, as `operation field`. */
+  readonly #flagged = new Set<string>()
 
   constructor(records: readonly PorcupineRecord[], requests: readonly Request[], notes: ReadNotes) {
     this.#notes = notes
     for (const { argument } of requests)
       if (isRecord(argument)) for (const name of Object.keys(argument)) this.#dataFields.add(normalizeName(name))
+    for (const [i, record] of records.entries()) {
+      const { f } = requests[i] as Request
+      for (const { name, signal } of this.#split(record, f).fields) if (signal === 'success') this.#flagged.add(`${f} ${name}`)
+    }
     this.#writesHavePresenceFlag = records.some(
       (record, i) => /^(?:put|write|append)$/.test(requests[i]?.f ?? '') && this.#split(record, 'put').fields.some(isPresenceFlag),
     )
@@ -138,7 +201,11 @@ class OutputReader {
     const { result, fields } = this.#split(record, f)
     const call: PorcupineCall = { f, key, input: argument, output: result, isUnknown: false }
     // Only a read uses its `found` flag.
-    const decisive = selectDecisive(fields.filter((field) => isLookupName(f) || !isPresenceFlag(field)))
+    const decisive = selectDecisive(
+      fields.filter((field) => (isLookupName(f) || !isPresenceFlag(field)) && !this.#isUnusedFlag(field, f, record.place)),
+    )
+    if (this.#isForSpecification(record, decisive) && chooseValue(record.output, result, record.place, this.#notes) !== result)
+      return { ...call, output: record.output }
     if (decisive === null || decisive.signal === 'success') return isLookupName(f) ? call : this.#applyPresence(call, fields, record.place)
     const { name, value, signal } = decisive
     const shown = `${name}: ${showValue(value, 40)}`
@@ -179,6 +246,25 @@ class OutputReader {
     }
     this.#notes.warn(`failed ${name}`, () => describeIndeterminate(shown, place))
     return indeterminate
+  }
+
+  /** Whether a custom specification interprets the whole output, including a refusal in it. Only a lost request has no output to check. */
+  #isForSpecification({ outcomeFields }: PorcupineRecord, decisive: OutcomeField | null): boolean {
+    if (!this.#notes.context.hasCustomSpec) return false
+    if (decisive === null || decisive.signal === 'success') return true
+    return decisive.signal !== 'timeout' && decisive.signal !== 'unavailable' && !outcomeFields.includes(decisive)
+  }
+
+  /** A flag that is false in every output of an update may be the zero value of a field that only other operations use. */
+  #isUnusedFlag({ name, signal }: OutcomeField, f: string, place: string): boolean {
+    if (signal !== 'negative' || this.#flagged.has(`${f} ${name}`) || (isLookupName(f) && /^ok$/i.test(name))) return false
+    return this.#notes.raise(`flag ${name}`, () => ({
+      place,
+      question: `whether every ${f} failed, or the field ${name} does not apply to it`,
+      remedy: `remove the field from the outputs of ${f} if it does not apply, otherwise record an error`,
+      threatens: 'both',
+      isRoutine: true,
+    }))
   }
 
   /** Turns the `found` flag of a delete into the number of deleted keys. */

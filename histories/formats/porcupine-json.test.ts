@@ -101,7 +101,6 @@ describe("the output of etcd's robustness tests", () => {
     expect(model).toBe('etcd')
     expect(setAside).toMatchObject({ lines: 1, first: { line: 2 } })
     expect(summarizeEvents(events)[0]).toBe('1 invoke put {"key":"k","value":"16"} at 0')
-    expect(events.filter(({ type, f, value }) => type === 'ok' && f === 'range' && value === null)).toHaveLength(1)
     expect(verify(events, etcd, { reading }).verdict).toBe(verdict)
   })
 })

@@ -16,6 +16,8 @@ export interface RawEvent {
   misnamed: Partial<Record<Field, MisnamedField>> | undefined
   /** See `HistoryEvent.observed`. */
   observed: boolean | undefined
+  /** See `HistoryEvent.final`. */
+  final: boolean | undefined
   /** All non-standard fields, by name. */
   others: Map<string, Value> | undefined
   readonly line: number
@@ -38,6 +40,7 @@ export function rawEvent(line: number, column: number): RawEvent {
     index: undefined,
     misnamed: undefined,
     observed: undefined,
+    final: undefined,
     others: undefined,
     line,
     column,
@@ -46,11 +49,15 @@ export function rawEvent(line: number, column: number): RawEvent {
 
 /**
  * Records a field that is not one of Jepsen's standard fields in `event.others`, and also in `event.misnamed` if its name resembles a
- * standard one and it is not null. A boolean `observed` sets `event.observed` instead.
+ * standard one and it is not null. A boolean `observed` or `final?` sets that field of the event instead.
  */
 export function noteOther(event: RawEvent, name: string, value: Value): void {
   if (name === 'observed' && typeof value === 'boolean') {
     event.observed = value
+    return
+  }
+  if ((name === 'final?' || name === 'final') && typeof value === 'boolean') {
+    event.final = value
     return
   }
   event.others ??= new Map()

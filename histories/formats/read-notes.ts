@@ -2,7 +2,7 @@
  * Collects what the readers of one history could not use or had to interpret. Every field is used, known to be irrelevant, or
  * reported here.
  */
-import type { Value } from '../../properties/index.ts'
+import type { Spec, Value } from '../../properties/index.ts'
 import { describeIgnoredFields } from '../../properties/verify.ts'
 import { type FieldMap, formatMapOption } from './field-map.ts'
 
@@ -18,6 +18,10 @@ export interface Ambiguity {
   readonly threatens: 'holds' | 'violated' | 'both'
   /** It concerns whether a failure was observed, which matters only if the reading treats failures as observed. */
   readonly isAboutObservedFailure?: true
+  /** It is too common to mention unless the verdict depends on it. */
+  readonly isRoutine?: true
+  /** The format defines the first meaning, so a verdict that depends on it stands, with a warning. */
+  readonly isConvention?: boolean
 }
 
 export interface ReadContext {
@@ -25,6 +29,12 @@ export interface ReadContext {
   readonly alternatives?: ReadonlySet<string>
   /** The initial state, if the user gave it. */
   readonly initial?: Value | undefined
+  /** The specification that the user chose. */
+  readonly spec?: Spec | undefined
+  /** Whether the consumer checks single operations, so that a transaction column has no meaning unless it is mapped. */
+  readonly checksOperations?: boolean
+  /** Whether a custom specification gets its values as a built-in one does; see `ReadNotes.wrapping`. */
+  readonly unwrapsValues?: boolean
   /** The user's own specification interprets results, so readers must pass them on unchanged. */
   readonly hasCustomSpec?: boolean
   /** Whether the puts of the chosen specification name the version that they expect; undefined if none was chosen. */
@@ -38,6 +48,8 @@ export class ReadNotes {
   readonly context: ReadContext
   /** How the columns of a table were read; undefined for other formats. */
   map: FieldMap | undefined
+  /** Set if a custom specification got values, such as `{"Value": 1}`, that would be unwrapped for a built-in one. */
+  wrapping: Pick<Ambiguity, 'place' | 'question' | 'remedy'> | undefined
   readonly #ignoredFields = new Set<string>()
   readonly #warnings = new Map<string, string>()
   readonly #ambiguities = new Map<string, Ambiguity>()
@@ -62,9 +74,15 @@ export class ReadNotes {
     return this.usesAlternative(id)
   }
 
-  /** Returns the remedy for a column of a table that may be the key; undefined for other formats. */
-  suggestKeyMapping(column: string): string | undefined {
-    return this.map && `add ${formatMapOption({ key: column })} or ${formatMapOption({ ignore: column })}`
+  /** Returns the remedy for a column of a table that may hold the field; undefined for other formats. */
+  suggestMapping(field: 'key' | 'output', column: string): string | undefined {
+    return this.map && `add ${formatMapOption({ [field]: column })} or ${formatMapOption({ ignore: column })}`
+  }
+
+  /** Records that a value of a custom specification has a wrapper, and returns whether this pass must remove it. */
+  offerUnwrapping(describe: () => NonNullable<ReadNotes['wrapping']>): boolean {
+    this.wrapping ??= describe()
+    return this.context.unwrapsValues === true
   }
 
   usesAlternative(id: string): boolean {

@@ -1,8 +1,9 @@
 /** Decides which column holds each field: from the user's mapping, or else from a name that has only one plausible meaning. */
 import { HistoryError } from '../../core/history-error.ts'
 import { isRecord, type Value } from '../../core/value.ts'
-import { classifyText, isLookupName, isOutcomeField } from '../../properties/outcome-fields.ts'
+import { classifyText, isLookupName, isOutcomeField, reportsFailure } from '../../properties/outcome-fields.ts'
 import { type FieldMap, findCode, formatMapOption, type RowField, rowFields } from './field-map.ts'
+import type { ReadNotes } from './read-notes.ts'
 import { guessField, normalizeOperation } from './row-names.ts'
 import { isBlank, type RowTable, readCell } from './row-table.ts'
 import { parseTimestamp } from './time-unit.ts'
@@ -17,7 +18,7 @@ export interface RowLayout {
 }
 
 /** @throws HistoryError that shows the `--map` entries to add, if a field is missing or ambiguous */
-export function resolveLayout(table: RowTable, map: FieldMap): RowLayout {
+export function resolveLayout(table: RowTable, map: FieldMap, notes: ReadNotes): RowLayout {
   const paths: Partial<Record<RowField, string>> = {}
   for (const [name, path] of Object.entries(map)) {
     const field = rowFields.find((one) => one === name.replace(/^duration-.*/, 'duration'))
@@ -25,8 +26,8 @@ export function resolveLayout(table: RowTable, map: FieldMap): RowLayout {
   }
   const ignored = map['ignore']?.split('+').map((path) => findPath(table, 'ignore', path)) ?? []
   const mapped = [...Object.values(paths), ...ignored]
-  const columns = table.names.flatMap((name) => expandColumn(table, name, mapped)).filter((path) => !mapped.includes(path))
-  const guesses = new Map(columns.map((path) => [path, guessColumn(table, path, map)]))
+  const columns = table.names.flatMap((name) => expandColumn(table, name, mapped, notes)).filter((path) => !mapped.includes(path))
+  const guesses = new Map(columns.map((path) => [path, guessColumn(table, path, map, notes)]))
   const candidatesOf = (field: RowField): string[] => columns.filter((path) => guesses.get(path) === field)
   const has = (field: RowField): boolean => paths[field] !== undefined || candidatesOf(field).length > 0
   const reassign = (from: RowField, to: RowField): void => {
@@ -39,7 +40,7 @@ export function resolveLayout(table: RowTable, map: FieldMap): RowLayout {
     if (field === 'type' || field === 'time') return areEvents
     if (field === 'start' || field === 'end') return !areEvents && !(field === 'end' && paths.duration !== undefined)
     if (field === 'duration') return !areEvents && (paths.start === undefined || paths.end === undefined)
-    return field !== 'status'
+    return field !== 'status' && field !== 'transaction'
   }
   const problems: string[] = []
   const additions: Record<string, string> = {}
@@ -88,7 +89,7 @@ function findPath(table: RowTable, entry: string, path: string): string {
 }
 
 /** Replaces a column of objects with the paths of their members, unless the objects are themselves values or errors. */
-function expandColumn(table: RowTable, path: string, mapped: readonly string[]): string[] {
+function expandColumn(table: RowTable, path: string, mapped: readonly string[], notes?: ReadNotes): string[] {
   if (table.isUntyped || mapped.includes(path)) return [path]
   const members = new Set<string>()
   let hasScalars = false
@@ -101,8 +102,27 @@ function expandColumn(table: RowTable, path: string, mapped: readonly string[]):
   const field = guessField(leafOf(path))
   const isEnvelope = [...members].some((name) => /^(?:f|key|value|status)$/.test(guessField(name) ?? ''))
   const isWhole = field === 'input' || field === 'output' ? !isEnvelope : /^(?:value|key|expected|status)$/.test(field ?? '')
-  if (isWhole && !mapped.some((other) => other.startsWith(`${path}.`))) return [path]
-  return [...members].slice(0, 100).flatMap((name) => expandColumn(table, `${path}.${name}`, mapped))
+  const isMappedInside = mapped.some((other) => other.startsWith(`${path}.`))
+  if (!isMappedInside && (isWhole || (notes !== undefined && staysWrapped(table, path, [...members], notes)))) return [path]
+  return [...members].slice(0, 100).flatMap((name) => expandColumn(table, `${path}.${name}`, mapped, notes))
+}
+
+/** Whether a custom specification gets the objects of a column as they are. A request that names its operation is always taken apart. */
+function staysWrapped(table: RowTable, path: string, members: readonly string[], notes: ReadNotes): boolean {
+  const field = guessField(leafOf(path))
+  if (!notes.context.hasCustomSpec || (field !== 'input' && field !== 'output')) return false
+  const hasOwnOperation = table.names.some((name) => name !== path && guessField(name) === 'f')
+  if (!hasOwnOperation && members.some((name) => guessField(name) === 'f')) return false
+  const content = members.find((name) => guessField(name) === 'value') ?? members.find((name) => guessField(name) === 'key')
+  const isUnwrapped =
+    content !== undefined &&
+    table.rows.some((row) => readCell(row, `${path}.${content}`) !== null && !reportsFailure(readCell(row, path))) &&
+    notes.offerUnwrapping(() => ({
+      place: `${table.source.file}:${table.line}`,
+      question: `whether the specification gets ${path} or ${path}.${content}`,
+      remedy: `add ${formatMapOption({ [guessField(content) === 'key' ? 'key' : field]: `${path}.${content}` })} or ${formatMapOption({ [field]: path })}`,
+    }))
+  return !isUnwrapped
 }
 
 function leafOf(path: string): string {
@@ -110,7 +130,7 @@ function leafOf(path: string): string {
 }
 
 /** Returns the field that a column's name suggests, unless its cells contradict the name. */
-function guessColumn(table: RowTable, path: string, map: FieldMap): RowField | null {
+function guessColumn(table: RowTable, path: string, map: FieldMap, notes: ReadNotes): RowField | null {
   const field = guessField(path) ?? guessField(leafOf(path))
   const cells = listCells(table, path)
   const isEventType = (cell: Value): boolean => /^:?invoke$/i.test(findCode(map, 'type', String(cell)) ?? String(cell))
@@ -125,8 +145,15 @@ function guessColumn(table: RowTable, path: string, map: FieldMap): RowField | n
     typeof cell === 'string' && /\p{L}/u.test(cell) && !isFlag(cell) && classifyText(cell) !== 'unrecognized'
   if (field === 'type' && cells.every((cell) => isStatus(cell) || cell === 'info')) return 'status'
   // A column of outcome words is a status only if every row has one; otherwise it may hold the results of reads.
-  if (field === 'output' && cells.length === table.rows.length && cells.every(isStatus)) return 'status'
-  return field
+  if (field !== 'output' || cells.length < table.rows.length || !cells.every(isStatus)) return field
+  const isUnwrapped =
+    !notes.context.hasCustomSpec ||
+    notes.offerUnwrapping(() => ({
+      place: `${table.source.file}:${table.line}`,
+      question: `whether ${path} is a status or a result for the specification`,
+      remedy: `add ${formatMapOption({ status: path })} or ${formatMapOption({ output: path })}`,
+    }))
+  return isUnwrapped ? 'status' : field
 }
 
 function listCells({ rows }: RowTable, path: string): Value[] {

@@ -35,6 +35,7 @@ const patterns: readonly (readonly [RowField, RegExp])[] = [
   ['duration', /^(?:duration|dur|latency|elapsed|took|rtt)(?:time)?$/],
   ['type', /^(?:type|kind|event|phase)$/],
   ['time', /^(?:time|timestamp|ts|t)$/],
+  ['transaction', /^(?:transaction|txn?|xid)(?:id|no|num|number)?$/],
 ]
 
 /** Returns the field that a column's name suggests, or null. `status` stands for every column that reports an outcome. */

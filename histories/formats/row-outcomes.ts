@@ -1,7 +1,8 @@
 /** Derives the type of a row's completion from its status and error columns. */
 import { showValue, type Value } from '../../core/value.ts'
 import type { Completion } from '../../properties/index.ts'
-import { classifyField, isLookupName, type OutcomeField, selectDecisive } from '../../properties/outcome-fields.ts'
+import { classifyField, isFailure, isLookupName, type OutcomeField, selectDecisive } from '../../properties/outcome-fields.ts'
+import { mentionsFailure } from '../../properties/outcomes.ts'
 import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { nullText, parseCanonicalNumber } from './row-cells.ts'
@@ -15,13 +16,31 @@ export interface RowOutcome {
   readonly fields: readonly (readonly [name: string, value: Value])[]
 }
 
+/** A cell that reports an outcome. */
+interface OutcomeCell extends OutcomeField {
+  readonly path: string
+}
+
 export class RowOutcomes {
   readonly #table: RowTable
   readonly #layout: RowLayout
   readonly #map: FieldMap
   readonly #notes: ReadNotes
+  readonly #calls: readonly { readonly row: HistoryRow; readonly f: string }[]
+  /** For each flag column, the operations in which it is true at least once. */
+  readonly #flagged = new Map<string, ReadonlySet<string>>()
 
-  constructor(table: RowTable, layout: RowLayout, map: FieldMap, notes: ReadNotes) {
+  constructor(
+    table: RowTable,
+    layout: RowLayout,
+    map: FieldMap,
+    notes: ReadNotes,
+    calls: readonly { readonly row: HistoryRow; readonly f: string }[],
+  ) {
+    this.#calls = calls
+    for (const name of Object.keys(map))
+      if (name.startsWith('flag.') && !layout.outcomes.some(([, path]) => `flag.${path}`.toLowerCase() === name.toLowerCase()))
+        notes.warn(name, () => `The entry ${name} of --map has no effect: no such column reports an outcome.`)
     this.#table = table
     this.#layout = layout
     this.#map = map
@@ -30,27 +49,32 @@ export class RowOutcomes {
 
   /** @param failure a result that reports a failure, such as `"timeout"` */
   read(row: HistoryRow, f: string, failure: Value = null): RowOutcome {
-    const fields: OutcomeField[] = []
+    const found: OutcomeCell[] = []
     let stated: Completion | undefined
-    const cells = this.#layout.outcomes.map(([name, path]) => [name, readCell(row, path)] as const)
-    for (const [name, cell] of [...cells, ['error', failure] as const]) {
+    const cells = this.#layout.outcomes.map(([name, path]) => [name, readCell(row, path), path] as const)
+    for (const [name, cell, path] of [...cells, ['error', failure, ''] as const]) {
+      if (findCode(this.#map, 'flag', path)?.split('+').includes(f) === false) continue
       if (isBlank(cell) || (typeof cell === 'string' && (nullText.test(cell) || cell === '-'))) continue
       const code = findCode(this.#map, 'status', String(cell)) ?? (/^:?info$/i.test(String(cell)) ? 'info' : undefined)
       if (code !== undefined) {
-        if (stated === undefined || stated === 'ok') stated = code as Completion
+        if (stated === undefined || stated === 'ok') stated = code === 'refused' ? 'fail' : (code as Completion)
         continue
       }
-      const value = typeof cell === 'string' ? (flagWords.get(cell.toLowerCase()) ?? parseCanonicalNumber(cell)) : cell
+      const value = parseOutcome(cell)
       // If 1 means success, then 0 does not.
       const isInverted = value === 0 && name !== 'error' && this.#map['status.1'] === 'ok'
       const signal = isInverted ? 'unrecognized' : classifyField(name, value)
       if (signal === 'unrecognized' || (signal === null && typeof value === 'string'))
-        fields.push({ name, value: cell, signal: 'unrecognized' })
+        found.push({ name, path, value: cell, signal: 'unrecognized' })
       else if (signal === null) this.#notes.ignoreField(name)
-      else fields.push({ name, value, signal })
+      else found.push({ name, path, value, signal })
     }
     if (stated === 'fail' || stated === 'info') return { type: stated, fields: [] }
-    const decisive = selectDecisive(fields)
+    const applicable = found.filter((field) => field.signal !== 'negative' || this.#appliesTo(field, f, row, found))
+    // Go leaves `found` false in an update, where it must not hide a flag that reports a failure.
+    const isUnset = ({ signal, value }: OutcomeField): boolean => signal === 'missing' && (value === false || value === 0)
+    const hasFailed = !isLookupName(f) && applicable.some(({ signal }) => signal === 'negative')
+    const decisive = selectDecisive(hasFailed ? applicable.filter((field) => !isUnset(field)) : applicable)
     if (decisive === null) return { type: stated ?? null, fields: [] }
     const { name, value, signal } = decisive
     if (signal === 'unrecognized') {
@@ -63,6 +87,41 @@ export class RowOutcomes {
     const isRefused = typeof value !== 'boolean' && value !== 0 && /^(?:cas|put|write|append)$/.test(f)
     if (signal === 'present' || (signal === 'missing' && !isRefused)) return { type: 'ok', fields: [[name, value]] }
     return this.#readFailure(row, f, decisive)
+  }
+
+  /**
+   * Whether a flag that is false reports a failure. If it is false in every row of an operation, it may instead be the zero value of a
+   * field that only other operations use.
+   */
+  #appliesTo({ name, path }: OutcomeCell, f: string, { line }: HistoryRow, fields: readonly OutcomeField[]): boolean {
+    if (f === 'cas' || findCode(this.#map, 'flag', path) !== undefined) return true
+    const flagged = this.#findFlagged(name, path)
+    if (flagged.has(f) || fields.some(({ signal }) => signal !== 'negative' && isFailure(signal))) return true
+    const isDone = fields.some(({ signal, value }) => signal === 'present' || (signal === 'success' && value !== false && value !== 0))
+    if ((isLookupName(f) && isDone) || (/swapped/i.test(name) && (isLookupName(f) || this.#calls.some((call) => call.f === 'cas'))))
+      return false
+    // A custom specification that can refuse the operation checks the failure instead.
+    const { spec, hasCustomSpec } = this.#notes.context
+    if (hasCustomSpec && spec !== undefined && mentionsFailure(spec, f)) return true
+    return this.#notes.raise(`flag ${path}`, () => {
+      const all = [...new Set(this.#calls.map((call) => call.f))]
+      const some = all.filter((other) => other === 'cas' || flagged.has(other))
+      const narrow = formatMapOption(some.length === 0 ? { ignore: path } : { [`flag.${path}`]: some.join('+') })
+      return {
+        place: `${this.#table.source.file}:${line}`,
+        question: `whether every ${f} failed, or the field ${path} does not apply to it`,
+        remedy: `add ${narrow} if it does not apply, otherwise ${formatMapOption({ [`flag.${path}`]: all.join('+') })}`,
+        threatens: 'both',
+        isRoutine: true,
+      }
+    })
+  }
+
+  #findFlagged(name: string, path: string): ReadonlySet<string> {
+    const isSet = (cell: Value): boolean => !isBlank(cell) && classifyField(name, parseOutcome(cell)) === 'success'
+    const flagged = this.#flagged.get(path) ?? new Set(this.#calls.filter(({ row }) => isSet(readCell(row, path))).map(({ f }) => f))
+    this.#flagged.set(path, flagged)
+    return flagged
   }
 
   #readFailure({ line }: HistoryRow, f: string, { name, value, signal }: OutcomeField): RowOutcome {
@@ -91,6 +150,10 @@ export class RowOutcomes {
         : failures === 'info'
     return { type: mayHaveHappened ? 'info' : 'fail', fields: [[name, value]] }
   }
+}
+
+function parseOutcome(cell: Value): Value {
+  return typeof cell === 'string' ? (flagWords.get(cell.toLowerCase()) ?? parseCanonicalNumber(cell)) : cell
 }
 
 const flagWords: ReadonlyMap<string, boolean> = new Map([

@@ -1,8 +1,10 @@
 /** Reads CSV, or JSON objects, as a table of named columns. row-layout.ts decides what the columns mean. */
 import { createRequire } from 'node:module'
 import { isList, isRecord, type Value } from '../../core/value.ts'
-import { jsonItems } from './json.ts'
+import { formatMapOption } from './field-map.ts'
+import { arrayItems, JsonReader, jsonItems } from './json.ts'
 import { valueLengthMax } from './read-limits.ts'
+import type { ReadNotes } from './read-notes.ts'
 import { guessField } from './row-names.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
@@ -43,19 +45,73 @@ export function isBlank(cell: Value): boolean {
   return cell === null || cell === ''
 }
 
-export function readJsonTable(source: TextSource): RowTable {
+/** @param listName the member that holds the rows, if the file is one object with several lists */
+export function readJsonTable(source: TextSource, listName: string | undefined, notes: ReadNotes): RowTable {
+  const rows = [...readJsonRows(source, listName, notes)]
   const names = new Set<string>()
-  const rows = [
-    ...jsonItems(source, 'operation', (reader): HistoryRow => {
-      if (reader.code() !== 123) reader.unexpected('an operation such as {"op": "write", "value": 1, "start": 100, "end": 110}')
-      const line = source.locate(source.at)
-      const { column } = source
-      const cells = reader.value() as HistoryRow['cells']
-      for (const name in cells) names.add(name)
-      return { cells, line, column }
-    }),
-  ]
+  for (const { cells } of rows) for (const name in cells) names.add(name)
   return { source, rows, names: [...names], isUntyped: false, line: rows[0]?.line ?? 1 }
+}
+
+/** Yields the objects of an array or a sequence, or of a list inside the file's only object. */
+export function* readJsonRows(source: TextSource, listName: string | undefined, notes: ReadNotes): Generator<HistoryRow, void, undefined> {
+  const reader = new JsonReader(source)
+  const mayBeWrapper = reader.code() === 123 && (listName !== undefined || startsLikeWrapper(source.text.slice(source.at)))
+  if (!mayBeWrapper && listName !== undefined)
+    throw source.refuse(1, 1, `${formatMapOption({ rows: listName })} applies only to a file that is one object; remove it`)
+  if (mayBeWrapper) yield* readWrapper(reader, listName, notes)
+  yield* jsonItems(source, 'operation', readRow)
+}
+
+function readRow(reader: JsonReader): HistoryRow {
+  if (reader.code() !== 123) reader.unexpected('an operation such as {"op": "write", "value": 1, "start": 100, "end": 110}')
+  return readItem(reader)
+}
+
+function readItem(reader: JsonReader): HistoryRow {
+  const { source } = reader
+  reader.code()
+  const line = source.locate(source.at)
+  const { column } = source
+  return { cells: reader.value() as HistoryRow['cells'], line, column }
+}
+
+/** Whether the text has a list of objects before any member that names an operation. */
+function startsLikeWrapper(text: string): boolean {
+  const list = text.search(/:\s*\[\s*\{/)
+  return list >= 0 && ![...text.slice(0, list).matchAll(/"(\w{1,40})"\s*:/g)].some(([, name = '']) => guessField(name) === 'f')
+}
+
+/** Reads the first object member by member. Returns the rows of its list, or the object itself if it turns out to be a row. */
+function readWrapper(reader: JsonReader, listName: string | undefined, notes: ReadNotes): HistoryRow[] {
+  const { source } = reader
+  const [line, column] = [source.locate(source.at), source.column]
+  const members = new Map<string, Value>()
+  const lists = new Map<string, HistoryRow[]>()
+  reader.take('{')
+  do {
+    if (reader.code() !== 34) reader.unexpected('a key in double quotes')
+    const name = reader.value() as string
+    if (members.has(name)) source.fail(source.at, `found ${quoted(name)} twice in one object; remove one`)
+    if (!reader.take(':')) reader.unexpected(':')
+    const items = reader.take('[') ? [...arrayItems(reader, 'operation', readItem)] : null
+    members.set(name, items?.map(({ cells }) => cells) ?? reader.value())
+    if (items !== null && items.length > 0 && items.every(({ cells }) => isRecord(cells))) lists.set(name, items)
+  } while (reader.take(','))
+  if (!reader.take('}')) reader.unexpected('} or ,')
+  const isRow = reader.code() >= 0 || lists.size === 0 || [...members.keys()].some((name) => !lists.has(name) && guessField(name) === 'f')
+  if (isRow && listName === undefined) return [{ cells: Object.fromEntries(members), line, column }]
+  if (reader.code() >= 0) reader.unexpected('nothing after the object that holds the rows')
+  const names = [...lists.keys()]
+  const chosen = listName ?? (names.length === 1 ? names[0] : undefined)
+  const rows = lists.get(chosen ?? '')
+  if (rows === undefined) {
+    const longest = names.toSorted((a, b) => (lists.get(b)?.length ?? 0) - (lists.get(a)?.length ?? 0))[0] ?? 'NAME'
+    const found = names.length === 0 ? 'no list of objects' : `lists of objects in ${names.slice(0, 10).join(', ')}`
+    throw source.refuse(line, column, `found ${found}; add ${formatMapOption({ rows: longest })} if that holds the operations`)
+  }
+  if (listName === undefined) for (const name of members.keys()) if (name !== chosen) notes.ignoreField(name)
+  return rows
 }
 
 export interface CsvHeader {

@@ -87,7 +87,7 @@ export function readIntervals(table: RowTable, { paths }: RowLayout, map: FieldM
 }
 
 /** Converts a time of `RowTimes` to the `time` of an event. */
-export function toEventTime(time: bigint, { hasUnit }: RowTimes): Value {
+export function toEventTime(time: bigint, hasUnit: boolean): Value {
   if (hasUnit) return time
   return time % billion === 0n ? time / billion : Number(time) / 1e9
 }

@@ -1,7 +1,8 @@
 /** Reads the version columns of a table whose puts name the version that they expect. */
 import { keyOf, type Value } from '../../core/value.ts'
 import { classifyField, isReadName } from '../../properties/outcome-fields.ts'
-import { classifyVersionField, isZeroValue, parseVersionedStatus } from '../../properties/specs/versioned-values.ts'
+import { classifyVersionField, isZeroValue, parseVersioned, parseVersionedStatus } from '../../properties/specs/versioned-values.ts'
+import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { parseCanonicalNumber } from './row-cells.ts'
 import type { RowLayout } from './row-layout.ts'
@@ -27,6 +28,7 @@ export function joinVersions<Call extends UnversionedCall>(
   table: RowTable,
   layout: RowLayout,
   calls: readonly Call[],
+  map: FieldMap,
   notes: ReadNotes,
 ): VersionedRows<Call> {
   const kindOf = (path: string): ReturnType<typeof classifyVersionField> => classifyVersionField(path.slice(path.lastIndexOf('.') + 1))
@@ -36,7 +38,8 @@ export function joinVersions<Call extends UnversionedCall>(
   const puts = calls.filter(({ f }) => f === 'put' || f === 'write')
   const { hasVersions } = notes.context
   if (puts.length === 0 || hasVersions === false) for (const path of mapped) notes.ignoreField(path)
-  if (columns.length === 0 || puts.length === 0 || hasVersions === false) return { layout, calls }
+  if (puts.length === 0 || hasVersions === false) return { layout, calls }
+  const createOnly = layout.others.find((path) => /(?:^|\.)if.?none.?match$/i.test(path))
   const cellOf = (row: HistoryRow, path: string | undefined): Value => {
     const cell = path === undefined ? null : readCell(row, path)
     return isBlank(cell) ? null : table.isUntyped ? parseCanonicalNumber(cell as string) : cell
@@ -45,33 +48,78 @@ export function joinVersions<Call extends UnversionedCall>(
     /expected|prev|(?:^|\.)if/i.test(path) || (path.includes('.') && guessField(path.slice(0, path.lastIndexOf('.'))) === 'input')
   const named = mappedCondition ?? columns.find(isCondition)
   const results = columns.filter((path) => path !== named)
-  const expected = named ?? results.find((path) => !/new/i.test(path) && !path.includes('.'))
   const reads = calls.filter(({ f }) => isReadName(f))
   const observed = [...results, ...columns].find((path) => reads.some(({ row }) => cellOf(row, path) !== null))
+  /** Counts the reads that return the value of a put with a version that exceeds the put's cell in `path` by `step`. */
+  const countReads = (path: string | undefined, step: number): number => {
+    const written = new Set(puts.map(({ row, input = null }) => keyOf([input, cellOf(row, path)])))
+    return reads.filter(({ row, output = null }) => {
+      const version = cellOf(row, observed)
+      if (typeof version === 'number') return written.has(keyOf([output, version - step]))
+      return step === 0 && version !== null && written.has(keyOf([output, version]))
+    }).length
+  }
+  // A tag that is read back with the value of its put, or that a create-only put has, comes from the response.
+  const isReturnedTag = (path: string): boolean =>
+    kindOf(path) === 'tag' &&
+    (countReads(path, 0) > 0 || puts.some(({ row }) => cellOf(row, createOnly) === '*' && cellOf(row, path) !== null))
+  const expected = named ?? results.find((path) => !/new/i.test(path) && !path.includes('.') && !isReturnedTag(path))
   const returned = results.find((path) => path !== expected && puts.some(({ row }) => cellOf(row, path) !== null))
 
+  const usesTags = createOnly !== undefined || columns.some((path) => kindOf(path) === 'tag')
+  const has412 = usesTags && puts.some(({ row }) => layout.outcomes.some(([, path]) => /\b412\b/.test(String(cellOf(row, path)))))
+  /** HTTP reports a failed condition with 412. S3 uses 409 for a concurrent request, whatever the tag is, but CouchDB for a mismatch. */
+  const isConflictRefusal = ({ line }: HistoryRow, status: string): boolean =>
+    !has412 &&
+    notes.raise('status 409', () => ({
+      place: `${table.source.file}:${line}`,
+      question: `whether the status ${status} reports a concurrent request or a failed condition`,
+      remedy: `add ${formatMapOption({ [`status.${status}`]: 'fail' })} for the former, as in S3, or ${formatMapOption({ [`status.${status}`]: 'refused' })}`,
+      threatens: 'holds',
+      isRoutine: true,
+    }))
   /** Returns the status with which the store declined an update or left its outcome open; undefined for any other. */
   const answerOf = ({ row }: Call): Value | undefined => {
     const cells = layout.outcomes.map(([name, path]) => [name, cellOf(row, path)] as const).filter(([, cell]) => cell !== null)
     const statuses = cells.map(([, cell]) => String(cell))
+    const code = statuses.map((text) => findCode(map, 'status', text)).find((one) => one !== undefined && one !== 'ok')
+    if (code === 'refused') return false
     const answer = statuses.find((text) => (parseVersionedStatus(text)?.kind ?? 'applied') !== 'applied')
+    if (
+      code === 'info' ||
+      (answer !== undefined && usesTags && /\b409\b/.test(answer) && (code === 'fail' || !isConflictRefusal(row, answer)))
+    )
+      return undefined
     const signals = cells.map(([name, cell]) => classifyField(name, typeof cell === 'string' ? cell.toLowerCase() : cell))
     const isNegative = signals.includes('negative') && signals.every((signal) => /^(?:negative|success|missing)$/.test(signal ?? ''))
     return answer ?? (isNegative ? false : undefined)
   }
-  const showsIncrements = (): boolean => {
-    const written = new Set(puts.map(({ row, input = null }) => keyOf([input, cellOf(row, expected)])))
-    const count = (step: number): number =>
-      reads.filter(({ row, output = null }) => written.has(keyOf([output, Number(cellOf(row, observed) ?? -1) - step]))).length
-    return count(1) > count(0)
+  if (columns.length === 0 && createOnly === undefined) {
+    if (!puts.every(({ input = null }) => parseVersioned(input) !== null)) return { layout, calls }
+    // The arguments already hold their versions, and a refusal is a result to check.
+    const keepAnswer = (call: Call): Call & { readonly isAnswered?: boolean } => {
+      if (isReadName(call.f)) return call
+      const kind = typeof call.output === 'string' ? parseVersionedStatus(call.output)?.kind : undefined
+      const answer = kind !== undefined && kind !== 'applied' ? call.output : hasVersions ? answerOf(call) : undefined
+      return answer === undefined ? call : { ...call, output: answer, isAnswered: true }
+    }
+    return { layout, calls: calls.map(keepAnswer) }
   }
+  const showsIncrements = (): boolean => countReads(expected, 1) > countReads(expected, 0)
   const isRefused = (call: Call): boolean => (call.output === false && call.input !== false) || typeof answerOf(call) === 'string'
-  if (expected === undefined || !(hasVersions || named !== undefined || puts.some(isRefused) || showsIncrements())) {
+  const creates = puts.some(({ row }) => cellOf(row, createOnly) === '*')
+  const isConditional = expected !== undefined && (hasVersions || named !== undefined || puts.some(isRefused) || showsIncrements())
+  if (!isConditional && !creates && !(hasVersions && usesTags)) {
+    if (columns.length === 0) return { layout, calls }
     const remedy = 'add --model versioned-key-value or --model tagged-key-value'
-    notes.warn('row versions', () => `Versions were not checked. If ${columns[0]} is the version that a put expects, ${remedy}.`)
+    const advice =
+      expected === undefined && usesTags
+        ? `To check ${columns[0]}, add --model tagged-key-value`
+        : `If ${columns[0]} is the version that a put expects, ${remedy}`
+    notes.warn('row versions', () => `Versions were not checked. ${advice}.`)
     return { layout, calls }
   }
-  const condition = kindOf(expected) === 'tag' ? 'ifMatch' : 'expectedVersion'
+  const condition = expected === undefined || kindOf(expected) === 'tag' ? 'ifMatch' : 'expectedVersion'
   const join = (call: Call): Call & { readonly isAnswered?: boolean } => {
     const { row, f, input = null, output = null } = call
     if (isReadName(f)) {
@@ -82,7 +130,8 @@ export function joinVersions<Call extends UnversionedCall>(
     const version = cellOf(row, returned)
     // A result that is the argument is an echo.
     const result = isZeroValue(version) ? (output === input || output === '' ? true : output) : { version }
-    const argument = f === 'create' ? input : f === 'delete' ? cellOf(row, expected) : { value: input, [condition]: cellOf(row, expected) }
+    const guard = cellOf(row, createOnly) === '*' ? { ifNoneMatch: '*' } : { [condition]: cellOf(row, expected) }
+    const argument = f === 'create' ? input : f === 'delete' ? cellOf(row, expected) : { value: input, ...guard }
     return {
       ...call,
       input: argument,
@@ -90,7 +139,13 @@ export function joinVersions<Call extends UnversionedCall>(
       isAnswered: answer !== undefined,
     }
   }
-  notes.map = { ...notes.map, version: expected, ...(observed !== undefined && observed !== expected && { 'read-version': observed }) }
-  const used = [expected, observed, returned]
+  notes.map = {
+    ...notes.map,
+    ...(expected !== undefined && { version: expected }),
+    ...(observed !== undefined && observed !== expected && { 'read-version': observed }),
+  }
+  const isCreation = ({ row, f }: Call): boolean => cellOf(row, createOnly) === '*' && cellOf(row, expected) === null && !isReadName(f)
+  const usesCreateOnly = calls.every((call) => cellOf(call.row, createOnly) === null || isCreation(call))
+  const used = [expected, observed, returned, usesCreateOnly ? createOnly : undefined]
   return { layout: { ...layout, others: layout.others.filter((path) => !used.includes(path)) }, calls: calls.map(join) }
 }

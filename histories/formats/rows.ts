@@ -15,11 +15,12 @@ import { normalizeOperation } from './row-names.ts'
 import { type RowOutcome, RowOutcomes } from './row-outcomes.ts'
 import { findCell, type HistoryRow, isBlank, type RowTable, readCell } from './row-table.ts'
 import { type RowInterval, readIntervals, toEventTime } from './row-times.ts'
+import { findTransactionColumn, groupStatements, isTransactionControl, type RowOperation } from './row-transactions.ts'
 import { joinVersions } from './row-versions.ts'
 import type { TimeUnit } from './time-unit.ts'
 
 export interface RowEvents {
-  readonly events: readonly RawEvent[]
+  readonly events: Iterable<RawEvent>
   /** Whether the times have been converted to nanoseconds. Otherwise their unit is still unknown. */
   readonly areNanoseconds: boolean
 }
@@ -40,7 +41,7 @@ interface RowCall {
 /** @throws HistoryError that shows the option to add, if a column or a code has no certain meaning */
 export function readRowEvents(table: RowTable, map: FieldMap, timeUnit: TimeUnit | undefined, notes: ReadNotes): RowEvents {
   if (table.rows.length === 0) throw table.source.refuse(table.line, 1, 'found no rows, expected one for each operation')
-  const layout = resolveLayout(table, map)
+  const layout = resolveLayout(table, map, notes)
   const outcomes = layout.outcomes.map(([name, path]) => [
     /err|exception/i.test(name) ? 'error' : /found|exist/i.test(name) ? 'found' : 'status',
     path,
@@ -50,9 +51,24 @@ export function readRowEvents(table: RowTable, map: FieldMap, timeUnit: TimeUnit
   notes.map ??= { ...paths, ...(hasDuration && { duration }), ...Object.fromEntries(outcomes), ...map }
   for (const name of ['cells', 'empty'])
     if (name in map && !table.isUntyped) notes.warn(name, () => `The entry ${name} of --map has no effect: JSON values have types.`)
-  const calls = readCalls(table, layout, map, notes)
+  if ('rows' in map && table.isUntyped) notes.warn('rows', () => 'The entry rows of --map has no effect: a CSV file has no lists.')
+  const names = readOperationNames(table, paths.f as string, map, notes)
+  const transaction = findTransactionColumn(table, layout, names, notes)
+  if (transaction !== undefined) {
+    if (paths.type !== undefined || paths.key === undefined)
+      throw table.source.refuse(
+        table.line,
+        1,
+        `grouping by ${transaction} needs one row for each statement, with a key, a start and an end`,
+      )
+    const grouped = { ...layout, paths: { ...layout.paths, transaction }, others: layout.others.filter((path) => path !== transaction) }
+    const statements = names.map((f) => (f === 'select' ? 'read' : f === 'update' ? 'write' : f))
+    notes.map = { ...notes.map, transaction }
+    return splitOperations({ table, layout: grouped, map, notes, timeUnit }, readCalls(table, grouped, statements, map, notes))
+  }
+  const calls = readCalls(table, layout, names, map, notes)
   if (layout.paths.type !== undefined) return convertEvents({ table, layout, map, notes, timeUnit }, calls)
-  const joined = joinVersions(table, layout, calls, notes)
+  const joined = joinVersions(table, layout, calls, map, notes)
   return splitOperations({ table, layout: joined.layout, map, notes, timeUnit }, joined.calls)
 }
 
@@ -67,10 +83,9 @@ interface RowContext {
 /** Whether an operation has a result but no argument, so that a lone `value` column holds its result. */
 const isQuery = memoizeByText((f) => isLookupName(f) || /^(?:drain|generate|next)$/.test(f))
 
-function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: ReadNotes): RowCall[] {
+function readCalls(table: RowTable, layout: RowLayout, names: readonly string[], map: FieldMap, notes: ReadNotes): RowCall[] {
   const { rows, source } = table
   const { paths } = layout
-  const names = readOperationNames(table, paths.f as string, map, notes)
   const cellOf = (row: HistoryRow, path: string | undefined): Value => (path === undefined ? null : readCell(row, path))
   const labelOf = (cell: Value): Value => (table.isUntyped && typeof cell === 'string' ? parseCanonicalNumber(cell) : cell)
   const queries = rows.filter((_, i) => isQuery(names[i] as string))
@@ -94,9 +109,18 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
   }
   const parse = createCellParser(table, map, notes, {
     written: new Set(names.flatMap((f, i) => (isQuery(f) ? [] : [cellOf(rows[i] as HistoryRow, argumentPathOf(f))]))),
-    appendsText: names.includes('append') && paths.key !== undefined && !queries.some((row) => String(cellOf(row, resultPath))[0] === '['),
+    appendsText:
+      paths.transaction === undefined &&
+      names.includes('append') &&
+      paths.key !== undefined &&
+      !queries.some((row) => String(cellOf(row, resultPath))[0] === '['),
   })
   const hasKeys = isFilled(rows, paths.key)
+  const custom = notes.context.hasCustomSpec ? notes.context.spec : undefined
+  /** A custom specification gets a result of null as it is, and not the argument instead. */
+  const hasResult = (f: string): boolean =>
+    resultFunctions.has(f) ||
+    (paths.output !== undefined && argumentPathOf(f) === paths.input && (custom?.results?.has(f) || custom?.observers.has(f)) === true)
   return rows.map((row, i): RowCall => {
     const f = names[i] as string
     const argumentPath = argumentPathOf(f)
@@ -106,14 +130,15 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
       if (path !== undefined && !isBlank(cell) && !used.some((other) => equal(cell, cellOf(row, other)))) notes.ignoreField(path)
     }
     const read = (path: string | undefined): Value | undefined => (path === undefined ? undefined : parse(readCell(row, path), row))
-    if (hasKeys && isBlank(cellOf(row, paths.key)) && (table.isUntyped || cellOf(row, paths.key) === null) && paths.type === undefined)
+    const needsKey = hasKeys && paths.type === undefined && !(paths.transaction !== undefined && isTransactionControl(f))
+    if (needsKey && isBlank(cellOf(row, paths.key)) && (table.isUntyped || cellOf(row, paths.key) === null))
       throw source.refuse(row.line, row.column, `found a ${f} without a ${paths.key}, but other rows have one; add it`)
     const key = hasKeys && cellOf(row, paths.key) !== (table.isUntyped ? '' : null) ? labelOf(cellOf(row, paths.key)) : undefined
-    const call = { row, client: labelOf(cellOf(row, paths.process)), f, key }
+    const client = labelOf(cellOf(row, paths.process))
     if (isQuery(f)) {
       const output = read(resultPath)
       const input = argumentPath === resultPath || isBlank(cellOf(row, argumentPath)) ? null : read(argumentPath)
-      return { ...call, input: equal(input, output) ? null : input, output }
+      return { row, client, f, key, input: custom === undefined && equal(input, output) ? null : input, output }
     }
     if (/^(?:write|put|append|enqueue|push)$/.test(f) && paths.type === undefined) {
       if (argumentPath === undefined) {
@@ -132,7 +157,7 @@ function readCalls(table: RowTable, layout: RowLayout, map: FieldMap, notes: Rea
     const argument = read(argumentPath)
     const input = f === 'cas' && paths.expected !== undefined ? [read(paths.expected) ?? null, argument ?? null] : argument
     // Without a result, the completion repeats the argument, as in Jepsen.
-    return { ...call, input, output: resultFunctions.has(f) ? read(paths.output) : input }
+    return { row, client, f, key, input, output: hasResult(f) ? read(paths.output) : input }
   })
 }
 
@@ -184,52 +209,85 @@ function createEvent({ table, layout }: RowContext, { row, f, key }: RowCall, fi
   return event
 }
 
-/** Splits each row into an invocation and a completion, and returns them in chronological order. */
+const noFields: RowOperation['fields'] = []
+
+function compareTimes(a: bigint, b: bigint): number {
+  return a < b ? -1 : a > b ? 1 : 0
+}
+
+/** Splits each row, or each transaction, into an invocation and a completion, and returns them in chronological order. */
 function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEvents {
   const { table, layout, map, notes, timeUnit } = context
-  const times = readIntervals(table, layout, map, timeUnit)
-  const outcomes = new RowOutcomes(table, layout, map, notes)
-  const compare = (a: bigint, b: bigint): number => (a < b ? -1 : a > b ? 1 : 0)
-  const operations = calls.map((call, i) => ({ call, number: i + 1, ...(times.intervals[i] as RowInterval) }))
-  const unsortedClients = findUnsortedClients(operations)
-  operations.sort((a, b) => compare(a.start, b.start) || compare(a.end ?? neverReturned ** 2n, b.end ?? neverReturned ** 2n))
-  const clients = new Map<string, (number | bigint)[]>()
-  const timed: { readonly time: bigint; readonly event: RawEvent }[] = []
-  for (const { call, number, start, end } of operations) {
-    const { row, client, f, input, output } = call
-    const place = `${table.source.file}:${row.line}`
+  const { intervals, hasUnit } = readIntervals(table, layout, map, timeUnit)
+  const outcomes = new RowOutcomes(table, layout, map, notes, calls)
+  const rows = calls.map(({ row, client, f, key, input, output, isAnswered }, i): RowOperation => {
+    const { start, end } = intervals[i] as RowInterval
+    const place = (): string => `${table.source.file}:${row.line}`
     const hasFailed =
       !isQuery(f) && typeof output === 'string' && output !== input && !notes.context.hasCustomSpec && reportsFailure(output)
-    const outcome: RowOutcome = call.isAnswered ? { type: 'ok', fields: [] } : outcomes.read(row, f, hasFailed ? output : null)
+    const outcome: RowOutcome = isAnswered ? { type: 'ok', fields: [] } : outcomes.read(row, f, hasFailed ? output : null)
     if (end === null && outcome.type === 'ok' && outcome.fields.length === 0)
       throw table.source.refuse(row.line, row.column, `found a ${f} that succeeded but has no end time; add the time`)
     const type = end === null && outcome.type !== 'fail' ? 'info' : (outcome.type ?? 'ok')
     if (end === null && outcome.type === null)
-      notes.warn('row without an end', () => `Operations without an end time, as at ${place}, may or may not have taken effect.`)
+      notes.warn('row without an end', () => `Operations without an end time, as at ${place()}, may or may not have taken effect.`)
     if (isBlank(client))
-      notes.warn('row without a client', () => `Operations without a client, as at ${place}, are ordered only by their times.`)
+      notes.warn('row without a client', () => `Operations without a client, as at ${place()}, are ordered only by their times.`)
+    return { row, client, f, key, input, output, start, end, type, fields: outcome.fields.length === 0 ? noFields : outcome.fields }
+  })
+  const unsortedClients = findUnsortedClients(rows)
+  const numbers = new Map<HistoryRow, number>()
+  for (const [i, { row, client }] of rows.entries()) if (isBlank(client)) numbers.set(row, i + 1)
+  const never = neverReturned ** 2n
+  rows.sort((a, b) => compareTimes(a.start, b.start) || compareTimes(a.end ?? never, b.end ?? never))
+  const { transaction } = layout.paths
+  const operations = transaction === undefined ? rows : groupStatements(table, transaction, rows, notes)
+  const clients = new Map<string, (number | bigint)[]>()
+  const processes = operations.map(({ row, client, start, end, type }) => {
     // Only the order of the rows can order two operations of one client that take no time.
     const busyUntil = type === 'info' ? Number.POSITIVE_INFINITY : (end ?? start) + (end === start && unsortedClients.has(client) ? 1n : 0n)
-    const process = isBlank(client) ? `${basename(table.source.file)}#${number}` : assignProcess(clients, client, start, busyUntil)
-    timed.push({
-      time: start,
-      event: createEvent(context, call, { process, type: 'invoke', value: input, time: toEventTime(start, times) }),
-    })
-    if (end === null && type === 'info') continue
-    const time = end ?? start
-    const others = outcome.fields.length === 0 ? undefined : new Map(outcome.fields)
-    const value = type === 'ok' ? output : input
-    timed.push({ time, event: createEvent(context, call, { process, type, value, others, time: toEventTime(time, times) }) })
-  }
-  return { events: timed.sort((a, b) => compare(a.time, b.time)).map(({ event }) => event), areNanoseconds: times.hasUnit }
+    return isBlank(client) ? `${basename(table.source.file)}#${numbers.get(row)}` : assignProcess(clients, client, start, busyUntil)
+  })
+  return { events: emitEvents(context, operations, processes, hasUnit), areNanoseconds: hasUnit }
 }
 
-function findUnsortedClients(operations: readonly (RowInterval & { readonly call: RowCall })[]): Set<Value> {
+/**
+ * Creates each event when it is consumed, and releases its operation after the completion.
+ * @param operations in the order of their start times; emptied in the process
+ */
+function* emitEvents(
+  context: RowContext,
+  operations: (RowOperation | null)[],
+  processes: readonly (number | string)[],
+  hasUnit: boolean,
+): Generator<RawEvent, void, undefined> {
+  // The invocation of operation i is event 2i, and its completion 2i + 1.
+  const timeOf = (event: number): bigint => {
+    const { start, end } = operations[event >> 1] as RowOperation
+    return event & 1 ? (end ?? start) : start
+  }
+  const order = Array.from({ length: 2 * operations.length }, (_, event) => event).sort((a, b) => compareTimes(timeOf(a), timeOf(b)))
+  for (const event of order) {
+    const operation = operations[event >> 1] as RowOperation
+    const { input, output, end, type, fields } = operation
+    const [process, time] = [processes[event >> 1], toEventTime(timeOf(event), hasUnit)]
+    if ((event & 1) === 0) {
+      yield createEvent(context, operation, { process, type: 'invoke', value: input, time })
+      continue
+    }
+    operations[event >> 1] = null
+    if (end === null && type === 'info') continue
+    const others = fields.length === 0 ? undefined : new Map(fields)
+    yield createEvent(context, operation, { process, type, value: type === 'ok' ? output : input, others, time })
+  }
+}
+
+function findUnsortedClients(operations: readonly RowOperation[]): Set<Value> {
   const latest = new Map<Value, bigint>()
   const unsorted = new Set<Value>()
-  for (const { call, start } of operations) {
-    if (start < (latest.get(call.client) ?? start)) unsorted.add(call.client)
-    latest.set(call.client, start)
+  for (const { client, start } of operations) {
+    if (start < (latest.get(client) ?? start)) unsorted.add(client)
+    latest.set(client, start)
   }
   return unsorted
 }
@@ -243,7 +301,7 @@ function convertEvents(context: RowContext, calls: readonly RowCall[]): RowEvent
     const code = String(readCell(row, layout.paths.type as string))
     const type = findCode(map, 'type', code) ?? code.toLowerCase().replace(/^:/, '')
     if (!/^(?:invoke|ok|fail|info)$/.test(type)) {
-      const option = formatMapOption({ [`type.${code}`]: /call|start|begin|req|send/.test(type) ? 'invoke' : 'ok' })
+      const option = formatMapOption({ [`type.${code}`]: /invo|call|start|begin|req|send/.test(type) ? 'invoke' : 'ok' })
       const remedy = `add ${option} if that is right (the types are invoke, ok, fail and info)`
       throw table.source.refuse(row.line, row.column, `the meaning of the type ${showValue(code, 40)} is unknown; ${remedy}`)
     }
@@ -252,7 +310,7 @@ function convertEvents(context: RowContext, calls: readonly RowCall[]): RowEvent
       process: isBlank(client) ? undefined : client,
       type,
       value: type === 'invoke' ? input : output,
-      time: times === null ? undefined : toEventTime((times.intervals[i] as RowInterval).start, times),
+      time: times === null ? undefined : toEventTime((times.intervals[i] as RowInterval).start, times.hasUnit),
       others: outcomes.length === 0 ? undefined : new Map(outcomes),
     })
   })

@@ -36,7 +36,7 @@ function ednEvent(event: HistoryEvent): string {
   const shown = typeof process === 'number' ? String(process) : JSON.stringify(process)
   const at = time === undefined ? '' : `, :time ${showEdn(time)}`
   const value = showEdn(f === 'txn' ? withStepNames(jepsenValue(event), ':') : jepsenValue(event))
-  return `{:process ${shown}, :type :${type}, :f ${showEdnName(f)}, :value ${value}${at}, :index ${index}${event.observed === undefined ? '' : `, :observed ${event.observed}`}}`
+  return `{:process ${shown}, :type :${type}, :f ${showEdnName(f)}, :value ${value}${at}, :index ${index}${event.observed === undefined ? '' : `, :observed ${event.observed}`}${event.final ? ', :final? true' : ''}}`
 }
 
 function jsonEvent(event: HistoryEvent): string {
@@ -44,12 +44,12 @@ function jsonEvent(event: HistoryEvent): string {
   const at = time === undefined ? '' : `,"time":${showJson(time)}`
   const value = f === 'txn' ? withStepNames(jepsenValue(event), '') : jepsenValue(event)
   const head = `"process":${JSON.stringify(process)},"type":"${type}","f":${JSON.stringify(f)}`
-  return `{${head},"value":${showJson(value)}${at},"index":${index}${event.observed === undefined ? '' : `,"observed":${event.observed}`}}`
+  return `{${head},"value":${showJson(value)}${at},"index":${index}${event.observed === undefined ? '' : `,"observed":${event.observed}`}${event.final ? ',"final":true' : ''}}`
 }
 
-function counterpointEvent({ process, type, f, value, key, time, observed }: HistoryEvent): string {
+function counterpointEvent({ process, type, f, value, key, time, observed, final }: HistoryEvent): string {
   const head = `"process": ${JSON.stringify(process)}, "type": "${type}", "f": ${JSON.stringify(f)}, "value": ${showJson(value as Value)}`
-  const optional = Object.entries({ key, time, observed }).map(([name, field]) =>
+  const optional = Object.entries({ key, time, observed, final }).map(([name, field]) =>
     field === undefined ? '' : `, "${name}": ${showJson(field)}`,
   )
   return `{${head}${optional.join('')}}`
@@ -59,7 +59,7 @@ function jepsenValue({ value, key }: HistoryEvent): Value {
   return key === undefined ? (value as Value) : [key, value as Value]
 }
 
-const stepName = /^:?(r|w|append)$/
+const stepName = /^:?(r|w|append|rp|insert|delete)$/
 
 /** Spells the step names of a transaction as Elle expects: keywords in EDN, and plain names in JSON. */
 function withStepNames(value: Value, prefix: ':' | ''): Value {

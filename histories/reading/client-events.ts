@@ -129,6 +129,7 @@ export class ClientEvents {
     this.missing.addCall(process, f, raw)
     this.#options.outcomes.noteInvocation(f, value)
     const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type: 'invoke', f, value }
+    if (raw.final === true) event.final = true
     if (key !== undefined) event.key = key
     return event
   }

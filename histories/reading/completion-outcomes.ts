@@ -20,9 +20,11 @@ import {
   splitWords,
 } from '../../properties/outcome-fields.ts'
 import { isDone } from '../../properties/signature.ts'
+import { isZeroValue } from '../../properties/specs/versioned-values.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { Ambiguity, ReadNotes } from '../formats/read-notes.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
+import { isDiagnostic } from './field-behaviour.ts'
 
 export interface InterpretedCompletion {
   type: Completion
@@ -81,6 +83,7 @@ export class CompletionOutcomes {
     }
     if (fields.length > 0) this.#interpretSuccess(raw, f, fields, outcome)
     if (this.#notes.context.hasCustomSpec && raw.others === undefined) return
+    if (raw.others !== undefined) this.#inspectIgnoredFields(raw, f, input, raw.others, outcome)
     if (isLookup(f)) this.#inspectPlaceholder(raw, f, outcome)
     else if (raw.others !== undefined && isDone(outcome.value, input)) this.#inspectResultFields(raw, f, raw.others, outcome)
   }
@@ -225,12 +228,35 @@ export class CompletionOutcomes {
     }
   }
 
-  #raiseResultField(raw: RawEvent, f: string, name: string): void {
-    this.#raise(raw, `result ${name}`, () => ({
+  /**
+   * If the chosen specification checks a result that the completion lacks, any ignored field may hold it, as `token` does for a fenced
+   * lock. A field that also has values in operations without a result is ruled out.
+   */
+  #inspectIgnoredFields(raw: RawEvent, f: string, input: Value, others: ReadonlyMap<string, Value>, outcome: InterpretedCompletion): void {
+    const { spec, hasVersions } = this.#notes.context
+    if (spec === undefined || hasVersions) return
+    const hasResult = spec.results?.has(f) === true
+    // The field may be the argument of an observer, as an offset is.
+    const takesArgument = spec.observers.has(f) && (spec.operations[f]?.length ?? 0) > 1
+    for (const [name, value] of others) {
+      if (isOutcomeField(name) || isResultName(name) || isDiagnostic(name)) continue
+      const id = `ignored result ${name}`
+      if (!hasResult && !takesArgument && !isZeroValue(value) && value !== false) this.#notes.dismiss(id)
+      if (!hasResult || value === null || !isDone(outcome.value, input)) continue
+      if (this.#raise(raw, id, () => ({ ...this.#describeResultField(f, name), threatens: 'holds', isRoutine: true })))
+        outcome.value = value
+    }
+  }
+
+  #describeResultField(f: string, name: string): Pick<Ambiguity, 'question' | 'remedy'> {
+    return {
       question: `whether the field ${quoted(name)} is the result of ${f}`,
-      remedy: `rename ${quoted(name)} to value, or remove it`,
-      threatens: 'both',
-    }))
+      remedy: this.#notes.suggestMapping('output', name) ?? `rename ${quoted(name)} to value, or remove it`,
+    }
+  }
+
+  #raiseResultField(raw: RawEvent, f: string, name: string): void {
+    this.#raise(raw, `result ${name}`, () => ({ ...this.#describeResultField(f, name), threatens: 'both' }))
   }
 
   #raise({ line }: { readonly line: number }, id: string, describe: () => Omit<Ambiguity, 'id' | 'place'>): boolean {

@@ -17,7 +17,7 @@ import { quoted } from '../formats/text-source.ts'
 /** A host name behaves like a key in a history with stale replicas, and a latency may equal a written value, so names must exclude them. */
 const diagnosticWord =
   /^(?:host\w*|node|server|replica|peer|leader|member|instance|pod|endpoint|addr\w*|ip|port|url|region|zone|az|dc|datacenter|site|client|thread|worker|session|conn\w*|pid|req\w*|trace|span|id|uuid|seq\w*|latency|duration|elapsed|took|rtt|[num]s|\w*time\w*|ts|attempts?|retr\w+|tries|term|version|rev\w*|size|bytes|len\w*|count|level|consistency|mode|phase|msg|message)$/
-const isDiagnostic = memoizeByText((name) =>
+export const isDiagnostic: (name: string) => boolean = memoizeByText((name) =>
   splitWords(name)
     .split(' ')
     .some((word) => diagnosticWord.test(word)),
@@ -78,7 +78,7 @@ export class FieldBehaviour {
       this.#notes.raise(id, () => ({
         place: `${this.#file}:${event.line}`,
         question: `whether the field ${quoted(name)} is the result of ${f}`,
-        remedy: `rename ${quoted(name)} to value, or remove it`,
+        remedy: this.#notes.suggestMapping('output', name) ?? `rename ${quoted(name)} to value, or remove it`,
         threatens: 'both',
       }))
     } else if (this.#events <= eventsLimit && (event.type === 'invoke' || (event.type === 'ok' && !isDone(value, event.value ?? null))))
@@ -108,7 +108,7 @@ export class FieldBehaviour {
       this.#notes.raise(id, () => ({
         place: `${this.#file}:${line}`,
         question: `whether the field ${quoted(name)} identifies the object of an operation`,
-        remedy: this.#notes.suggestKeyMapping(name) ?? 'make it the key, or remove it',
+        remedy: this.#notes.suggestMapping('key', name) ?? 'make it the key, or remove it',
         threatens: 'violated',
       }))
   }

@@ -26,7 +26,9 @@ export function historyKind(path: string, options: Partial<ReadOptions> = {}): H
   const { events } = openFile(fileChunks(path, file), { ...options, file })
   let seen = 0
   let isEmpty = false
-  for (const { value } of events) {
+  for (const { f, value } of events) {
+    // Elle records the initial state before the transactions.
+    if (f === 'init') continue
     if (isTransaction(value)) return 'transactions'
     // An empty list counts as a transaction only if no other value decides.
     const isNothing = isList(value) && value.length === 0
@@ -36,7 +38,9 @@ export function historyKind(path: string, options: Partial<ReadOptions> = {}): H
   return isEmpty ? 'transactions' : 'operations'
 }
 
-/** Whether a value is a list of Elle's steps (`r`, `w`, `append`). Steps called `read` and `write` belong to Knossos's multi-register. */
+/** Whether a value is a list of Elle's steps (`r`, `w`, `rp` and so on). Steps called `read` and `write` belong to Knossos's multi-register. */
 export function isTransaction(value: Value): boolean {
-  return isList(value) && value.length > 0 && value.every((step) => isList(step) && /^:?(r|w|append)$/.test(String(step[0])))
+  return (
+    isList(value) && value.length > 0 && value.every((step) => isList(step) && /^:?(r|w|append|rp|insert|delete)$/.test(String(step[0])))
+  )
 }

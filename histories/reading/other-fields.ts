@@ -132,7 +132,7 @@ export class OtherFields {
       this.#notes.raise(id, () => ({
         place: `${this.#source.file}:${event.line}`,
         question: `whether the field ${quoted(name)} identifies the object of an operation`,
-        remedy: this.#notes.suggestKeyMapping(name) ?? 'make it the key or a part of the key, or remove it',
+        remedy: this.#notes.suggestMapping('key', name) ?? 'make it the key or a part of the key, or remove it',
         threatens: 'both',
       }))
     if (this.#notes.usesAlternative(id)) event.key = event.key === undefined ? value : [value, event.key]

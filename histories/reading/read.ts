@@ -6,10 +6,11 @@
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { type LimitOptions, limitOptionNames, type OptionNames, requireOptions, resolveLimits } from '../../core/history-options.ts'
-import type { History, HistoryEvent, Reading, Value } from '../../properties/index.ts'
+import type { History, HistoryEvent, Reading, Spec, Value } from '../../properties/index.ts'
 import { awditEvents } from '../formats/awdit.ts'
 import { counterpointEvents } from '../formats/counterpoint.ts'
-import { type FieldMap, validateFieldMap } from '../formats/field-map.ts'
+import { decodeRecords } from '../formats/decoded-records.ts'
+import { type FieldMap, findCode, validateFieldMap } from '../formats/field-map.ts'
 import { type FormatName, formats, isRowFormat } from '../formats/formats.ts'
 import { jepsenEdnEvents } from '../formats/jepsen-edn.ts'
 import { jepsenJsonEvents } from '../formats/jepsen-json.ts'
@@ -17,11 +18,11 @@ import { jepsenLogEvents } from '../formats/jepsen-log.ts'
 import { limoEvents } from '../formats/limo.ts'
 import { plumeEvents } from '../formats/plume.ts'
 import { polylinEvents, type Ties } from '../formats/polylin.ts'
-import { porcupineJsonEvents, readingOfPorcupineJson } from '../formats/porcupine-json.ts'
+import { isPorcupineMap, modelOfMappedPorcupineJson, porcupineJsonEvents, readingOfPorcupineJson } from '../formats/porcupine-json.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
 import { type DetectedFormat, detectCsv, detectModel, recognize, unknownFormatError } from '../formats/recognize.ts'
-import { readCsvTable, readJsonTable } from '../formats/row-table.ts'
+import { type HistoryRow, readCsvTable, readJsonRows, readJsonTable } from '../formats/row-table.ts'
 import { readRowEvents } from '../formats/rows.ts'
 import { type SetAside, TextSource } from '../formats/text-source.ts'
 import { HistoryClock, type InferredTimeUnit, type TimeUnit, TimeUnitEvidence } from '../formats/time-unit.ts'
@@ -237,13 +238,25 @@ export function readHistoryFile(path: string, options: Partial<ReadOptions> = {}
 
 function buildReader(source: TextSource, options: ReadOptions, shared: SharedReadState): OpenFile {
   const { notes = new ReadNotes() } = shared
-  const { format, model, titleLines } = detectFormat(source, options)
+  const { spec } = notes.context
+  const decodes = spec?.decode !== undefined && isDecodable(source, options)
+  const { format, model, titleLines } = decodes ? detectRecords(source, options) : detectFormat(source, options)
+  if (spec?.decode !== undefined && !decodes)
+    notes.warn('decode', () => `The decode function of ${spec.name} was not used, because the format is ${format}.`)
   const isMarked = format === 'jepsen-edn' && source.text.split(/[{[]/, 1)[0]?.includes(nilIsValueHeader)
   for (let i = 0; i < titleLines; i++) source.setAside(source.nextLine() ?? '')
   const { ties: tieOption = 'concurrent' } = options
-  if (options.map !== undefined && !isRowFormat(format))
-    throw new HistoryError('option', `${options.file}: --map applies only to the formats csv and json-rows, not to ${format}; remove it`)
-  const { events: parsed, areNanoseconds } = parseFile(source, format, model, options, notes)
+  const entry = Object.keys(options.map ?? {}).find((name) => decodes || !name.startsWith('f.'))
+  if (entry !== undefined && decodes)
+    throw new HistoryError('option', `${options.file}: --map cannot be combined with the decode function of ${spec?.name}; remove it`)
+  if (entry !== undefined && !isRowFormat(format) && !(format === 'porcupine-json' && isPorcupineMap(options.map ?? {})))
+    throw new HistoryError(
+      'option',
+      `${options.file}: --map ${entry} applies only to the formats csv and json-rows, not to ${format}; remove it`,
+    )
+  const { events: parsed, areNanoseconds } = decodes
+    ? { events: decodeRecords(readRecords(source, format, notes), source, spec as Spec), areNanoseconds: false }
+    : parseFile(source, format, model, options, notes)
   const isJepsen = format === 'jepsen-edn' || format === 'jepsen-json' || format === 'porcupine-kv'
   const ordered = isJepsen ? detectOrderConflicts(parsed, source.file, notes, options.ties !== undefined) : parsed
   const raw = formats[format].timed ? new OtherFields(source, notes).apply(ordered) : ordered
@@ -257,6 +270,7 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
   const mended: HistoryRepairs = { renumbered: 0, calls: 0 }
   const reading: Reading = {
     ...formats[format].reading,
+    ...(decodes && { fail: 'observed' }),
     ...(isMarked && { nil: 'value' }),
     ...(format === 'porcupine-json' && readingOfPorcupineJson(model)),
   }
@@ -322,6 +336,8 @@ function detectFormat(source: TextSource, { file, format, map }: ReadOptions): D
     const recognized = recognize(head, file)
     if (format === 'csv') return detectCsv(head, 0) ?? { format, model: null, titleLines: 0 }
     const isJson = recognized?.format === 'jepsen-json' || recognized?.format === 'porcupine-json'
+    if (recognized?.format === 'porcupine-json' && map !== undefined && isPorcupineMap(map) && format !== 'json-rows')
+      return { ...recognized, format: format ?? recognized.format, model: modelOfMappedPorcupineJson(head, map) }
     if (isJson && map !== undefined && format === undefined) return { ...recognized, format: 'json-rows', model: null }
     if (format !== undefined && recognized?.format !== format) return { format, model: detectModel(head, format), titleLines: 0 }
     if (recognized !== null) return recognized
@@ -332,6 +348,36 @@ function detectFormat(source: TextSource, { file, format, map }: ReadOptions): D
   }
 }
 
+/** Whether `decode` applies: the file holds JSON objects or CSV rows, and neither an option nor a recorder's header names another format. */
+function isDecodable(source: TextSource, options: ReadOptions): boolean {
+  const format = options.format ?? detectRecords(source, options).format
+  return isRowFormat(format)
+}
+
+/** Like `detectFormat`, but takes all JSON for records, except the files of a recorder. */
+function detectRecords(source: TextSource, options: ReadOptions): DetectedFormat {
+  while (source.text.length < headLength && !source.ended) source.fill()
+  const isJson = /^\s*(?:\[\s*)?\{\s*"(?!counterpoint")/.test(source.text) && options.format !== 'csv'
+  const found = isJson ? ({ format: 'json-rows', model: null, titleLines: 0 } as const) : detectFormat(source, options)
+  return found.format === 'jepsen-json' || found.format === 'porcupine-json' ? { ...found, format: 'json-rows', model: null } : found
+}
+
+function readRecords(source: TextSource, format: FormatName, notes: ReadNotes): Iterable<HistoryRow> {
+  return format === 'csv' ? readCsvTable(source).rows : readJsonRows(source, undefined, notes)
+}
+
+/** Applies the entries `f.CODE=NAME` to a format whose fields are fixed. */
+function* renameOperations(events: Iterable<RawEvent>, map: FieldMap, notes: ReadNotes): Generator<RawEvent, void, undefined> {
+  const unused = new Set(Object.keys(map).map((name) => name.toLowerCase()))
+  for (const event of events) {
+    const code = String(event.f)
+    unused.delete(`f.${code.toLowerCase()}`)
+    event.f = findCode(map, 'f', code) ?? event.f
+    yield event
+  }
+  for (const name of unused) notes.warn(name, () => `The entry ${name} of --map has no effect: no event has that operation.`)
+}
+
 function parseFile(
   source: TextSource,
   format: FormatName,
@@ -340,13 +386,15 @@ function parseFile(
   notes: ReadNotes,
 ): { readonly events: Iterable<RawEvent>; readonly areNanoseconds: boolean } {
   if (format === 'csv') return readRowEvents(readCsvTable(source), map, timeUnit, notes)
-  if (format === 'json-rows') return readRowEvents(readJsonTable(source), map, timeUnit, notes)
-  return { events: parseEvents(source, format, model, ties, notes), areNanoseconds: false }
+  if (format === 'json-rows') return readRowEvents(readJsonTable(source, map['rows'], notes), map, timeUnit, notes)
+  if (format === 'porcupine-json') return { events: porcupineJsonEvents(source, map, notes), areNanoseconds: false }
+  const events = parseEvents(source, format, model, ties, notes)
+  return { events: Object.keys(map).length === 0 ? events : renameOperations(events, map, notes), areNanoseconds: false }
 }
 
 function parseEvents(
   source: TextSource,
-  format: Exclude<FormatName, 'csv' | 'json-rows'>,
+  format: Exclude<FormatName, 'csv' | 'json-rows' | 'porcupine-json'>,
   model: string | null,
   ties: Ties,
   notes: ReadNotes,
@@ -357,8 +405,6 @@ function parseEvents(
       return jepsenEdnEvents(source)
     case 'jepsen-json':
       return jepsenJsonEvents(source)
-    case 'porcupine-json':
-      return porcupineJsonEvents(source, notes)
     case 'jepsen-log':
       return jepsenLogEvents(source)
     case 'limo':

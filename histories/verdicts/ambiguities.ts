@@ -26,6 +26,7 @@ export function reviewAmbiguities(
 ): AmbiguityReview {
   const ambiguities = notes.ambiguities.filter(({ isAboutObservedFailure }) => observesFailures || !isAboutObservedFailure)
   const doubts: (string | null)[] = verdicts.map(() => null)
+  const warnings: string[] = []
   const threatening = (verdict: Ambiguity['threatens']): Ambiguity[] => ambiguities.filter(({ threatens }) => threatens === verdict)
   // Alternatives that pull in the same direction are tried together, since it may take all of them to overturn a verdict.
   const directed = [threatening('violated'), threatening('holds')].filter((group) => group.length > 0)
@@ -40,12 +41,20 @@ export function reviewAmbiguities(
     const overturned = verdicts.flatMap((verdict, i) => (others !== null && isAtStake(verdict) && others[i] !== verdict ? [i] : []))
     if (overturned.length === 0) continue
     const problem = group.map(({ question, remedy }) => `the verdict depends on ${question}; ${remedy}`).join('. Also, ')
+    if (group.some(({ isConvention }) => isConvention)) {
+      // The other ambiguities of the group may overturn the verdict by themselves.
+      const guesses = group.filter(({ isConvention }) => !isConvention)
+      if (guesses.length > 0) groups.push(guesses)
+      warnings.push(`At ${first.place}, ${problem}.`)
+      continue
+    }
     if (!group.every(({ isAboutObservedFailure }) => isAboutObservedFailure))
       throw new HistoryError('history-events', `${first.place}: ${problem}`)
     for (const i of overturned) doubts[i] = `${problem} (${first.place})`
   }
   // The other kinds are reported as ignored fields, or are routine.
-  return { doubts, warnings: threatening('holds').map(describeAmbiguity) }
+  const unclear = threatening('holds').filter(({ isRoutine }) => !isRoutine)
+  return { doubts, warnings: [...warnings, ...unclear.map(describeAmbiguity)] }
 }
 
 /** Returns null if the file is not a valid history under the alternatives, which rules them out; no verdicts if it has none. */

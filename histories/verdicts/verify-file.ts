@@ -7,8 +7,10 @@ import { Budget } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { HistoryError, isHistoryError } from '../../core/history-error.ts'
 import { type OptionNames, pickOptions, requireOptions, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { keyOf } from '../../core/value.ts'
 import { nothingChecked, withAmbiguity } from '../../properties/decision.ts'
+import { suggestDeletedAsInitial } from '../../properties/deleted-as-initial.ts'
 import { HistorySurvey, type StartingPoint } from '../../properties/history-survey.ts'
 import type {
   Decision,
@@ -27,10 +29,10 @@ import { specs } from '../../properties/specs/index.ts'
 import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
 import { judge, judgeOptionNames } from '../../properties/verify.ts'
 import type { FieldMap } from '../formats/field-map.ts'
-import { type FormatName, formats } from '../formats/formats.ts'
+import { type FormatName, formats, isRowFormat } from '../formats/formats.ts'
 import type { Ties } from '../formats/polylin.ts'
 import { requireSameFields } from '../formats/porcupine-json.ts'
-import { ReadNotes } from '../formats/read-notes.ts'
+import { type ReadContext, ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import type { TimeUnit } from '../formats/time-unit.ts'
 import { withErrorLocation } from '../reading/error-location.ts'
@@ -54,6 +56,8 @@ import { checkWithTimes, inapplicableVerdict, verdictIfTimesMissing } from '../r
 import { reviewAmbiguities } from './ambiguities.ts'
 import { inferVersionedSpec } from './infer-versioned.ts'
 import { BroadcastHistoryError } from './infer-workload.ts'
+import { RefusalEvidence } from './refusals.ts'
+import { suggestOperationMapping } from './unknown-operations.ts'
 
 export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {
   /** Overrides the specification that the file names, or that its operations match. */
@@ -142,8 +146,14 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
   const streams = options.stream ?? (obstacle === null && sizeOfFile(path) >= streamingThresholdBytes)
   const { spec, initial = options.reading?.initial } = options
   const hasCustomSpec = spec !== undefined && specs.get(spec.name)?.operations !== spec.operations
-  const notes = new ReadNotes({ initial, hasCustomSpec, hasVersions: spec && !hasCustomSpec && versionedSpecs.includes(spec.name) })
-  const found = checkFile(path, options, streams, notes)
+  const hasVersions = spec && !hasCustomSpec && versionedSpecs.includes(spec.name)
+  const context: ReadContext = { initial, spec, hasCustomSpec, hasVersions, checksOperations: true }
+  const { found, notes } = checkWithEitherValues(path, options, streams, context)
+  if (spec === undefined && versionedSpecs.includes(found.model) && isRowFormat(found.format) && found.failedOperations) {
+    // The reader could not know yet that these failures may be refusals.
+    const informed = verifyFile(path, { ...options, spec: found.spec })
+    return { ...informed, warnings: [...new Set([...notes.warnings, ...informed.warnings])] }
+  }
   const verdictsOf = ({ judgements }: FileVerdict): HistoryJudgement['verdict'][] => judgements.map(({ verdict }) => verdict)
   const { fail = 'did-not-happen' } = found.reading
   const observesFailures = (typeof fail === 'string' ? [fail] : Object.values(fail)).includes('observed')
@@ -158,6 +168,50 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
     judgements: found.judgements.map((judgement, i) => (doubts[i] ? withAmbiguity(judgement, doubts[i]) : judgement)),
     warnings: [...notes.warnings, ...warnings, ...found.warnings],
   }
+}
+
+/**
+ * Checks the file with the values of a custom specification unchanged. If that fails and they have wrappers, such as `{"Value": 1}`, the
+ * specification may expect their contents instead. The pass that explains more of the history is returned.
+ * @throws HistoryError `history-events` if the history holds only because unwrapping turned results into failures
+ */
+function checkWithEitherValues(
+  path: string,
+  options: VerifyFileOptions,
+  streams: boolean,
+  context: ReadContext,
+): { readonly found: FileVerdict; readonly notes: ReadNotes } {
+  const attempt = (notes: ReadNotes): FileVerdict | HistoryError => {
+    try {
+      return checkFile(path, options, streams, notes)
+    } catch (error) {
+      if (error instanceof HistoryError) return error
+      throw error
+    }
+  }
+  let notes = new ReadNotes(context)
+  let found = attempt(notes)
+  const { wrapping } = notes
+  if (wrapping !== undefined && measureProgress(found) < Number.POSITIVE_INFINITY) {
+    const otherNotes = new ReadNotes({ ...context, unwrapsValues: true })
+    const other = attempt(otherNotes)
+    if (!(other instanceof HistoryError) && measureProgress(other) > measureProgress(found)) {
+      const { place, question, remedy } = wrapping
+      const hasDropped = (other.failedOperations ?? 0) > (found instanceof HistoryError ? 0 : (found.failedOperations ?? 0))
+      if (hasDropped) throw new HistoryError('history-events', `${place}: the verdict depends on ${question}; ${remedy}`)
+      otherNotes.warn('unwrapped', () => `The specification does not accept the values as recorded, so they were unwrapped; ${remedy}.`)
+      ;[found, notes] = [other, otherNotes]
+    }
+  }
+  if (found instanceof HistoryError) throw found
+  return { found, notes }
+}
+
+/** Returns how far a check got: -1 for an error, the event at which the first level is violated, or infinity if none is. */
+function measureProgress(found: FileVerdict | HistoryError): number {
+  if (found instanceof HistoryError) return -1
+  const decision = found.judgements.find(({ verdict }) => verdict === 'violated')?.decision
+  return decision?.verdict === 'violated' ? Math.min(decision.failing?.return ?? 0, found.events) : Number.POSITIVE_INFINITY
 }
 
 /** If another field supplies the times, a file that could be streamed may have to be sorted. */
@@ -193,15 +247,20 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const peeked = new PeekableEvents(open.events, () => events++)
   if (!formats[open.format].timed)
     throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
-  const spec = options.spec ?? inferSpec(open, peeked, file, notes)
-  const reading = resolveReading(open.reading, options, spec)
+  const spec = options.spec ?? inferSpec(open, peeked, file, notes, options.map)
+  const reading = withRefusals(resolveReading(open.reading, options, spec), spec, notes)
+  const refusals = notes.context.hasCustomSpec && notes.context.alternatives === undefined ? new RefusalEvidence(spec) : null
+  const unknownNames = new Set<string>()
   const survey = new HistorySurvey(spec)
-  const counts = { failures: 0, failedOperations: 0, nulls: 0, reads: 0, unknownReads: 0 }
+  const counts = { failures: 0, failedOperations: 0, nulls: 0, reads: 0, unknownReads: 0, deletes: 0 }
   const read = tap(peeked, (event) => {
     const { type, f, value, observed } = event
     survey.add(event)
+    refusals?.add(event)
+    if (unknownNames.size < 10 && !Object.hasOwn(spec.operations, f)) unknownNames.add(f)
     if (type === 'fail' || value === false) counts.failures++
     if (type === 'fail' && isWithoutEffect(f, event, reading)) counts.failedOperations++
+    if (f === 'delete') counts.deletes++
     if (type === 'ok' && spec.observers.has(f)) counts.reads++
     if (value !== null || type !== (spec.observers.has(f) ? 'ok' : 'invoke')) return
     counts.nulls++
@@ -211,11 +270,16 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const check: FileCheck = { open, events: read, survey, reading, isInitialExplicit, options: pickOptions(options, withoutLevel) }
   const reopen = (): HistoryFiles => openHistoryFiles(path, { ...pickOptions(options, readOptionNames), file }, true, notes)
   const began = clock.now()
-  const checked = withErrorLocation(
-    file,
-    () => (streams ? checkStreamed(check, reopen, sizeOfFile(path) < streamingThresholdBytes) : checkInMemory(check, levels)),
-    (event) => (merge.length > 0 || open.found().isSorted ? undefined : lineOf(reopen(), event)),
-  )
+  const run = (): ReturnType<typeof checkStreamed> => {
+    try {
+      return streams ? checkStreamed(check, reopen, sizeOfFile(path) < streamingThresholdBytes) : checkInMemory(check, levels)
+    } catch (error) {
+      if (!(error instanceof HistoryError) || !error.message.includes(`${spec.name}: unknown operation`)) throw error
+      const remedy = suggestOperationMapping([...unknownNames], Object.keys(spec.operations), notes.map ?? options.map)
+      throw new HistoryError(error.code, `${error.message} (${remedy})`, error.event)
+    }
+  }
+  const checked = withErrorLocation(file, run, (event) => (merge.length > 0 || open.found().isSorted ? undefined : lineOf(reopen(), event)))
   if (checked === null || checked === 'stalled') {
     const held = checkFile(path, { ...options, ...withTimeLeft(check.options, (clock.now() - began) / 1000) }, false, notes)
     return checked === 'stalled' && options.stream ? { ...held, warnings: [stalledStreamWarning, ...held.warnings] } : held
@@ -224,10 +288,23 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const { format, independent, annotations, setAside, mended, times } = open
   const { isSorted, isOneClient } = open.found()
   const given = options.reading ?? {}
+  for (const f of refusals?.findRefusable() ?? []) {
+    const chosen = typeof given.fail === 'object' ? given.fail[f] : given.fail
+    if (chosen !== undefined || (typeof reading.fail === 'object' && reading.fail[f] === 'observed')) continue
+    notes.raise(refusalId(f), () => ({
+      place: file,
+      question: `whether the failures of ${f} are the refusals that ${spec.name} defines`,
+      remedy: `add --fail ${shellQuote(`${f}=observed`)} to check them, or --fail ${shellQuote(`${f}=did-not-happen`)}`,
+      threatens: 'holds',
+      isRoutine: true,
+      isConvention: !isRowFormat(format),
+    }))
+  }
   const unusedOptions = [
     ...describeUnusedReadOptions(open, options),
     ...describeUnusedOptions([
       ['--fail', given.fail !== undefined && counts.failures === 0, 'no operation failed'],
+      ['--deleted', given.deleted !== undefined && counts.deletes === 0, 'no key is deleted'],
       ['--nil', given.nil !== undefined && counts.nulls === 0, 'no read returned nil'],
       [
         '--never-written',
@@ -260,6 +337,18 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
     warnings: [...new Set(warnings), ...(isComplete ? [...survey.warnings, ...allReadsUnknown, ...unusedOptions] : [])],
     ...found,
   }
+}
+
+function refusalId(f: string): string {
+  return `refusal ${f}`
+}
+
+/** Treats the failures of an operation as observed in the pass that tries that alternative. */
+function withRefusals(reading: Reading, spec: Spec, notes: ReadNotes): Reading {
+  const refused = Object.keys(spec.operations).filter((f) => notes.usesAlternative(refusalId(f)))
+  if (refused.length === 0) return reading
+  const others = typeof reading.fail === 'object' ? reading.fail : {}
+  return { ...reading, fail: { ...others, ...Object.fromEntries(refused.map((f) => [f, 'observed' as const])) } }
 }
 
 function lineOf(open: OpenHistory, event: number): number | undefined {
@@ -300,18 +389,21 @@ function withInitial<T extends object>(options: T, { initial }: StartingPoint): 
 function checkInMemory(check: FileCheck, levels: readonly LevelName[]): FileCheckResult {
   const { open, survey } = check
   const history = [...check.events]
-  const start = survey.resolveMissingKey(check.reading.initial, check.isInitialExplicit)
+  const start = survey.resolveMissingKey(check.reading.initial, check.isInitialExplicit, check.reading.deleted)
   const { spec, initial } = start
   const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
   open.requireFor(spec, reading, true)
   const operations = operationsOf(history, spec, reading)
   survey.updateResults.requireNoFailure()
+  const hasDeletes = operations.some(({ f }) => f === 'delete')
   const reviews = levels.map((level) => {
     const first = checkWithTimes(open, history, operations, spec, { ...options, level })
     const judgement = isStartKnown(spec, options) ? first : reconsiderInitialValue(first, operations, spec, options, history)
-    return survey.updateResults.review(judgement, spec, initial ?? spec.initial, (other) =>
-      checkWithTimes(open, history, operations, other, withTimeLeft({ ...options, level, evidence: 'any' }, judgement.seconds)),
-    )
+    const judgeWith = (other: Spec): HistoryJudgement =>
+      checkWithTimes(open, history, operations, other, withTimeLeft({ ...options, level, evidence: 'any' }, judgement.seconds))
+    const review = survey.updateResults.review(judgement, spec, initial ?? spec.initial, judgeWith)
+    const hints = hasDeletes ? suggestDeletedAsInitial(review.judgement, start, judgeWith) : []
+    return { judgement: review.judgement, warnings: [...review.warnings, ...hints] }
   })
   const judgements = reviews.map(({ judgement }) => judgement)
   if (open.format === 'porcupine-json' && judgements.some(({ verdict }) => verdict !== 'holds')) requireSameFields(operations, spec)
@@ -329,7 +421,7 @@ function checkInMemory(check: FileCheck, levels: readonly LevelName[]): FileChec
  */
 function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: boolean): FileCheckResult | 'stalled' | null {
   const { open, survey, isInitialExplicit } = check
-  const resolveStart = (): StartingPoint => survey.resolveMissingKey(check.reading.initial, isInitialExplicit)
+  const resolveStart = (): StartingPoint => survey.resolveMissingKey(check.reading.initial, isInitialExplicit, check.reading.deleted)
   let start = resolveStart()
   let length = 0
   const pass = (events: Iterable<HistoryEvent<Value>>, spec: Spec = start.spec): HistoryJudgement =>
@@ -350,7 +442,7 @@ function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: bo
   if (hasStalled(judgement)) return 'stalled'
   open.requireFor(start.spec, check.reading, judgement.verdict === 'holds' || judgement.decision === nothingChecked)
   survey.updateResults.requireNoFailure()
-  if (judgement.verdict === 'holds' && resolveStart().spec !== start.spec) {
+  if (judgement.verdict === 'holds' && check.reading.deleted !== 'initial' && resolveStart().spec !== start.spec) {
     start = resolveStart()
     judgement = countedPass(reopen().events)
     if (hasStalled(judgement)) return 'stalled'
@@ -369,9 +461,11 @@ function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: bo
   }
   const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
   const explained = withEvidence(judgement, () => reopen().events, length, spec, reading, options)
-  const review = survey.updateResults.review(explained, spec, initial ?? spec.initial, (other) => pass(reopen().events, other))
+  const judgeWith = (other: Spec): HistoryJudgement => pass(reopen().events, other)
+  const review = survey.updateResults.review(explained, spec, initial ?? spec.initial, judgeWith)
+  const hints = suggestDeletedAsInitial(review.judgement, start, judgeWith)
   const unsorted = needsIndexOrder ? ['The field "index" was ignored, because a streamed file cannot be sorted by it.'] : []
-  return { judgements: [review.judgement], operations: null, initial, warnings: [...unsorted, ...review.warnings] }
+  return { judgements: [review.judgement], operations: null, initial, warnings: [...unsorted, ...review.warnings, ...hints] }
 }
 
 /**
@@ -480,7 +574,7 @@ const versionedSpecs = ['versioned-key-value', 'tagged-key-value', 'zookeeper']
 /** Operation names cannot distinguish these from `key-value`. */
 const keyValueVariants = ['swap-key-value', ...versionedSpecs]
 
-function inferSpec(open: OpenHistory, events: PeekableEvents, file: string, notes: ReadNotes): Spec {
+function inferSpec(open: OpenHistory, events: PeekableEvents, file: string, notes: ReadNotes, map: FieldMap | undefined): Spec {
   const mayHaveVersions = open.model === null || open.model === 'key-value'
   const versioned = mayHaveVersions ? inferVersionedSpec(events.peek(), file, notes) : null
   if (versioned) return versioned
@@ -510,9 +604,13 @@ function inferSpec(open: OpenHistory, events: PeekableEvents, file: string, note
   if (chosen && names.length > 0) return chosen
   const choice = fitting.length > 1 ? fitting : [...specs.values()]
   const why = names.length === 0 ? 'it has no events' : `its operations are ${names.slice(0, 8).join(', ')}`
+  const countKnown = ({ operations }: Spec): number => names.filter((f) => Object.hasOwn(operations, f)).length
+  const known = Object.keys(choice.reduce((best, spec) => (countKnown(spec) > countKnown(best) ? spec : best)).operations)
+  const unknown = names.filter((f) => !known.includes(f)).slice(0, 10)
+  const mapping = fitting.length === 0 && unknown.length > 0 ? ` (${suggestOperationMapping(unknown, known, notes.map ?? map)})` : ''
   throw new HistoryError(
     'option',
-    `${file}: cannot infer the specification (${why}); choose one with --model: ${choice.map(({ name }) => name).join(', ')}, or a file`,
+    `${file}: cannot infer the specification (${why}); choose one with --model: ${choice.map(({ name }) => name).join(', ')}, or a file${mapping}`,
   )
 }
 

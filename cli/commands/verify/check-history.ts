@@ -98,7 +98,7 @@ async function checkOperations(
     ...(delta && { deltaNs: delta * nanosecondsIn.ms }),
     ...(quiet && { quietNs: quiet * nanosecondsIn.ms }),
     ...(spec && { spec }),
-    reading: pick(flags, ['fail', 'nil', 'neverWritten']),
+    reading: pick(flags, ['fail', 'nil', 'neverWritten', 'deleted']),
     limits: limitsOf(flags),
     levels,
     file,
@@ -114,7 +114,7 @@ async function checkTransactions({ path, ...source }: HistorySource, flags: Veri
       'bad-option',
       `--level ${flags.level}: does not apply to transactions; choose an isolation level (see counterpoint verify --help)`,
     )
-  rejectFlags(flags, ['fail', 'nil', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
+  rejectFlags(flags, ['fail', 'nil', 'deleted', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
   rejectFlags(flags, ['negativeBalances'], '--level invariant')
   const model = transactionModels.find((one) => one === flags.model)
   const { verifyTransactionsFile } = await import('../../../histories/verdicts/verify-transactions.ts')
@@ -137,7 +137,11 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
       'bad-option',
       `--level ${level}: ${model} supports only --level invariant${model === 'long-fork' ? '; for isolation levels, use --model rw-register' : ''}`,
     )
-  rejectFlags(flags, ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'anomalies', 'graph'], 'levels other than invariant')
+  rejectFlags(
+    flags,
+    ['fail', 'nil', 'neverWritten', 'deleted', 'timeUnit', 'versions', 'stream', 'anomalies', 'graph'],
+    'levels other than invariant',
+  )
   const options = pick(flags, ['format', 'map', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
   const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
   return verifyWorkloadFile(path, { ...options, ...(model && { model }), limits: limitsOf(flags), file, merge, onProgress })

@@ -27,6 +27,7 @@ const flags = z
     fail: z.union([z.string(), z.record(z.string(), z.string())]),
     nil: z.string(),
     neverWritten: z.string(),
+    deleted: z.string(),
     ties: z.string(),
     timeUnit: z.string(),
     versions: z.string(),

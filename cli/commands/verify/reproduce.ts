@@ -7,7 +7,7 @@ import { defaultTimeMs, flagOf, type VerifyFlags } from './options.ts'
 export function verifyCommand(files: readonly string[], flags: VerifyFlags): string {
   const { initial, fail, delta, quiet, algorithm, time, memory, independent, stream } = flags
   const fails = typeof fail === 'object' ? Object.entries(fail).map(([f, meaning]) => `${f}=${meaning}`) : [fail]
-  const plain = ['model', 'level', 'format', 'nil', 'neverWritten', 'ties', 'timeUnit', 'versions', 'k'] as const
+  const plain = ['model', 'level', 'format', 'nil', 'neverWritten', 'deleted', 'ties', 'timeUnit', 'versions', 'k'] as const
   return commandText('verify', files, [
     ...plain.map((name) => [flagOf(name), flags[name]] as const),
     ['--map', flags.map && formatFieldMap(flags.map)],

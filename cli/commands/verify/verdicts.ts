@@ -183,6 +183,7 @@ function describeReadingChoices(found: FileVerdict): string[] {
     ...(failures === undefined ? [] : [failures].flat().map((failure) => `--fail ${shellQuote(failure)}`)),
     ...(reading.nil === undefined ? [] : [`--nil ${reading.nil}`]),
     ...(reading.neverWritten === undefined ? [] : [`--never-written ${reading.neverWritten}`]),
+    ...(reading.deleted === undefined ? [] : [`--deleted ${reading.deleted}`]),
     ...initialText(reading),
     ...(ties === null ? [] : [`--ties ${ties}`]),
   ]

@@ -37,6 +37,9 @@ export const defineVerify: Command = (command, io, end) => {
       new Option('--never-written <meaning>', 'how to treat reads of values that were never written').choices(['violation', 'ignored']),
     )
     .addOption(
+      new Option('--deleted <meaning>', 'whether a deleted key reads as null or as the --initial value').choices(['null', 'initial']),
+    )
+    .addOption(
       new Option('--ties <meaning>', 'how to order two operations if one ends exactly when the other starts').choices([
         'concurrent',
         'sequential',
