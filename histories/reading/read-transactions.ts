@@ -168,8 +168,8 @@ class ModelEvidence {
   /** @throws HistoryError `history-operation` */
   add({ steps, began }: Transaction): void {
     for (const { f, value } of steps) {
-      if (f === 'read') {
-        this.#readsLists ||= isList(value)
+      if (f === 'read' || f === 'scan') {
+        this.#readsLists ||= f === 'read' && isList(value)
         continue
       }
       this.#inferred ??= f === 'append' ? 'list-append' : 'rw-register'

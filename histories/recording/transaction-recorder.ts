@@ -5,7 +5,10 @@
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { requireOptions } from '../../core/history-options.ts'
+import { isList, showValue } from '../../core/value.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
+import { compilePredicate, type RowPredicate } from '../../properties/isolation/predicates/predicate.ts'
+import { parseRows } from '../../properties/isolation/table/rows.ts'
 import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { plainCopy } from './plain-copy.ts'
@@ -34,7 +37,17 @@ export interface TransactionRecorderOptions {
 export interface RecordedTransaction {
   /** Records a read of a register's value or a whole list, and returns the value. Null means the initial state. */
   read<T>(key: Value, value: T): T
-  /** Call this before sending the write, so that it is recorded even if no response arrives. Values must be unique per key. */
+  /**
+   * Records a query by its condition and all rows that it returned, as `[key, value]` pairs or a `Map`.
+   * @throws HistoryError `history-operation` if the predicate or the rows are malformed
+   * @example
+   * t.scan(['field', 'room', ['=', 7]], rows.map(({ id, room }) => [id, { room }]))
+   */
+  scan(predicate: RowPredicate, rows: Iterable<readonly [key: Value, value: Value]>): void
+  /**
+   * Records an insert, an update or, with null, a delete. Call this before sending the statement, so that it is recorded even if no response
+   * arrives. Values other than null must be unique per key.
+   */
   write(key: Value, value: Value): void
   append(key: Value, value: Value): void
   /** Call this after the database has confirmed the commit. */
@@ -68,8 +81,8 @@ export interface TransactionRecorder {
   save(path: string, format?: WrittenFormat): void
 }
 
-/** `['r' | 'w' | 'append', key, value]`. */
-type RecordedStep = readonly ['r' | 'w' | 'append', Value, Value]
+/** `['r' | 'w' | 'append', key, value]` or `['rp', predicate, rows]`. */
+type RecordedStep = readonly ['r' | 'w' | 'append' | 'rp', Value, Value]
 
 interface TransactionState {
   readonly process: number | string
@@ -132,6 +145,16 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
         record('r', key, value)
         return value
       },
+      scan: (predicate, rows) => {
+        requireNotEnded(attempt)
+        const source = plainCopy(predicate, 'the predicate of scan')
+        compilePredicate(source, 'scan')
+        const pairs = plainCopy(Symbol.iterator in Object(rows) ? [...rows] : rows, 'the rows of scan')
+        // A query's result object must not be mistaken for a map of rows.
+        if (!isList(pairs))
+          throw new HistoryError('history-operation', `scan: found the rows ${showValue(pairs, 40)}, expected [key, value] pairs or a Map`)
+        attempt.steps.push(['rp', source, parseRows(pairs, 'scan')])
+      },
       write: (key, value) => record('w', key, value),
       append: (key, value) => record('append', key, value),
       commit: () => end('ok'),
@@ -168,7 +191,10 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
 
 function eventOf({ attempt: { process, steps }, type, time }: DeferredEvent, index: number): HistoryEvent<Value> {
   // Read results appear only in the completion of a transaction that may have committed.
-  const value = type === 'ok' || type === 'info' ? [...steps] : steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step))
+  const value =
+    type === 'ok' || type === 'info'
+      ? [...steps]
+      : steps.map((step) => (step[0] === 'r' || step[0] === 'rp' ? [step[0], step[1], null] : step))
   return { index, process, type, f: 'txn', value, time }
 }
 

@@ -41,7 +41,7 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
 
 /** A read that throws is never recorded, so any transaction that ended in an error without a step, or has not ended, may have tried one. */
 function describeFailedReads(transactions: readonly Transaction[]): string | null {
-  const reads = ({ steps }: Transaction): boolean => steps.some(({ f }) => f === 'read')
+  const reads = ({ steps }: Transaction): boolean => steps.some(({ f }) => f === 'read' || f === 'scan')
   if (transactions.some((one) => one.status === 'committed' && reads(one))) return null
   const failed = transactions.some(
     (one) => one.status === 'unknown' || (one.status === 'aborted' && (one.steps.length === 0 || reads(one))),

@@ -5,8 +5,8 @@
 import type { EdgeKind } from './edge.ts'
 
 /**
- * Classes of dependency cycles. All dependencies are item dependencies: a predicate read that misses a row is modelled as a read of that
- * key's initial version, so Adya's G2 is reported as G2-item.
+ * Classes of dependency cycles, by the kinds of their edges. A G2-item cycle in which a scan's omission causes an anti-dependency is
+ * reported as G2.
  */
 export type CycleName = 'G0' | 'G1c' | 'G-single' | 'G-nonadjacent' | 'G2-item'
 
@@ -30,7 +30,7 @@ export type CycleVariant = '' | '-session' | '-realtime'
  * of transactions.
  */
 export type AnomalyName =
-  | `${CycleName | PatternName}${CycleVariant}`
+  | `${CycleName | PatternName | 'G2'}${CycleVariant}`
   /** Aborted read: a read of a version written by an aborted transaction. */
   | 'G1a'
   /** Intermediate read: a read of a version that its writer later overwrote. */
@@ -53,6 +53,12 @@ export type AnomalyName =
   | 'lost-update'
   /** A transaction that reads two versions of a key. */
   | 'non-repeatable-read'
+  /** A scan omits a row, and its transaction later sees another version of it. */
+  | 'phantom'
+  /** A scan returns a row that does not match its predicate. */
+  | 'predicate-mismatch'
+  /** A transaction misses an initial row that was not changed or deleted. */
+  | 'missing-row'
 
 /** One edge of a cycle, from `transaction` to the transaction of the next step. The last step leads back to the first. */
 export interface CycleStep {

@@ -28,6 +28,9 @@ const ruledOut: Readonly<Partial<Record<AnomalyName, readonly LevelBase[]>>> = {
   internal: fromAtomicView,
   'non-repeatable-read': ['item-cut-isolation', ...fromReadAtomic],
   'lost-update': noLostUpdates,
+  phantom: fromReadAtomic.filter((base) => base !== 'repeatable-read'),
+  'predicate-mismatch': fromReadCommitted,
+  'missing-row': fromReadCommitted,
 }
 
 /**

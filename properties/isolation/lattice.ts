@@ -69,7 +69,7 @@ export function isolationLevelOf(name: string): IsolationLevel | null {
 }
 
 /**
- * Returns whether every history that satisfies `stronger` also satisfies `weaker`.
+ * Returns whether every history that satisfies `stronger` also satisfies `weaker`, provided that it has no predicate reads.
  *
  * @example
  * implies('serializable', 'snapshot-isolation') // true
@@ -78,14 +78,39 @@ export function implies(stronger: IsolationLevel, weaker: IsolationLevel): boole
   return meanings.has(stronger) && implied(stronger).has(weaker)
 }
 
+type LevelImplication = (stronger: IsolationLevel, weaker: IsolationLevel) => boolean
+
+/** Like `implies`, for histories with scans. Repeatable read then implies only the levels that allow phantoms too. */
+export function impliesWithScans(stronger: IsolationLevel, weaker: IsolationLevel): boolean {
+  const allowPhantoms: readonly LevelBase[] = ['repeatable-read', 'item-cut-isolation', 'read-committed', 'read-uncommitted']
+  return implies(stronger, weaker) && (meaningOf(stronger).base !== 'repeatable-read' || allowPhantoms.includes(meaningOf(weaker).base))
+}
+
 /** Returns the maximal levels under implication. Among equivalent levels, keeps the last in `isolationLevels`. */
 export function strongest(levels: readonly IsolationLevel[]): IsolationLevel[] {
+  return maximalLevels(levels, implies)
+}
+
+function maximalLevels(levels: readonly IsolationLevel[], implies: LevelImplication): IsolationLevel[] {
   const ordered = isolationLevels.filter((level) => levels.includes(level))
   return ordered.filter((level, i) => !ordered.some((other, j) => implies(other, level) && (j > i || !implies(level, other))))
 }
 
 /** Returns the minimal levels under implication. Among equivalent levels, keeps the first in `isolationLevels`. */
 export function weakest(levels: readonly IsolationLevel[]): IsolationLevel[] {
+  return minimalLevels(levels, implies)
+}
+
+/** Returns the strongest levels that hold, and the weakest that are violated. */
+export function extremeLevels(
+  results: readonly { readonly level: IsolationLevel; readonly verdict: string }[],
+  implication: LevelImplication = implies,
+): { readonly strongest: IsolationLevel[]; readonly weakest: IsolationLevel[] } {
+  const levelsWith = (verdict: string): IsolationLevel[] => results.filter((one) => one.verdict === verdict).map(({ level }) => level)
+  return { strongest: maximalLevels(levelsWith('holds'), implication), weakest: minimalLevels(levelsWith('violated'), implication) }
+}
+
+function minimalLevels(levels: readonly IsolationLevel[], implies: LevelImplication): IsolationLevel[] {
   const ordered = isolationLevels.filter((level) => levels.includes(level))
   return ordered.filter((level, i) => !ordered.some((other, j) => implies(level, other) && (j < i || !implies(other, level))))
 }

@@ -1,7 +1,9 @@
 /** Lists the versions that an ambiguous read may have observed, most likely first. The order affects only speed, not the verdict. */
 import { firstWhere } from '../../../core/bisect.ts'
 import { sortBy } from '../../../core/collections.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
 import { deletionsOf } from '../table/initial-reads.ts'
+import { initialRowsOf } from '../table/scans.ts'
 import {
   aborted,
   committed,
@@ -21,10 +23,12 @@ export class ReadCandidates {
   readonly #isAmbiguous: ReadonlySet<number>
   /** Per key: the versions that probably took effect, in that order. */
   readonly #timelines: number[][]
-  /** The written versions that some ambiguous read may have observed. */
+  /** The written versions that some read of an initial value may have observed. */
   readonly #deletions = new Set<number>()
   /** Per transaction: the time at which it probably took effect. */
   readonly #times: Float64Array
+  readonly #initialRows: ReadonlyMap<number, number>
+  readonly #snapshotTimes = new Map<number, number>()
   readonly #lists = new Map<number, readonly number[]>()
 
   /** @param reads the steps of the ambiguous reads */
@@ -33,9 +37,11 @@ export class ReadCandidates {
     this.#table = table
     this.#isAmbiguous = new Set(reads)
     this.#times = estimateCommitTimes(table, this.#isAmbiguous)
-    for (const first of new Set(Array.from(reads, (read) => version[read] as number)))
+    this.#initialRows = initialRowsOf(table)
+    for (const first of new Set(Array.from(table.initialReads ?? [], (read) => version[read] as number)))
       for (const deletion of deletionsOf(table, first)) this.#deletions.add(deletion)
     const observed = new Set(version.filter((_, step) => kind[step] === readStep))
+    for (const unmatched of new Set(table.ambiguousOmissions?.values())) for (const one of unmatched) observed.add(one)
     const timelines = table.keys.map((): number[] => [])
     for (let t = 0; t < table.count; t++) {
       if (status[t] === aborted) continue
@@ -55,7 +61,7 @@ export class ReadCandidates {
     return this.#isCandidate(read, reader, current) ? current : (this.all(read)[0] as number)
   }
 
-  /** Returns the initial version and every deletion by another transaction that did not abort. */
+  /** Returns the versions that agree with the read's result, except those that its own or an aborted transaction wrote. */
   all(read: number): readonly number[] {
     const known = this.#lists.get(read)
     if (known !== undefined) return known
@@ -69,20 +75,28 @@ export class ReadCandidates {
       return i < current ? time - this.#writeTime(timeline[i + 1] as number) : this.#writeTime(timeline[i] as number) - time
     }
     const list = sortBy(positions, distance).map((i) => timeline[i] as number)
+    // In a partial history, an omission may also have seen a version whose write was not recorded.
+    for (const one of this.#table.ambiguousOmissions?.get(read) ?? []) if (this.#table.versions.writer[one] === -1) list.push(one)
     this.#lists.set(read, list)
     return list
   }
 
   #isCandidate(read: number, reader: number, candidate: number): boolean {
-    if (candidate === initialVersion) return true
-    const { versions, version } = this.#table
+    const { versions, version, key, ambiguousOmissions } = this.#table
+    if (candidate === initialVersion) return !this.#initialRows.has(key[read] as number)
+    const unmatched = ambiguousOmissions?.get(read)
+    if (unmatched !== undefined) return unmatched.has(candidate) && versions.transaction[candidate] !== reader
     if (!this.#deletions.has(candidate) || versions.transaction[candidate] === reader) return false
     // With a custom initial value, a key can be reset to that value and to null.
     return (versions.value(candidate) === null) === (versions.value(version[read] as number) === null)
   }
 
-  /** Returns the latest time at which all reads of a transaction match the versions written before, or else its own time. */
   #snapshotTime(reader: number): number {
+    return getOrMake(this.#snapshotTimes, reader, () => this.#findSnapshotTime(reader))
+  }
+
+  /** Returns the latest time at which all reads of a transaction match the versions written before, or else its own time. */
+  #findSnapshotTime(reader: number): number {
     const { stepsFrom, kind, version, versions } = this.#table
     const reads: number[] = []
     for (let step = stepsFrom[reader] as number; step < (stepsFrom[reader + 1] as number); step++) {

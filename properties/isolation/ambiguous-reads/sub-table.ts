@@ -29,6 +29,7 @@ export function subTable(table: TransactionTable, members: readonly number[], ve
         steps,
         began: position(table.began[t]),
         ended: position(table.ended[t]),
+        isInitial: t === table.initializer,
       }
     }),
   )

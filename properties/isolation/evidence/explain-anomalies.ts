@@ -1,10 +1,11 @@
 /** Explains non-cycle anomalies. inference.ts documents the steps that witness each one. */
 import type { Anomaly } from '../anomaly.ts'
+import { isOmission } from '../table/scans.ts'
 import { initialVersion, transactionOfStep } from '../table/transaction-table.ts'
 import { assumedOrder, type ExplanationContext, orderOfWrites } from './explain-orders.ts'
 import { StepPhrases } from './explain-phrases.ts'
 import { isAppend, observedVersion } from './explain-steps.ts'
-import { keyText } from './explain-words.ts'
+import { keyText, scanPhrase } from './explain-words.ts'
 
 /** The text that explains a non-cycle anomaly. */
 export interface AnomalyDescription {
@@ -98,6 +99,28 @@ export function describeAnomaly(context: ExplanationContext, anomaly: Anomaly): 
       return {
         because: [`${phrases.read(first)} and later ${phrases.as(second)}.`],
         conclusion: 'A transaction must see a single version of a key.',
+      }
+    case 'phantom':
+      return {
+        because: [`${phrases.omitted(first)}, but later ${phrases.read(second)}.`],
+        conclusion: "A transaction's scans and reads must see the same rows.",
+      }
+    case 'predicate-mismatch':
+      return {
+        because: [
+          `${phrases.label(first)}'s ${scanPhrase(context.facts.table, first)} returned ${phrases.key(first)} ${phrases.as(first)}.`,
+        ],
+        conclusion: 'A scan may return only rows that match.',
+      }
+    case 'missing-row':
+      return {
+        because: [
+          `${phrases.label(second)} wrote ${phrases.key(second)} as an initial row, with ${phrases.value(second)}.`,
+          isOmission(context.facts.table, first)
+            ? `${phrases.omitted(first)}, although every version that it may have seen matches.`
+            : `${phrases.label(first)} found no ${phrases.key(first)}, although no other transaction deleted it.`,
+        ],
+        conclusion: 'Every transaction must see an initial row or a later version of it.',
       }
     default:
       return { because: steps.map((step) => `${phrases.step(step)}.`), conclusion: `This is a ${name} anomaly.` }

@@ -2,8 +2,10 @@
 import { processName } from '../../operation-text.ts'
 import { type Edge, rt, rw, so, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
+import { isOmission } from '../table/scans.ts'
 import { readListStep } from '../table/transaction-table.ts'
 import { type ExplanationContext, orderOfWrites, writeText } from './explain-orders.ts'
+import { StepPhrases } from './explain-phrases.ts'
 import {
   appendsTo,
   chainOf,
@@ -67,7 +69,7 @@ function justifyWr(context: ExplanationContext, from: number, to: number, key: n
   const value = versionText(table, version)
   const text = isAppend(table, write)
     ? `${cast.name(to)} observed ${cast.name(from)}'s append of ${value} to ${x}`
-    : `${cast.name(to)} read ${x} as ${value}, which ${cast.name(from)} wrote`
+    : new StepPhrases(context, []).observed(read, write)
   return { text, fromStep: write, toStep: read }
 }
 
@@ -131,10 +133,13 @@ function missText(context: ExplanationContext, from: number, to: number, key: nu
   const { labels: cast, facts } = context
   const { table } = facts
   const [reader, writer, x] = [cast.name(from), cast.name(to), keyText(table, key)]
+  const phrases = new StepPhrases(context, [])
   const value = write === -1 ? '?' : versionText(table, table.version[write] as number)
   const result = resultText(table, read, (version) => version === observedVersion(facts, read))
   if (result === '(initial)' || result === '[]') {
     const [done, did] = appendsTo(table, to, key) ? ['appended', 'appended'] : ['written', 'wrote']
+    if (table.ambiguousOmissions?.has(read)) return `${phrases.read(read)}, and ${writer} wrote ${value}`
+    if (isOmission(table, read)) return `${phrases.omitted(read)}, to which ${writer} wrote ${value}`
     return `${reader} read ${x} before anything was ${done} to it, and ${writer} ${did} ${value}`
   }
   if (table.kind[read] === readListStep) {
@@ -146,7 +151,7 @@ function missText(context: ExplanationContext, from: number, to: number, key: nu
   }
   const source = observedWriter(facts, read)
   const { justification: how } = orderOfWrites(context, source, to, key)
-  return `${reader} read ${x} as ${result}, which ${cast.name(source)} wrote and ${writer} overwrote with ${value}${how === null ? '' : ` (${how})`}`
+  return `${phrases.read(read)}, which ${cast.name(source)} wrote and ${writer} overwrote with ${value}${how === null ? '' : ` (${how})`}`
 }
 
 function sessionOrderText({ labels: cast, facts: { table } }: ExplanationContext, from: number): string {

@@ -28,13 +28,15 @@ export function orderOfWrites(context: ExplanationContext, before: number, after
   const argued = context.argued?.(before, after, key)
   const shown = justifyByListRead(context, before, after, key)
   if (shown !== null && !argued) return shown
+  const initially = before === table.initializer ? `${cast.name(before)} wrote the initial rows` : null
   const earlier = writesOf(table, before, key).at(-1) ?? -1
   const later = writesOf(table, after, key).at(-1) ?? -1
   cast.show(earlier, later)
   return {
     before: earlier,
     after: later,
-    justification: argued ?? justifyByOverwrite(context, before, after, key) ?? justifyByAssumption(context, before, after, key),
+    justification:
+      initially ?? argued ?? justifyByOverwrite(context, before, after, key) ?? justifyByAssumption(context, before, after, key),
   }
 }
 

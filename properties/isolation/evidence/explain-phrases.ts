@@ -1,8 +1,9 @@
 /** Builds the phrases that describe individual steps in an explanation. */
+import { isOmission } from '../table/scans.ts'
 import { initialVersion, readListStep, type TransactionTable, transactionOfStep } from '../table/transaction-table.ts'
 import { type ExplanationContext, writeText } from './explain-orders.ts'
 import { isAppend, isRead } from './explain-steps.ts'
-import { keyText, resultText, versionText } from './explain-words.ts'
+import { keyText, resultText, scanPhrase, versionText } from './explain-words.ts'
 
 export class StepPhrases {
   readonly #context: ExplanationContext
@@ -53,13 +54,26 @@ export class StepPhrases {
 
   /** Returns a phrase such as `T1 read x as 4`. */
   read(step: number, verb = 'read'): string {
+    if (isOmission(this.#table, step)) {
+      const saw = this.#table.ambiguousOmissions?.has(step) ? 'by this choice saw' : 'so saw'
+      return `${this.omitted(step)}, and ${saw} it ${this.#isInitial(step) ? initially : this.#result(step)}`
+    }
     const how = this.#isInitial(step) ? initially : this.as(step)
     return `${this.label(step)} ${verb} ${this.key(step)} ${how}`
   }
 
-  /** Describes a read's result, such as `as [1 4]`. The initial version gets its own wording. */
+  /** Returns a clause such as `T1's scan for value = 7 did not return row x`. */
+  omitted(step: number): string {
+    return `${this.label(step)}'s ${scanPhrase(this.#table, step)} did not return row ${this.key(step)}`
+  }
+
+  /** Describes a read's result, such as `as [1 4]`. The initial version and omissions get their own wording. */
   as(step: number): string {
-    if (this.#isInitial(step)) return `as it was ${initially}`
+    if (isOmission(this.#table, step)) return `as a row that its ${scanPhrase(this.#table, step)} did not return`
+    return this.#isInitial(step) ? `as it was ${initially}` : this.#result(step)
+  }
+
+  #result(step: number): string {
     const { versions, version } = this.#table
     const shown = new Set(this.#steps.map((each) => (this.isRead(each) ? -1 : (version[each] as number))))
     return `as ${resultText(this.#table, step, (element) => shown.has(element) || versions.writer[element] === -1)}`

@@ -4,6 +4,7 @@ import { cycleName } from '../cycles/cycle-name.ts'
 import type { Facts } from '../facts.ts'
 import type { IsolationLevel } from '../level.ts'
 import type { CycleProof, EitherProof, ForcedWrites, OrderProof } from '../order-search/proof.ts'
+import { refineCycleName } from '../predicates/phantom-cycles.ts'
 import { type Story, storyFrom } from './explain.ts'
 import { cycleSentences, type ExplainedEdge, explainCycleEdges } from './explain-cycle.ts'
 import { type ExplanationContext, writeText } from './explain-orders.ts'
@@ -20,7 +21,7 @@ export function storyOfProof(level: IsolationLevel, proof: OrderProof, facts: Fa
   // Do not name a cycle that depends on orders derived from the level, because the history need not contain that anomaly.
   const isShown = proof.kind === 'cycle' && proof.orders.every((order) => isOverwritten(facts, order))
   if (!isShown) return storyFrom({ name: level, title: `${level} is violated`, scene, edges: explainer.edges, sentences })
-  const name = cycleName(proof.cycle)
+  const name = refineCycleName(cycleName(proof.cycle), proof.cycle, facts.table)
   return storyFrom({ name, title: titleOf(name), scene, edges: explainer.edges, sentences })
 }
 

@@ -24,6 +24,7 @@ const sentences: Readonly<Record<string, string>> = {
   'G-single': 'read skew: a transaction missed a write by a transaction that must precede it',
   'G-nonadjacent': 'nonadjacent anti-dependencies: transactions missed writes by transactions that must precede them',
   'G2-item': "anti-dependency cycle: transactions missed each other's writes",
+  G2: "phantoms: transactions missed each other's writes, at least one of them in a scan",
   G1a: 'aborted read: a transaction saw a write by an aborted transaction',
   G1b: 'intermediate read: a transaction saw a value that its writer then overwrote',
   internal: 'internal inconsistency: a transaction did not see its own earlier read or write',
@@ -35,6 +36,9 @@ const sentences: Readonly<Record<string, string>> = {
   'cyclic-versions': 'cyclic versions: the version order of a key has a cycle',
   'lost-update': 'lost update: two transactions read the same version, and both overwrote it',
   'non-repeatable-read': 'non-repeatable read: a transaction saw two versions of a key',
+  phantom: 'phantom: a scan omitted a row that its transaction later saw',
+  'predicate-mismatch': 'predicate mismatch: a scan returned a row that does not match',
+  'missing-row': 'missing row: a transaction missed an initial row that was not changed or deleted',
 }
 
 const patterns: Readonly<Record<string, (side: 'transaction' | 'session') => string>> = {
@@ -50,6 +54,10 @@ const commonNames: Readonly<Partial<Record<AnomalyName, string>>> = {
   'G-single': 'read skew',
   'G-nonadjacent': 'nonadjacent anti-dependencies',
   'G2-item': 'anti-dependency cycle',
+  G2: 'anti-dependency cycle with a phantom',
+  phantom: 'P3',
+  'predicate-mismatch': 'scan returned a row that does not match',
+  'missing-row': 'initial row not seen',
   G1a: 'aborted read',
   G1b: 'intermediate read',
   internal: 'own writes not seen',

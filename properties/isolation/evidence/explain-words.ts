@@ -2,7 +2,16 @@
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { truncateDistinctly } from '../../../core/truncate.ts'
 import { showValue, type Value } from '../../../core/value.ts'
-import { appendStep, initialVersion, readListStep, type TransactionTable, unknownVersion, writeStep } from '../table/transaction-table.ts'
+import { scanOfStep } from '../table/scans.ts'
+import {
+  appendStep,
+  initialVersion,
+  readListStep,
+  type TableScan,
+  type TransactionTable,
+  unknownVersion,
+  writeStep,
+} from '../table/transaction-table.ts'
 
 /** The default maximum width of a value, in characters. */
 const valueWidth = 30
@@ -50,8 +59,32 @@ export function resultText(table: TransactionTable, step: number, matters: (vers
   return version === unknownVersion ? '?' : versionText(table, version)
 }
 
-/** Formats a step without omitting list elements. The key and each value are limited to `width` characters. */
-export function wholeStepText(table: TransactionTable, step: number, width: number): string {
+/** Returns a phrase such as `scan for room = 7` for the scan that a step is part of. */
+export function scanPhrase(table: TransactionTable, step: number): string {
+  return `scan for ${conditionText(scanOfStep(table, step) as TableScan)}`
+}
+
+function conditionText({ predicate: { text } }: TableScan): string {
+  return text === 'true' ? 'all rows' : printable(text)
+}
+
+/** Formats a scan, such as `scan value = 7 {x 7}`. A long result is reduced to its first row and the steps that `matters` selects. */
+export function scanText(table: TransactionTable, scan: TableScan, matters: (step: number) => boolean, width?: number): string {
+  const { hasResult, rowsFrom, to } = scan
+  const rows = withGaps(
+    table.key.subarray(rowsFrom, to).map((_, i) => rowsFrom + i),
+    {
+      isShown: (i) => to - rowsFrom <= wholeListMax || i === 0 || matters(rowsFrom + i),
+      show: (step) => `${keyText(table, table.key[step] as number)} ${versionText(table, table.version[step] as number, width)}`,
+      gap: '…',
+    },
+  )
+  return `scan ${conditionText(scan)} ${hasResult ? `{${rows.join(', ')}}` : '?'}`
+}
+
+/** Formats a step or scan without omitting list elements or rows. The key and each value are limited to `width` characters. */
+export function wholeStepText(table: TransactionTable, step: number | TableScan, width: number): string {
+  if (typeof step !== 'number') return scanText(table, step, () => true, width)
   const kind = table.kind[step]
   const version = table.version[step] as number
   const name = kind === appendStep ? 'append' : kind === writeStep ? 'write' : 'read'
@@ -61,7 +94,8 @@ export function wholeStepText(table: TransactionTable, step: number, width: numb
 }
 
 /** Formats a step, such as `append x 4` or `read y [1 2]`. */
-export function stepText(table: TransactionTable, step: number, matters: (version: number) => boolean): string {
+export function stepText(table: TransactionTable, step: number | TableScan, matters: (version: number) => boolean): string {
+  if (typeof step !== 'number') return scanText(table, step, () => false)
   const key = keyText(table, table.key[step] as number)
   const kind = table.kind[step]
   if (kind === appendStep || kind === writeStep)

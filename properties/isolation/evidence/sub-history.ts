@@ -34,7 +34,7 @@ export function subHistory({ facts, cast }: Story): HistoryEvent<Value>[] {
     ? events.map(({ event }) => event).sort((a, b) => a.index - b.index)
     : events.map(({ event }, index) => ({ ...event, index }))
   const next = (indexed.at(-1)?.index ?? -1) + 1
-  const crashed = all.filter(({ status, steps }) => status === 'unknown' && steps.some(({ f, value }) => f === 'read' && value != null))
+  const crashed = all.filter(({ status, steps }) => status === 'unknown' && steps.some(({ f, value }) => isQuery(f) && value != null))
   return [
     ...indexed,
     ...crashed.map(({ process, steps }, i) => ({ index: next + i, process, type: 'info', f: 'txn', value: encodeSteps(steps) }) as const),
@@ -50,25 +50,29 @@ interface IndexedEvent {
   readonly hasPosition: boolean
 }
 
-function eventsOf({ process, status, steps, began, ended }: TransactionWithProcess, next: number): IndexedEvent[] {
-  const f = 'txn'
+function eventsOf({ process, status, steps, began, ended, isInitial }: TransactionWithProcess, next: number): IndexedEvent[] {
+  const f = isInitial ? 'init' : 'txn'
   const known = status === 'committed' ? steps.filter(({ value }) => value !== undefined) : steps
-  const requested = known.map(({ f, key, value }): Value => [names[f], key, f === 'read' ? null : (value ?? null)])
+  const requested = known.map(({ f, key, value }): Value => [...(isInitial ? [] : [names[f]]), key, isQuery(f) ? null : (value ?? null)])
   const invocation: IndexedEvent = {
     event: { index: began ?? next, process, type: 'invoke', f, value: requested },
     hasPosition: began !== null,
   }
   if (status === 'unknown') return [invocation]
   const type = status === 'committed' ? 'ok' : 'fail'
-  const value = status === 'committed' ? encodeSteps(known) : requested
+  const value = status === 'committed' && !isInitial ? encodeSteps(known) : requested
   return [invocation, { event: { index: ended ?? next + 1, process, type, f, value }, hasPosition: ended !== null }]
+}
+
+function isQuery(f: TransactionOperation['f']): boolean {
+  return f === 'read' || f === 'scan'
 }
 
 function encodeSteps(steps: readonly TransactionOperation[]): Value {
   return steps.map(({ f, key, value }) => [names[f], key, value ?? null])
 }
 
-const names: Readonly<Record<TransactionOperation['f'], string>> = { read: 'r', write: 'w', append: 'append' }
+const names: Readonly<Record<TransactionOperation['f'], string>> = { read: 'r', write: 'w', append: 'append', scan: 'rp' }
 
 function freeName(wanted: string, taken: Set<unknown>): string {
   let name = wanted

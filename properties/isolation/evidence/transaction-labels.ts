@@ -1,14 +1,15 @@
 /** Labels the transactions of an explanation T1, T2 and so on, in order of first mention. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { processName } from '../../operation-text.ts'
-import { aborted, isRecorded, type TransactionTable, unknownOutcome } from '../table/transaction-table.ts'
-import { stepText, withGaps } from './explain-words.ts'
+import { operationsOfTransaction } from '../table/scans.ts'
+import { aborted, isRecorded, type TableScan, type TransactionTable, unknownOutcome } from '../table/transaction-table.ts'
+import { scanText, stepText, withGaps } from './explain-words.ts'
 
 /** Transactions with up to this many steps are shown in full. */
 const wholeTransactionMax = 6
 
 export interface ShownStep {
-  /** The step index, or -1 for a run of elided steps. */
+  /** The step index, or -1 for a run of elided steps. A scan has its first marked step, or -1. */
   readonly step: number
   /** For example, `append x 4`. */
   readonly text: string
@@ -53,15 +54,25 @@ export class TransactionLabels {
 
   /** Returns a transaction's steps for display. In a long transaction, unmarked steps are elided. */
   steps(transaction: number): ShownStep[] {
-    const { stepsFrom } = this.table
-    const from = stepsFrom[transaction] as number
-    const steps = Array.from({ length: (stepsFrom[transaction + 1] as number) - from }, (_, i) => from + i)
-    const isShort = steps.length <= wholeTransactionMax
-    return withGaps<number, ShownStep>(steps, {
-      isShown: (i) => isShort || this.#steps.has(from + i),
-      show: (step) => ({ step, text: stepText(this.table, step, (version) => this.#isRelevant(version)) }),
+    const operations = operationsOfTransaction(this.table, transaction)
+    const isShort = operations.length <= wholeTransactionMax
+    return withGaps<number | TableScan, ShownStep>(operations, {
+      isShown: (i) => isShort || this.#steps.has(this.#stepOf(operations[i] as number | TableScan)),
+      show: (operation) => ({
+        step: this.#stepOf(operation),
+        text:
+          typeof operation === 'number'
+            ? stepText(this.table, operation, (version) => this.#isRelevant(version))
+            : scanText(this.table, operation, (step) => this.#steps.has(step)),
+      }),
       gap: { step: -1, text: '…' },
     })
+  }
+
+  #stepOf(operation: number | TableScan): number {
+    return typeof operation === 'number'
+      ? operation
+      : ([...this.#steps].find((step) => step >= operation.from && step < operation.to) ?? -1)
   }
 
   #isRelevant(version: number): boolean {

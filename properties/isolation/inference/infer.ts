@@ -10,6 +10,7 @@ import { findFracturedReads } from './fractured.ts'
 import { inferCommitted } from './happened.ts'
 import type { Inference, InferOptions } from './inference.ts'
 import { inferReads } from './reads.ts'
+import { findMissingRows, findPredicateMismatches } from './row-anomalies.ts'
 import { slotsOf } from './slots.ts'
 import { AnomalyTally } from './tally.ts'
 import { orderVersions } from './version-order.ts'
@@ -44,6 +45,8 @@ export function infer(input: TransactionTable, options: InferOptions = {}, budge
   checkChainOrder(context)
   budget.requireTime()
   const reads = inferReads(context)
+  findPredicateMismatches(context)
+  findMissingRows(context)
   budget.requireTime()
   if (options.fracturedReads !== false) findFracturedReads(context, reads)
   budget.requireTime()

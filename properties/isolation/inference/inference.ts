@@ -37,6 +37,9 @@ export interface Inference {
    * - fractured-read: [reader, writer, older writer]; [read of one key, the writer's final write to it, read of another key, the writer's
    *   final write to that]. The older writer is omitted if the second read is of the initial version.
    * - non-repeatable-read: [reader]; [first read of the key, read of a different version].
+   * - phantom: as for non-repeatable-read, if the first read is a scan's omission.
+   * - predicate-mismatch: [reader]; [read of the row].
+   * - missing-row: [reader, initializer]; [read, write of the initial row].
    *
    * `key` is the key of the first read, or of the append.
    *

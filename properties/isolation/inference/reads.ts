@@ -7,6 +7,7 @@
  */
 import { rw } from '../edge.ts'
 import { initialSlot } from '../facts.ts'
+import { isOmission } from '../table/scans.ts'
 import { initialVersion, readListStep, readStep, unknownVersion } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
 import { ListReadChecker } from './list-read-checker.ts'
@@ -285,7 +286,7 @@ class ReadScan {
     } else {
       const first = this.#first[k] as number
       if (!isSameRead(table, chains, first, this.#firstLength[k] as number, step, length))
-        tally.add('non-repeatable-read', k, [this.#transaction], [first, step])
+        tally.add(isOmission(table, first) ? 'phantom' : 'non-repeatable-read', k, [this.#transaction], [first, step])
     }
     this.#latest[k] = step
     this.#latestLength[k] = length

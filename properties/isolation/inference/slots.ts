@@ -3,8 +3,10 @@
  *
  * A slot's position is that of the transaction's final write in the key's chain. An append that is not in the chain must follow the whole
  * chain, since the chain was read without it, but other unobserved appends may come between. Its slot therefore has no position, even if
- * earlier appends of the same transaction were observed. chain-order.ts adds the edges for those. Register slots never have a position.
+ * earlier appends of the same transaction were observed. chain-order.ts adds the edges for those. Of register slots, only those of
+ * the initial rows have a position.
  */
+import { initialRowsOf } from '../table/scans.ts'
 import { appendStep, type TransactionTable, writeStep } from '../table/transaction-table.ts'
 import type { VersionChains } from './chains.ts'
 
@@ -63,6 +65,7 @@ export function slotsOf(table: TransactionTable, happened: Uint8Array, chains: V
     ofStep[step] = slot
     return slot
   }
+  for (const step of initialRowsOf(table).values()) place[put(step, table.initializer as number)] = 0
   for (let k = 0; k < keys.length; k++)
     for (let i = chains.from[k] as number; i < (chains.to[k] as number); i++) {
       const element = chains.elements[i] as number

@@ -206,7 +206,7 @@ describe('the transaction table', () => {
     [{ began: -1, ended: null }, 'the transaction that began at -1: -1 is not a valid position'],
     [{ began: 5, ended: 2 }, 'the transaction that began at 5: it ended at 2; a transaction must end after it begins'],
     [{ status: 'ok' }, 'transaction 0: its status is "ok", expected committed, aborted, unknown'],
-    [{ steps: [{ f: 'w', key: 'x', value: 1 }] }, 'transaction 0: it has a step "w", expected read, write, append'],
+    [{ steps: [{ f: 'w', key: 'x', value: 1 }] }, 'transaction 0: it has a step "w", expected read, write, append, scan'],
   ])('rejects a malformed transaction: %j', (odd, message) => {
     const builder = new TableBuilder()
     expect(() => builder.add({ ...transaction(), ...odd } as Transaction)).toThrow(message)

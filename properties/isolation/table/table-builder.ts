@@ -2,9 +2,12 @@
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import { requireOptions } from '../../../core/history-options.ts'
-import { isList, showValue, type Value } from '../../../core/value.ts'
+import { isList, isRecord, showValue, type Value } from '../../../core/value.ts'
+import { compilePredicate } from '../predicates/predicate.ts'
 import { resolveInitialReads } from './initial-reads.ts'
 import { requireTransaction } from './require-transaction.ts'
+import { KeyNames, parseRows } from './rows.ts'
+import { operationsOfTransaction } from './scans.ts'
 import { ValueCodes } from './table-builder-codes.ts'
 import { ListReads, nullRead } from './table-builder-lists.ts'
 import { PairInterner } from './table-builder-pairs.ts'
@@ -18,6 +21,7 @@ import {
   type Lists,
   readListStep,
   readStep,
+  type TableScan,
   type TransactionTable,
   unknownOutcome,
   unknownVersion,
@@ -65,16 +69,26 @@ export function transactionOf(table: TransactionTable, transaction: number): Tra
   const session = table.session[transaction] as number
   const began = table.began[transaction] as number
   const ended = table.ended[transaction] as number
-  const steps: TransactionOperation[] = []
-  const end = table.stepsFrom[transaction + 1] as number
-  for (let step = table.stepsFrom[transaction] as number; step < end; step++) steps.push(stepOf(table, step))
+  const steps = operationsOfTransaction(table, transaction).map((one) =>
+    typeof one === 'number' ? stepOf(table, one) : scanOf(table, one),
+  )
   return {
     process: session === -1 ? null : (table.sessions[session] as number | string),
     status: statuses[table.status[transaction] as number] as TransactionStatus,
     steps,
     began: began === -1 || !isRecorded(table, transaction) ? null : began,
     ended: ended === -1 ? null : ended,
+    ...(transaction === table.initializer && { isInitial: true }),
   }
+}
+
+function scanOf(table: TransactionTable, { predicate, hasResult, rowsFrom, to }: TableScan): TransactionOperation {
+  const reads = Array.from({ length: to - rowsFrom }, (_, i) => stepOf(table, rowsFrom + i))
+  return { f: 'scan', key: predicate.source, value: hasResult ? reads.map(({ key, value }) => [key, value as Value]) : undefined }
+}
+
+function hasMapOfRows({ f, value }: TransactionOperation): boolean {
+  return f === 'scan' && isRecord(value)
 }
 
 function stepOf(
@@ -127,6 +141,11 @@ export class TableBuilder {
   /** The steps that read a register's initial value when that value is also written to it. */
   readonly #initialReads = new GrowingArray(Int32Array)
   readonly #repeatedDeletions = new Map<number, number[]>()
+  readonly #scans: TableScan[] = []
+  /** The transactions from the first one that has a map of rows. `finish` adds them, because any step may reveal the key behind a name. */
+  readonly #deferred: Transaction[] = []
+  readonly #keyNames = new KeyNames()
+  #initializer: number | null = null
   #hasTimes = true
 
   constructor(options: TransactionTableOptions = {}) {
@@ -143,8 +162,12 @@ export class TableBuilder {
    * value
    */
   add(transaction: Transaction): void {
-    requireTransaction(transaction, this.#status.length)
-    const { process, status, steps, began, ended } = transaction
+    requireTransaction(transaction, this.#status.length + this.#deferred.length)
+    if (this.#deferred.length > 0 || transaction.isInitial || transaction.steps.some(hasMapOfRows)) this.#deferred.push(transaction)
+    else this.#addTransaction(transaction)
+  }
+
+  #addTransaction({ process, status, steps, began, ended, isInitial }: Transaction): void {
     if (began === null) this.#hasTimes = false
     const number = this.#status.length
     this.#session.push(process === null ? -1 : this.#sessionOf(process))
@@ -153,15 +176,61 @@ export class TableBuilder {
     // An indeterminate transaction has no end, because it may take effect at any later time.
     this.#ended.push(status === 'unknown' ? -1 : (ended ?? -1))
     this.#stepsFrom.push(this.#kind.length)
+    if (isInitial && status === 'committed') this.#setInitializer(number)
     for (const { f, key, value } of steps) {
-      const keyNumber = this.#keyOf(key)
-      if (f === 'read') this.#addRead(keyNumber, value)
-      else this.#addWrite(f, keyNumber, value, number)
+      if (f === 'read') this.#addRead(this.#keyOf(key), value)
+      else if (f === 'scan') this.#addScan(key, value, number)
+      else this.#addWrite(f, this.#keyOf(isInitial ? this.#keyNames.resolve(key, this.#describeTransaction(number)) : key), value, number)
     }
+  }
+
+  #addDeferred(): void {
+    if (this.#deferred.length === 0) return
+    for (let key = 0; key < this.#keys.count; key++) this.#keyNames.add(this.#keyValue(key))
+    for (const { steps, isInitial } of this.#deferred)
+      for (const { f, key, value } of steps) {
+        if (f !== 'scan' && !(isInitial && typeof key === 'string')) this.#keyNames.add(key)
+        if (f === 'scan' && isList(value)) for (const row of value) if (isList(row)) this.#keyNames.add(row[0] ?? null)
+      }
+    for (const transaction of this.#deferred) this.#addTransaction(transaction)
+  }
+
+  #setInitializer(transaction: number): void {
+    if (this.#initializer !== null)
+      throw new HistoryError(
+        'history-events',
+        `${this.#describeTransaction(transaction)} writes the initial rows again, after ${this.#describeTransaction(this.#initializer)}; merge them into one init`,
+      )
+    this.#initializer = transaction
+  }
+
+  #addScan(source: Value, rows: Value | undefined, transaction: number): void {
+    const where = this.#describeTransaction(transaction)
+    const predicate = compilePredicate(source, where)
+    const from = this.#kind.length
+    for (const [key, value] of rows === undefined ? [] : parseRows(rows, where)) {
+      const keyNumber = this.#keyOf(isRecord(rows) ? this.#keyNames.resolve(key, where) : key)
+      this.#flag(keyNumber, isReadAsScalar)
+      this.#addRead(keyNumber, value)
+    }
+    this.#scans.push({ transaction, predicate, hasResult: rows !== undefined, from, rowsFrom: from, to: this.#kind.length })
+  }
+
+  /** @throws HistoryError if scans or initial rows are combined with lists or an initial value, for which absence is not defined */
+  #requireRows(): void {
+    const transaction = this.#scans[0]?.transaction ?? this.#initializer
+    if (transaction === null) return
+    const what = `${this.#describeTransaction(transaction)} ${this.#scans.length > 0 ? 'has a scan' : 'writes the initial rows'}`
+    if (this.#initialCode !== null)
+      throw new HistoryError('option', `initial: ${what}, so keys start absent; remove the option, and write the rows in a transaction`)
+    if (this.#keyFlags.array.some((flags) => (flags & isAppended) !== 0))
+      throw new HistoryError('history-operation', `${what}, but the history appends to lists; write whole rows instead`)
   }
 
   /** Returns the table. The builder must not be used afterwards. */
   finish(): TransactionTable {
+    this.#addDeferred()
+    this.#requireRows()
     this.#stepsFrom.push(this.#kind.length)
     this.#markListKeys()
     this.#resolveRegisterReads()
@@ -183,6 +252,8 @@ export class TableBuilder {
       keys: Array.from({ length: this.#keys.count }, (_, key) => this.#keyValue(key)),
       versions: this.#buildVersions(),
       ...(this.#repeatedDeletions.size > 0 && { repeatedDeletions: this.#repeatedDeletions }),
+      ...(this.#scans.length > 0 && { scans: this.#scans }),
+      ...(this.#initializer !== null && { initializer: this.#initializer }),
     }
     return { ...table, initialReads: resolveInitialReads(table, this.#initialReads.take()) }
   }

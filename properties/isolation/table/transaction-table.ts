@@ -4,6 +4,7 @@
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Value } from '../../../core/value.ts'
+import type { CompiledPredicate } from '../predicates/predicate.ts'
 
 export const committed = 0
 export const aborted = 1
@@ -56,6 +57,26 @@ export interface TransactionTable {
    * If the initial value is written to a key several times, each write has its own version. This maps the first of them to all of them.
    */
   readonly repeatedDeletions?: ReadonlyMap<number, readonly number[]>
+  /** The scans in step order. Absent means none. */
+  readonly scans?: readonly TableScan[]
+  /** Maps each omission that may have observed several versions to those versions, which may include one that the reader writes later. */
+  readonly ambiguousOmissions?: ReadonlyMap<number, ReadonlySet<number>>
+  /** The committed transaction that wrote the initial rows, if any. Its writes precede all others. */
+  readonly initializer?: number
+}
+
+/**
+ * A predicate read. The steps [`rowsFrom`, `to`) read the rows that it returned. The steps [`from`, `rowsFrom`) are its omissions, which
+ * read rows that it did not return. A table has none until `expandScans` adds them.
+ */
+export interface TableScan {
+  readonly transaction: number
+  readonly predicate: CompiledPredicate
+  /** False if the rows are unknown, in which case the scan has no steps. */
+  readonly hasResult: boolean
+  readonly from: number
+  readonly rowsFrom: number
+  readonly to: number
 }
 
 export interface Versions {

@@ -9,6 +9,8 @@ export type TransactionOperation =
   | { readonly f: 'read'; readonly key: Value; readonly value: Value | undefined }
   | { readonly f: 'write'; readonly key: Value; readonly value: Value }
   | { readonly f: 'append'; readonly key: Value; readonly value: Value }
+  /** A predicate read. `key` is the predicate. `value` has the rows, as a map or as `[key, value]` pairs, or is undefined if unknown. */
+  | { readonly f: 'scan'; readonly key: Value; readonly value: Value | undefined }
 
 export interface Transaction {
   /** The session: a client that runs its transactions sequentially. null if unknown. */
@@ -19,4 +21,6 @@ export interface Transaction {
   readonly began: number | null
   /** The position of the completion, or null if there is none. Ignored if the status is `unknown`. */
   readonly ended: number | null
+  /** Whether the transaction only writes the initial rows, like Elle's `init`. If it commits, its writes precede all others. */
+  readonly isInitial?: boolean
 }

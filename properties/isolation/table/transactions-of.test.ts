@@ -151,27 +151,27 @@ describe('transactionsOf', () => {
         [1, 'invoke'],
         [1, 'ok', [['cas', 1, 2]]],
       ],
-      'event 2: found the step [cas 1 2], expected [r key value], [w key value] or [append key value]',
+      'event 2: found the step [cas 1 2], expected [r key value], [w key value], [append key value], [rp predicate rows], [insert key value] or [delete key]',
     ],
     [
       'a write without a value',
       [[0, 'invoke', [['w', 1]]]],
-      'event 0: found the step [w 1], expected [r key value], [w key value] or [append key value]',
+      'event 0: found the step [w 1], expected [r key value], [w key value], [append key value], [rp predicate rows], [insert key value] or [delete key]',
     ],
     [
       'a read without a key',
       [[0, 'invoke', [['r']]]],
-      'event 0: found the step [r], expected [r key value], [w key value] or [append key value]',
+      'event 0: found the step [r], expected [r key value], [w key value], [append key value], [rp predicate rows], [insert key value] or [delete key]',
     ],
     [
       'a step with four elements',
       [[0, 'invoke', [['r', 1, 2, 3]]]],
-      'event 0: found the step [r 1 2 3], expected [r key value], [w key value] or [append key value]',
+      'event 0: found the step [r 1 2 3], expected [r key value], [w key value], [append key value], [rp predicate rows], [insert key value] or [delete key]',
     ],
     [
       'a step that is not a list',
       [[0, 'invoke', ['r']]],
-      'event 0: found the step r, expected [r key value], [w key value] or [append key value]',
+      'event 0: found the step r, expected [r key value], [w key value], [append key value], [rp predicate rows], [insert key value] or [delete key]',
     ],
   ])('rejects %s', (_, rows, message) => {
     expect(errorOf(...rows)).toBe(`history-operation ${message}`)

@@ -1,10 +1,12 @@
 /**
  * Parses transactions from Jepsen-style events. An event's value is a list of steps `[f key value]`, where f is r, read, w, write or
- * append, with or without a leading colon. `[f key]` is a read of null.
+ * append, with or without a leading colon. `[f key]` is a read of null. Elle's `[rp predicate rows]` is a scan, and its
+ * `[insert key value]` and `[delete key]` are writes. The value of an `init` operation has the initial rows.
  */
 import { HistoryError } from '../../../core/history-error.ts'
-import { equal, isList, showValue, type Value } from '../../../core/value.ts'
+import { equal, isList, isRecord, showValue, type Value } from '../../../core/value.ts'
 import { type HistoryEvent, validateEvent } from '../../history.ts'
+import { parseRows } from './rows.ts'
 import type { Transaction, TransactionOperation } from './transaction.ts'
 
 /**
@@ -54,6 +56,7 @@ export function* transactionsOf(events: Iterable<HistoryEvent<Value>>): Generato
 }
 
 function committedTransaction(call: HistoryEvent<Value>, event: HistoryEvent<Value>): Transaction {
+  if (isInit(call)) return { ...uncommittedTransaction(call, null), status: 'committed', ended: event.index }
   const parts = partsOf(event)
   const steps: TransactionOperation[] = []
   for (const part of parts) steps.push(stepOf(event, part, true))
@@ -67,15 +70,26 @@ function committedTransaction(call: HistoryEvent<Value>, event: HistoryEvent<Val
  */
 function uncommittedTransaction(call: HistoryEvent<Value>, end: HistoryEvent<Value> | null): Transaction {
   const { process, index: began } = call
+  if (isInit(call)) {
+    const writes = parseRows(call.value, `event ${began}`).map(([key, value]): TransactionOperation => ({ f: 'write', key, value }))
+    const outcome =
+      end?.type === 'fail' ? ({ status: 'aborted', ended: end.index } as const) : ({ status: 'unknown', ended: null } as const)
+    return { process, steps: writes, began, ...outcome, isInitial: true }
+  }
   const steps = partsOf(call).map((part) => stepOf(call, part, false))
   if (end?.type === 'fail') return { process, status: 'aborted', steps, began, ended: end.index }
   const returned = isList(end?.value) ? end.value : []
   return { process, status: 'unknown', steps: steps.map((step, i) => withResult(step, returned[i])), began, ended: null }
 }
 
-/** Adds a result to a read, if the corresponding step of the `info` event reads the same key. */
+/** Returns whether an event invokes `init` with rows. With a list of steps, `init` is an ordinary transaction. */
+function isInit({ f, value }: HistoryEvent<Value>): boolean {
+  return f === 'init' && (isRecord(value) || (isList(value) && value.every((row) => isList(row) && row.length === 2)))
+}
+
+/** Adds a result to a read or scan, if the corresponding step of the `info` event has the same key or predicate. */
 function withResult(step: TransactionOperation, part: Value | undefined): TransactionOperation {
-  if (step.f !== 'read' || !isList(part) || nameOf(part[0]) !== 'read' || !same(part[1], step.key)) return step
+  if ((step.f !== 'read' && step.f !== 'scan') || !isList(part) || nameOf(part[0]) !== step.f || !same(part[1], step.key)) return step
   return { ...step, value: part[2] ?? undefined }
 }
 
@@ -88,10 +102,15 @@ function stepOf(event: HistoryEvent<Value>, part: Value, hasReturned: boolean): 
   if (isList(part) && part.length <= 3) {
     const [f, key, value] = part
     const name = nameOf(f)
-    if (key !== undefined && name === 'read') return { f: name, key, value: hasReturned ? (value ?? null) : undefined }
+    if (key !== undefined && (name === 'read' || name === 'scan')) return { f: name, key, value: hasReturned ? (value ?? null) : undefined }
+    if (key !== undefined && (f === 'delete' || f === ':delete') && (value ?? null) === null) return { f: 'write', key, value: null }
     if (key !== undefined && value !== undefined && name !== null) return { f: name, key, value }
   }
-  throw invalidValueError(event, `the step ${showValue(part, 40)}`, '[r key value], [w key value] or [append key value]')
+  throw invalidValueError(
+    event,
+    `the step ${showValue(part, 40)}`,
+    '[r key value], [w key value], [append key value], [rp predicate rows], [insert key value] or [delete key]',
+  )
 }
 
 function nameOf(f: Value | undefined): TransactionOperation['f'] | null {
@@ -105,10 +124,15 @@ function nameOf(f: Value | undefined): TransactionOperation['f'] | null {
     case ':w':
     case 'write':
     case ':write':
+    case 'insert':
+    case ':insert':
       return 'write'
     case 'append':
     case ':append':
       return 'append'
+    case 'rp':
+    case ':rp':
+      return 'scan'
     default:
       return null
   }
@@ -121,7 +145,7 @@ function requireSameSteps(call: HistoryEvent<Value>, event: HistoryEvent<Value>,
     const before = called[i]
     const after = parts[i]
     if (isList(before) && isList(after)) {
-      const isRead = nameOf(before[0]) === 'read'
+      const isRead = nameOf(before[0]) === 'read' || nameOf(before[0]) === 'scan'
       if (before[0] === after[0] && same(before[1], after[1]) && (isRead || same(before[2], after[2]))) continue
     }
     throw invalidEventError(
