@@ -59,6 +59,10 @@ function isObserved(type: string): true | undefined {
   return type === 'ok' ? true : undefined
 }
 
+function showResult(value: Value | undefined): string {
+  return value === undefined ? 'undefined' : showValue(value, 60)
+}
+
 function decodeRecord({ cells }: HistoryRow, spec: Spec, refuse: (problem: string) => never): DecodedRecord | null {
   let decoded: Value | undefined
   try {
@@ -68,9 +72,7 @@ function decodeRecord({ cells }: HistoryRow, spec: Spec, refuse: (problem: strin
   }
   if (decoded === null) return null
   if (decoded === undefined || !isRecord(decoded) || !('start' in decoded || 'type' in decoded))
-    return refuse(
-      `returned ${showValue(decoded, 60)}, expected { process, f, start, end }, { process, f, type }, or null to skip the record`,
-    )
+    return refuse(`returned ${showResult(decoded)}, expected { process, f, start, end }, { process, f, type }, or null to skip the record`)
   const fields = 'start' in decoded ? operationFields : eventFields
   for (const [name, value] of Object.entries(decoded)) {
     if (!fields.includes(name)) refuse(`returned the unknown field "${name}"${suggest(name, fields)}`)
@@ -86,7 +88,7 @@ function decodeRecord({ cells }: HistoryRow, spec: Spec, refuse: (problem: strin
 
 function readInterval(operation: DecodedOperation, refuse: (problem: string) => never): Pick<TimedOperation, 'start' | 'end'> {
   const readTime = (name: 'start' | 'end'): number | bigint =>
-    parseTimestamp(operation[name]) ?? refuse(`returned the ${name} ${showValue(operation[name], 40)}, expected a number or a date`)
+    parseTimestamp(operation[name]) ?? refuse(`returned the ${name} ${showResult(operation[name])}, expected a number or a date`)
   // A misspelled property of the record is undefined. If that meant "never returned", every history would hold.
   const [start, end] = [readTime('start'), operation.end === null ? null : readTime('end')]
   if (end !== null && end < start) refuse(`returned the end ${end}, which is before the start ${start}`)

@@ -29,6 +29,7 @@ export class RowOutcomes {
   readonly #calls: readonly { readonly row: HistoryRow; readonly f: string }[]
   /** For each flag column, the operations in which it is true at least once. */
   readonly #flagged = new Map<string, ReadonlySet<string>>()
+  #writesHaveFlags: boolean | undefined
 
   constructor(
     table: RowTable,
@@ -70,11 +71,10 @@ export class RowOutcomes {
       else found.push({ name, path, value, signal })
     }
     if (stated === 'fail' || stated === 'info') return { type: stated, fields: [] }
-    const applicable = found.filter((field) => field.signal !== 'negative' || this.#appliesTo(field, f, row, found))
-    // Go leaves `found` false in an update, where it must not hide a flag that reports a failure.
-    const isUnset = ({ signal, value }: OutcomeField): boolean => signal === 'missing' && (value === false || value === 0)
-    const hasFailed = !isLookupName(f) && applicable.some(({ signal }) => signal === 'negative')
-    const decisive = selectDecisive(hasFailed ? applicable.filter((field) => !isUnset(field)) : applicable)
+    const applicable = found.filter((field) =>
+      field.signal === 'negative' ? this.#appliesTo(field, f, row, found) : !this.#isUnusedPresenceFlag(field, f, found),
+    )
+    const decisive = selectDecisive(applicable)
     if (decisive === null) return { type: stated ?? null, fields: [] }
     const { name, value, signal } = decisive
     if (signal === 'unrecognized') {
@@ -117,8 +117,16 @@ export class RowOutcomes {
     })
   }
 
+  /** Go leaves `found` false in updates. There it must neither hide a flag that reports a failure, nor pass for a delete's result. */
+  #isUnusedPresenceFlag({ name, path, signal, value }: OutcomeCell, f: string, fields: readonly OutcomeField[]): boolean {
+    if (signal !== 'missing' || (value !== false && value !== 0) || isLookupName(f)) return false
+    if (fields.some((field) => field.signal === 'negative')) return true
+    this.#writesHaveFlags ??= this.#calls.some((call) => /^(?:put|write|append)$/.test(call.f) && !isBlank(readCell(call.row, path)))
+    return this.#writesHaveFlags && !this.#findFlagged(name, path).has(f)
+  }
+
   #findFlagged(name: string, path: string): ReadonlySet<string> {
-    const isSet = (cell: Value): boolean => !isBlank(cell) && classifyField(name, parseOutcome(cell)) === 'success'
+    const isSet = (cell: Value): boolean => !isBlank(cell) && /^(?:success|present)$/.test(classifyField(name, parseOutcome(cell)) ?? '')
     const flagged = this.#flagged.get(path) ?? new Set(this.#calls.filter(({ row }) => isSet(readCell(row, path))).map(({ f }) => f))
     this.#flagged.set(path, flagged)
     return flagged

@@ -145,49 +145,118 @@ export function findCsvHeader(head: string): CsvHeader | null {
 /** @param source positioned at the header */
 export function readCsvTable(source: TextSource): RowTable {
   const line = source.lineNumber + 1
-  const lines: string[] = []
-  for (let next = source.nextLine(); next !== null; next = source.nextLine()) lines.push(next)
-  const text = lines.join('\n')
-  const delimiter = findCsvHeader(text)?.delimiter
+  const head: string[] = []
+  for (let next = source.nextLine(); next !== null; next = head.length < headerLinesMax ? source.nextLine() : null) head.push(next)
+  const delimiter = findCsvHeader(head.join('\n'))?.delimiter
   if (delimiter === undefined) throw source.refuse(line, 1, 'found no header, expected names such as client,op,value,start,end; add them')
-  // Loaded here, so that the parser does not slow the start of commands that read no CSV.
-  const { parse, CsvError } = createRequire(import.meta.url)('csv-parse/sync') as typeof import('csv-parse/sync')
   const rows: HistoryRow[] = []
   let header: readonly string[] | undefined
   let names: string[] = []
-  let nextLine = line
-  const addRecord = (cells: string[], at: number): void => {
-    if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.startsWith('#'))) return
+  let template: Record<string, Value> = {}
+  /** For each column, its first distinct texts. Rows share them, since most columns have few. */
+  let texts: Map<string, string>[] = []
+  for (const { cells, line: at } of splitRecords(source, head, line, delimiter)) {
+    if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.startsWith('#'))) continue
     if (header === undefined) {
       header = cells
       names = cells.map((name, i) => name.replace(/^#\s*/, '') || `column ${i + 1}`)
       const seen = new Set<string>()
       const repeated = names.find((name) => seen.size === seen.add(name).size)
       if (repeated !== undefined) throw source.refuse(at, 1, `found two columns named ${quoted(repeated)}; rename one of them`)
+      // Copies of a parsed object hold all of their properties inline.
+      template = JSON.parse(JSON.stringify(Object.fromEntries(names.map((name) => [name, ''])))) as Record<string, Value>
+      texts = names.map(() => new Map())
     } else if (cells.length < header.findLastIndex((name) => name !== '') + 1 || cells.slice(names.length).some((cell) => cell !== '')) {
       const remedy = cells.length < names.length ? 'complete or remove the row' : 'quote the cells that contain the separator'
       throw source.refuse(at, 1, `found a row of ${cells.length} cells, expected ${names.length} as in the header; ${remedy}`)
-    } else if (!header.every((name, i) => name === cells[i]?.replace('\ufeff', '')))
-      rows.push({ cells: Object.fromEntries(names.map((name, i) => [name, cells[i] ?? ''])), line: at, column: 1 })
-  }
-  try {
-    parse(text, {
-      delimiter,
-      record_delimiter: '\n',
-      trim: true,
-      relax_quotes: true,
-      relax_column_count: true,
-      max_record_size: valueLengthMax,
-      on_record: (cells: string[], context) => {
-        source.requireTime(nextLine)
-        addRecord(cells, nextLine)
-        nextLine = line + context.lines
-        return null
-      },
-    })
-  } catch (error) {
-    if (!(error instanceof CsvError)) throw error
-    throw source.refuse(nextLine, 1, 'found a quoted cell that does not end properly; close it, and double the quotes inside it')
+    } else if (!header.every((name, i) => name === cells[i]?.replace('\ufeff', ''))) {
+      const record = { ...template }
+      for (let i = 0; i < names.length; i++) record[names[i] as string] = intern(texts[i] as Map<string, string>, cells[i] ?? '')
+      rows.push({ cells: record, line: at, column: 1 })
+    }
   }
   return { source, rows, names, isUntyped: true, line }
+}
+
+const internedTextsMax = 4096
+
+function intern(texts: Map<string, string>, text: string): string {
+  const known = texts.get(text)
+  if (known === undefined && texts.size < internedTextsMax) texts.set(text, text)
+  return known ?? text
+}
+
+/**
+ * Yields the cells of each record with its first line. Only records with quotes need the CSV parser.
+ * @param head the first lines, which have been consumed from `source`
+ */
+function* splitRecords(
+  source: TextSource,
+  head: readonly string[],
+  firstLine: number,
+  delimiter: string,
+): Generator<{ readonly cells: string[]; readonly line: number }, void, undefined> {
+  let consumed = 0
+  const nextLine = (): string | null => head[consumed++] ?? source.nextLine()
+  for (let text = nextLine(); text !== null; text = nextLine()) {
+    const line = firstLine + consumed - 1
+    source.requireTime(line)
+    if (!text.includes('"')) {
+      yield { cells: text.split(delimiter).map((cell) => cell.trim()), line }
+      continue
+    }
+    const unterminated = (): Error =>
+      source.refuse(line, 1, 'found a quoted cell that does not end properly; close it, and double the quotes inside it')
+    let record = text
+    let cells = parseQuoted(record, delimiter)
+    while (cells === 'open') {
+      const next = nextLine()
+      if (next === null || record.length > valueLengthMax) throw unterminated()
+      source.requireTime(line)
+      record += `\n${next}`
+      // Only a quote that is not doubled can close the cell.
+      if (next.replaceAll('""', '').includes('"')) cells = parseQuoted(record, delimiter)
+    }
+    if (cells === 'invalid') throw unterminated()
+    yield { cells, line }
+  }
+}
+
+let csvParser: typeof import('csv-parse/sync') | undefined
+
+/** Returns `open` if the text ends inside a quoted cell. */
+function parseQuoted(record: string, delimiter: string): string[] | 'open' | 'invalid' {
+  // The parser takes long to set up, so it gets only the records in which a quote is misplaced or still open.
+  const simple = splitSimplyQuoted(record, delimiter)
+  if (simple !== null) return simple
+  // Loaded here, so that the parser does not slow the start of commands that read no CSV.
+  csvParser ??= createRequire(import.meta.url)('csv-parse/sync') as typeof import('csv-parse/sync')
+  try {
+    const options = { delimiter, record_delimiter: '\n', trim: true, relax_quotes: true, max_record_size: valueLengthMax }
+    return csvParser.parse(record, options)[0] ?? []
+  } catch (error) {
+    if (!(error instanceof csvParser.CsvError)) throw error
+    return error.code === 'CSV_QUOTE_NOT_CLOSED' ? 'open' : 'invalid'
+  }
+}
+
+/** Splits a record whose cells either have no quote, or follow RFC 4180 exactly. Returns null for any other. */
+function splitSimplyQuoted(record: string, delimiter: string): string[] | null {
+  const cells: string[] = []
+  for (let at = 0; at <= record.length; at++) {
+    if (record[at] === '"') {
+      let end = record.indexOf('"', at + 1)
+      while (end >= 0 && record[end + 1] === '"') end = record.indexOf('"', end + 2)
+      if (end < 0 || (record[end + 1] ?? delimiter) !== delimiter) return null
+      cells.push(record.slice(at + 1, end).replaceAll('""', '"'))
+      at = end + 1
+    } else {
+      const end = record.indexOf(delimiter, at)
+      const cell = record.slice(at, end < 0 ? undefined : end)
+      if (cell.includes('"')) return null
+      cells.push(cell.trim())
+      at += cell.length
+    }
+  }
+  return cells
 }

@@ -121,6 +121,7 @@ function isRounded(text: string): boolean {
 
 /** Converts a decimal number of a unit to nanoseconds without passing through a double. Returns null for other text. */
 function scaleDecimal(text: string, unit: TimeUnit): bigint | null {
+  if (/^\d{1,40}$/.test(text)) return BigInt(text) * BigInt(nanosecondsIn[unit])
   const [, whole, fraction = '', exponent = '0'] = /^([+-]?\d{1,40})(?:\.(\d{0,40}))?(?:e([+-]?\d\d?))?$/i.exec(text) ?? []
   if (whole === undefined) return null
   const scaled = BigInt(whole + fraction) * BigInt(nanosecondsIn[unit])

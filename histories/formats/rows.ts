@@ -5,6 +5,8 @@
 import { basename } from 'node:path'
 import { equal, showValue, type Value } from '../../core/value.ts'
 import { isLookupName, memoizeByText, reportsFailure } from '../../properties/outcome-fields.ts'
+import { noArgument } from '../../properties/signature.ts'
+import { isZeroValue } from '../../properties/specs/versioned-values.ts'
 import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import { assignProcess, neverReturned } from './porcupine-json.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
@@ -121,6 +123,14 @@ function readCalls(table: RowTable, layout: RowLayout, names: readonly string[],
   const hasResult = (f: string): boolean =>
     resultFunctions.has(f) ||
     (paths.output !== undefined && argumentPathOf(f) === paths.input && (custom?.results?.has(f) || custom?.observers.has(f)) === true)
+  /** Go writes the zero value as the argument of an operation that takes none. */
+  const dropUnused = (f: string, argument: Value | undefined): Value | undefined => {
+    if (argument === undefined || !isZeroValue(argument)) return argument
+    const { spec } = notes.context
+    const takesNone =
+      spec === undefined ? (f === 'get' || f === 'delete' ? hasKeys : isQuery(f)) : spec.signatures?.[f]?.takes === noArgument
+    return takesNone ? null : argument
+  }
   return rows.map((row, i): RowCall => {
     const f = names[i] as string
     const argumentPath = argumentPathOf(f)
@@ -137,7 +147,7 @@ function readCalls(table: RowTable, layout: RowLayout, names: readonly string[],
     const client = labelOf(cellOf(row, paths.process))
     if (isQuery(f)) {
       const output = read(resultPath)
-      const input = argumentPath === resultPath || isBlank(cellOf(row, argumentPath)) ? null : read(argumentPath)
+      const input = argumentPath === resultPath || isBlank(cellOf(row, argumentPath)) ? null : dropUnused(f, read(argumentPath))
       return { row, client, f, key, input: custom === undefined && equal(input, output) ? null : input, output }
     }
     if (/^(?:write|put|append|enqueue|push)$/.test(f) && paths.type === undefined) {
@@ -154,7 +164,7 @@ function readCalls(table: RowTable, layout: RowLayout, names: readonly string[],
           `found a ${f} with an empty ${argumentPath}; add --map empty=null, or --map empty=text if it is ""`,
         )
     }
-    const argument = read(argumentPath)
+    const argument = dropUnused(f, read(argumentPath))
     const input = f === 'cas' && paths.expected !== undefined ? [read(paths.expected) ?? null, argument ?? null] : argument
     // Without a result, the completion repeats the argument, as in Jepsen.
     return { row, client, f, key, input, output: hasResult(f) ? read(paths.output) : input }

@@ -21,6 +21,7 @@ import {
 } from '../../properties/outcome-fields.ts'
 import { isDone } from '../../properties/signature.ts'
 import { isZeroValue } from '../../properties/specs/versioned-values.ts'
+import { formatMapOption } from '../formats/field-map.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { Ambiguity, ReadNotes } from '../formats/read-notes.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
@@ -249,10 +250,13 @@ export class CompletionOutcomes {
   }
 
   #describeResultField(f: string, name: string): Pick<Ambiguity, 'question' | 'remedy'> {
-    return {
-      question: `whether the field ${quoted(name)} is the result of ${f}`,
-      remedy: this.#notes.suggestMapping('output', name) ?? `rename ${quoted(name)} to value, or remove it`,
-    }
+    const question = `whether the field ${quoted(name)} is the result of ${f}`
+    const renaming = `rename ${quoted(name)} to value, or remove it`
+    const { map } = this.#notes
+    if (map === undefined || !isOutcomeField(name)) return { question, remedy: this.#notes.suggestMapping('output', name) ?? renaming }
+    // Other operations need the flag, so it cannot become the column of results.
+    const option = formatMapOption({ [`flag.${map['found'] ?? name}`]: 'get+read' })
+    return { question, remedy: `add ${option} if it applies only to reads, otherwise record it as the result` }
   }
 
   #raiseResultField(raw: RawEvent, f: string, name: string): void {

@@ -1,0 +1,295 @@
+/** Readers leave values to the specification, and no verdict rests on input that they dropped. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { defineSpec, fencedLock, isHistoryError, log, register, type Spec, taggedKeyValue, versionedKeyValue } from '../properties/index.ts'
+import type { SpecDefinition } from '../properties/spec.ts'
+import { formatFieldMap, parseFieldMap } from './formats/field-map.ts'
+import { errorOf, readText, summarizeEvents } from './testing/read-text.ts'
+import { type VerifyFileOptions, verifyFile } from './verdicts/verify-file.ts'
+import { verifyTransactionsFile } from './verdicts/verify-transactions.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'reader-contract-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function save(text: string): string {
+  writeFileSync(join(folder, 'h'), text)
+  return join(folder, 'h')
+}
+
+/** The verdict, or the message of the rejection. */
+function verdictOf(text: string, spec?: object, options: VerifyFileOptions = {}): string {
+  try {
+    return String(verifyFile(save(text), { file: 'h', ...(spec && { spec: spec as Spec }), ...options }).judgements[0]?.verdict)
+  } catch (error) {
+    if (isHistoryError(error)) return error.message
+    throw error
+  }
+}
+
+const mapped = (entries: string): VerifyFileOptions => ({ map: parseFieldMap(entries) })
+const jsonLines = (...records: readonly object[]): string => records.map((record) => JSON.stringify(record)).join('\n')
+
+/** These three write sequential operations of one client. */
+const csv = (header: string, ...lines: readonly string[]): string =>
+  [`client,start,end,${header}`, ...lines.map((line, i) => `1,${10 * i + 1},${10 * i + 5},${line}`)].join('\n')
+const rows = (...records: readonly object[]): string =>
+  jsonLines(...records.map((record, i) => ({ client: 1, ...record, start: 10 * i + 1, end: 10 * i + 5 })))
+const porcupine = (...calls: readonly (readonly [input: object, output: unknown])[]): string =>
+  jsonLines(...calls.map(([Input, Output], i) => ({ ClientId: 1, Input, Call: 10 * i, Output, Return: 10 * i + 5 })))
+
+const refusal = { completes: 'fail' } as const
+const accountDefinition: SpecDefinition<number> = {
+  name: 'account',
+  initial: 0,
+  operations: {
+    deposit: (total, n: number) => ({ state: total + n }),
+    take: (total, n: number) => (total >= n ? { state: total - n, returns: { ok: true } } : { returns: { ok: false } }),
+    pay: (total, { amountDue }: { amountDue: number }) =>
+      total >= amountDue ? { state: total - amountDue, returns: { Err: 'OK' } } : { returns: { Err: 'ErrFunds' } },
+    withdraw: (total, n: number) => (total >= n ? { state: total - n } : { completes: 'fail' }),
+    close: (total) => (total === 0 ? {} : refusal),
+    balance: (total) => ({ returns: total }),
+  },
+  observers: ['balance'],
+  results: ['take', 'pay'],
+}
+const account = defineSpec(accountDefinition)
+const deposit = { op: 'deposit', input: 9 }
+
+describe('a custom specification', () => {
+  it('gets the result of a row unchanged', () => {
+    const take = (output: unknown): string => verdictOf(rows(deposit, { op: 'take', input: 5, output }), account)
+    expect([take({ ok: true }), take({ ok: false }), take(null)]).toEqual(['holds', 'violated', 'violated'])
+  })
+
+  it('gets the field names and the refusals of Porcupine unchanged', () => {
+    const pay = (amountDue: number, Err: string): string =>
+      verdictOf(
+        porcupine([{ op: 'deposit', value: 9 }, null], [{ op: 'pay', amountDue: 1 }, { Err: 'OK' }], [{ op: 'pay', amountDue }, { Err }]),
+        account,
+      )
+    expect([pay(5, 'OK'), pay(20, 'ErrFunds'), pay(5, 'timeout')]).toEqual(['holds', 'holds', 'holds'])
+    expect([pay(20, 'OK'), pay(5, 'ErrFunds')]).toEqual(['violated', 'violated'])
+  })
+
+  it('gets unwrapped values, with a warning, if it accepts only those', () => {
+    const text = (Value: number): string => porcupine([{ op: 'deposit', value: 9 }, null], [{ op: 'balance' }, { Value }])
+    expect([verdictOf(text(9), account), verdictOf(text(8), account)]).toEqual(['holds', 'violated'])
+    expect(verifyFile(save(text(9)), { spec: account as unknown as Spec }).warnings.join()).toContain('they were unwrapped')
+    expect(verdictOf(rows(deposit, { op: 'balance', output: { value: 9, status: 'ok' } }), account)).toBe('holds')
+  })
+
+  it('does not pass by taking its results for statuses', () => {
+    const spec = defineSpec({
+      name: 'door',
+      initial: null,
+      operations: { open: () => ({ returns: (said) => said !== 'conflict' }) },
+      results: ['open'],
+    })
+    const text = csv('op,arg,result', 'open,1,ok', 'open,1,conflict')
+    expect(verdictOf(text, spec)).toContain('add --map status=result or --map output=result')
+    expect(verdictOf(text, spec, mapped('output=result'))).toBe('violated')
+  })
+
+  it('does not pass with a refusal that it rules out', () => {
+    const text = (amount: number): string => csv('op,value,status', 'deposit,9,ok', `withdraw,${amount},insufficient funds`)
+    expect(verdictOf(text(20), account)).toBe('holds')
+    expect(verdictOf(text(5), account)).toContain('add --fail withdraw=observed')
+    expect(verdictOf(text(5), account, { reading: { fail: { withdraw: 'observed' } } })).toBe('violated')
+    expect(verdictOf(text(5), account, { reading: { fail: { withdraw: 'did-not-happen' } } })).toBe('holds')
+  })
+
+  it('has its refusals found if another function produces them, and other failures dropped', () => {
+    expect(verdictOf(csv('op,value,status', 'close,,conflict', 'deposit,9,ok'), account)).toContain('--fail close=observed')
+    expect(verdictOf(csv('op,value,status', 'deposit,9,conflict', 'balance,0,ok'), account)).toBe('holds')
+  })
+
+  it("gets a warning about such a refusal in Jepsen's formats, which define failures", () => {
+    const events = [
+      ['deposit', 'ok'],
+      ['withdraw', 'fail'],
+    ].flatMap(([f, end]) => ['invoke', end].map((type) => ({ process: 0, type, f, value: 5 })))
+    const { judgements, warnings } = verifyFile(save(jsonLines(...events)), { spec: account as unknown as Spec })
+    expect([judgements[0]?.verdict, warnings]).toEqual(['holds', [expect.stringContaining('--fail withdraw=observed')]])
+  })
+})
+
+describe('decode', () => {
+  const decoding = (decode: (record: never) => unknown): object => defineSpec({ ...accountDefinition, decode: decode as never })
+  type Entry = { who: number; did: [string, number]; span: [number, number | null]; said?: string }
+  const spec = decoding(({ who, did, span, said }: Entry) =>
+    did[0] === 'note'
+      ? null
+      : { process: who, f: did[0], input: did[1], start: span[0], end: span[1], type: said === 'no' ? 'fail' : undefined },
+  )
+  const first = { who: 1, did: ['deposit', 9], span: [1, 2] }
+
+  it('reads operations in any order, skips records, and checks refusals', () => {
+    const refused = (amount: number): object => ({ who: 1, did: ['withdraw', amount], span: [3, 4], said: 'no' })
+    expect(verdictOf(jsonLines(refused(20), { did: ['note'] }, first), spec)).toBe('holds')
+    expect(verdictOf(jsonLines(refused(5), first), spec)).toBe('violated')
+    expect(verdictOf(jsonLines(refused(5), { ...first, span: [1, null] }), spec)).toBe('holds')
+  })
+
+  it('reads events from CSV', () => {
+    const events = decoding(({ a, b, c, d }: Record<string, string>) => ({
+      process: a,
+      type: b === '>' ? 'invoke' : 'ok',
+      f: c,
+      value: Number(d),
+    }))
+    const text = (seen: number): string => `a,b,c,d\nx,>,deposit,9\nx,<,deposit,9\nx,>,balance,0\nx,<,balance,${seen}`
+    expect([verdictOf(text(9), events), verdictOf(text(0), events)]).toEqual(['holds', 'violated'])
+  })
+
+  it.each([
+    [() => undefined, 'returned undefined'],
+    [() => ({ process: 1, f: 'close', start: 1, end: 2, outptu: 1 }), 'returned the unknown field "outptu"; did you mean "output"?'],
+    [() => ({ process: 1, f: 'close', start: 1, end: undefined }), 'returned the end undefined'],
+    [() => ({ process: 1, f: 'close', start: 1, end: 2, input: Number.NaN }), 'returned an invalid value'],
+    [() => JSON.parse('{'), 'threw'],
+  ])('is rejected with the location of the record if it is wrong (%#)', (decode, message) => {
+    expect(verdictOf(jsonLines(first), decoding(decode))).toContain(`h:1:1: account: decode ${message}`)
+  })
+})
+
+describe('a flag that is false in every row of an operation', () => {
+  it('does not drop reads that succeeded, or writes beside a cas', () => {
+    expect(verdictOf(csv('op,value,applied,status', 'write,1,true,ok', 'write,2,true,ok', 'read,1,false,ok'))).toBe('violated')
+    expect(verdictOf(csv('op,from,value,swapped', 'write,,1,false', 'cas,1,2,true', 'read,,2,false'))).toBe('holds')
+  })
+
+  it('is rejected if the verdict depends on it', () => {
+    const text = csv('op,value,ok', 'write,1,true', 'write,2,true', 'read,1,false')
+    expect(verdictOf(text)).toContain('add --map flag.ok=write if it does not apply, otherwise --map flag.ok=write+read')
+    expect(verdictOf(text, undefined, mapped('flag.ok=write'))).toBe('violated')
+    const put = (value: string): readonly [object, object] => [{ op: 'put', key: 'k', value }, { ok: false }]
+    expect(
+      verdictOf(
+        porcupine(put('a'), put('b'), [
+          { op: 'get', key: 'k' },
+          { value: 'a', ok: true },
+        ]),
+      ),
+    ).toContain('the verdict depends')
+  })
+
+  it('is not hidden by an unused found flag', () => {
+    const text = csv('op,from,value,found,swapped', 'write,,1,false,false', 'cas,5,2,false,false', 'read,,1,true,false')
+    expect(verdictOf(text)).toBe('holds')
+  })
+})
+
+describe('a column that may hold an unchecked result', () => {
+  it('is rejected if the specification would find a violation in it', () => {
+    const text = (token: number): string => csv('op,token', 'acquire,5', 'release,0', `acquire,${token}`)
+    expect(verdictOf(text(6), fencedLock)).toBe('holds')
+    expect(verdictOf(text(4), fencedLock)).toContain('add --map output=token or --map ignore=token')
+    expect(verdictOf(text(4), fencedLock, mapped('output=token'))).toBe('violated')
+    expect(verdictOf(csv('op,value,offset', 'append,a,0', 'append,b,0'), log)).toContain('--map output=offset')
+  })
+
+  it('is ignored if operations without a result have it too', () => {
+    expect(verdictOf(csv('op,rack', 'acquire,5', 'release,5', 'acquire,4'), fencedLock)).toBe('holds')
+  })
+})
+
+describe('conditional puts', () => {
+  const http = (...lines: readonly string[]): string => csv('method,key,value,if_match,if_none_match,etag,status', ...lines)
+  const created = 'PUT,k,a,,*,e1,200'
+
+  it.each([undefined, versionedKeyValue])('have a refusal checked in the result or the status (%#)', (spec) => {
+    const put = (input: unknown, fields: object): object => ({ op: 'put', key: 'k', input, ...fields })
+    const get = { op: 'get', key: 'k', output: ['a', 1] }
+    for (const name of ['output', 'status']) {
+      const text = (version: number): string => rows(put(['a', 0], { [name]: 'OK' }), put(['b', version], { [name]: 'ErrVersion' }), get)
+      expect([verdictOf(text(0), spec), verdictOf(text(1), spec)]).toEqual(['holds', 'violated'])
+    }
+  })
+
+  it('may be create-only', () => {
+    expect([verdictOf(http(created, 'PUT,k,b,,*,,412')), verdictOf(http(created, 'PUT,k,b,,*,e2,200'))]).toEqual(['holds', 'violated'])
+  })
+
+  it('are unconditional if the only tag is that of the response', () => {
+    const text = (tag: string): string => csv('method,key,value,etag', 'PUT,k,a,e1', 'GET,k,a,e1', 'PUT,k,b,e2', `GET,k,b,${tag}`)
+    expect([verdictOf(text('e2')), verdictOf(text('e2'), taggedKeyValue)]).toEqual(['holds', 'holds'])
+    expect(verdictOf(text('e1'), taggedKeyValue)).toBe('violated')
+  })
+
+  it('are refused by 409 only if the user says so', () => {
+    const lines = [created, 'PUT,k,b,e1,,,409']
+    expect(verdictOf(http(...lines))).toContain('add --map status.409=fail')
+    expect(verdictOf(http(...lines), undefined, mapped('status.409=fail'))).toBe('holds')
+    expect(verdictOf(http(...lines), undefined, mapped('status.409=refused'))).toBe('violated')
+    expect(verdictOf(http(...lines, 'PUT,k,b,e0,,,412'))).toBe('holds')
+  })
+})
+
+describe('a list inside an object', () => {
+  const write = { op: 'write', value: 1, start: 1, end: 2 }
+
+  it('holds the rows, which keep their lines', () => {
+    const text = `{"seed": 1, "log": [\n${JSON.stringify(write)},\n${JSON.stringify({ ...write, end: 0.5 })}]}`
+    expect(verdictOf(text)).toContain('h:3:1: found the end')
+  })
+
+  it('must be named if there are several', () => {
+    const text = JSON.stringify({ nodes: [{ id: 1 }], log: [write, write] })
+    expect(verdictOf(text)).toContain('add --map rows=log')
+    expect(verdictOf(text, undefined, mapped('rows=log'))).toBe('holds')
+  })
+
+  it('is a value if the object is a row', () => {
+    expect(summarizeEvents(readText('{"value": [{"a": 1}], "op": "write", "start": 1, "end": 2}').history)[0]).toContain('[{"a":1}]')
+  })
+})
+
+describe('the option that an error shows', () => {
+  it.each([
+    ['f=Input.kind', porcupine([{ kind: 'get', key: 'k' }, ''], [{ kind: 'put', key: 'k', value: 'a' }, null]), undefined],
+    ['f.7=put', porcupine([{ Op: 7, Key: 'k', Value: 'a' }, null]), undefined],
+    ['f.storeItem=put', csv('op,key,value', 'storeItem,k,1', 'get,k,1'), undefined],
+    ['f.SET=write', csv('op,value', 'SET,1', 'read,1'), register],
+    ['f.wriet=write', '{:process 0, :type :invoke, :f :wriet, :value 1}\n{:process 0, :type :ok, :f :wriet, :value 1}', register],
+    ['type.Invocation=invoke', 'client,type,op,value,time\n1,invoke,write,1,1\n1,ok,write,1,2\n1,Invocation,write,2,3', undefined],
+  ])('resolves it: %s', (entries, text, spec) => {
+    const message = verdictOf(text, spec)
+    expect([entries, entries.replace(/=\w+$/, '=NAME')]).toContain(/add --map ([^\s,)]+)/.exec(message)?.[1])
+    expect(verdictOf(text, spec, mapped(entries))).toBe('holds')
+  })
+
+  it('may have commas and equals signs in a code', () => {
+    const map = { start: 'a', 'status.busy, try again': 'fail', 'status.code = 14, desc = gone': 'info', 'f.a,b': 'get', end: 'b' }
+    expect(parseFieldMap(formatFieldMap(map))).toEqual(map)
+    expect(errorOf(() => parseFieldMap('status.a=ok,strat=b'))).toContain('"strat" is not a field')
+  })
+})
+
+describe('one row per statement', () => {
+  const table = (...lines: readonly string[]): string =>
+    ['txn,client,op,key,value,error,start,end', ...lines.map((line, i) => `${line[0]},${line},${10 * i + 1},${10 * i + 5}`)].join('\n')
+  const isolationOf = (text: string): string | undefined => verifyTransactionsFile(save(text)).judgement.levels[0]?.verdict
+  const race = ['1,write,x,1,', '1,commit,,,', '2,select,x,1,', '3,select,x,1,', '2,update,x,2,', '3,update,x,3,', '2,commit,,,']
+
+  it.each([
+    ['violated', 'both updates commit', ['3,commit,,,']],
+    ['holds', 'one is rolled back', ['3,rollback,,,']],
+    ['holds', 'one commit fails', ['3,commit,,,conflict']],
+    ['holds', 'one never commits', []],
+    ['violated', 'a commit that timed out is read', ['3,commit,,,timeout', '4,read,x,3,', '4,commit,,,']],
+    ['violated', 'a write that was rolled back is read', ['3,rollback,,,', '4,read,x,3,', '4,commit,,,']],
+  ])('%s if %s', (verdict, _, rest) => {
+    expect(isolationOf(table(...race, ...rest))).toBe(verdict)
+  })
+
+  it('assumes commits if none is logged', () => {
+    expect(isolationOf(table(...race.filter((line) => !line.includes('commit'))))).toBe('violated')
+  })
+
+  it('is not grouped in a check of single operations', () => {
+    expect(verdictOf(table('1,write,x,1,', '1,read,x,1,'))).toBe('holds')
+  })
+})
