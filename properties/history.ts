@@ -30,6 +30,8 @@ export interface HistoryEvent<V = unknown> {
    * object.
    */
   readonly observed?: boolean
+  /** Marks the invocation of a read that was made after the system had time to converge, like Jepsen's `:final? true`. */
+  readonly final?: boolean
 }
 
 export type History<V = unknown> = readonly HistoryEvent<V>[]
@@ -102,7 +104,7 @@ export function isEventField(name: string): boolean {
   return eventFields.has(name)
 }
 
-const eventFields: ReadonlySet<string> = new Set(['index', 'process', 'type', 'f', 'value', 'key', 'time', 'observed'])
+const eventFields: ReadonlySet<string> = new Set(['index', 'process', 'type', 'f', 'value', 'key', 'time', 'observed', 'final'])
 
 export function describeFailedOk(name: string, value: Value): string {
   const remedy = 'use the type fail if the operation certainly had no effect, otherwise info'

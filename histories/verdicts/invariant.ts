@@ -4,6 +4,7 @@ import { requireOptions } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
 import type { History, Value } from '../../properties/index.ts'
 import { type WorkloadName, type WorkloadOptions, workloadOptionNames, workloads } from '../../properties/isolation/workloads/index.ts'
+import { describeWorkloadWarnings } from '../../properties/isolation/workloads/warnings.ts'
 import { showWorkload } from '../drawing/show-workload.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
 import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
@@ -36,7 +37,7 @@ export function checkRecordedInvariant<Name extends WorkloadName>(
   return {
     verdict: decision.verdict,
     text: () => showWorkload({ model, history, decision, seconds }, { colours: false }),
-    warnings: describePendingCalls(recorded),
+    warnings: [...describePendingCalls(recorded), ...describeWorkloadWarnings(decision)],
     vacuity: reads.length > 0 && reads.every(({ type }) => type !== 'ok') ? 'no read succeeded: all failed or never completed' : null,
     save: () => saveAndDescribe(history, save),
   }

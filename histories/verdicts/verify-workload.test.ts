@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { HistoryEvent, Value } from '../../properties/index.ts'
+import { counter, type HistoryEvent, type Value, verify } from '../../properties/index.ts'
 import { anyDocument, levelVerdicts } from './any-verdict.ts'
 import { inferWorkload } from './infer-workload.ts'
 import { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } from './verify-workload.ts'
@@ -46,6 +46,32 @@ describe('verifyWorkloadFile', () => {
         ],
       },
     })
+  })
+
+  it.each([
+    ['nil', 'violated', []],
+    ['{:messages nil}', 'violated', []],
+    ['[1 1]', 'holds', ['Reads returned 1 message more than once, which Maelstrom allows.']],
+  ])('judges a broadcast whose last read returns %s as %s', (result, verdict, warnings) => {
+    const text = `[0 :invoke :broadcast 1]\n[0 :ok :broadcast 1]\n[1 :invoke :read nil]\n[1 :ok :read ${result}]\n`
+    expect(verifyText(text)).toMatchObject({ decision: { verdict }, warnings })
+  })
+
+  it('warns about messages that no client tried to poll', () => {
+    const send = (n: number): string => `[0 :invoke :send [[:send :x ${n}]]]\n[0 :ok :send [[:send :x [${n} ${n}]]]]\n`
+    const { decision, warnings } = verifyText(`${send(0)}[1 :invoke :poll [[:poll]]]\n[1 :ok :poll [[:poll {:x [[0 0]]}]]]\n${send(1)}`)
+    expect([decision.verdict, warnings]).toEqual(['holds', [expect.stringContaining('The polls ended before 1 acknowledged message')]])
+  })
+
+  it('checks only the final reads of a counter if the file marks them', () => {
+    const call = (f: string, input: string, output: string, mark = ''): string =>
+      `{:process 0, :type :invoke, :f :${f}, :value ${input}${mark}}\n{:process 0, :type :ok, :f :${f}, :value ${output}${mark}}\n`
+    const start = call('add', '2', '2') + call('read', 'nil', '0')
+    expect(verifyText(start + call('read', 'nil', '2', ', :final? true'))).toMatchObject({ decision: { verdict: 'holds' }, warnings: [] })
+    expect(verifyText(start + call('read', 'nil', '2')).decision.verdict).toBe('violated')
+    const eventual = (mark: string): string =>
+      verify(verifyText(start + call('read', 'nil', '2', mark)).history, counter, { level: 'eventual' }).verdict
+    expect([eventual(', :final? true'), eventual('')]).toEqual(['holds', 'violated'])
   })
 
   it('reads gzipped JSON, and reports progress', () => {

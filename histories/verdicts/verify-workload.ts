@@ -7,6 +7,7 @@ import { shellQuote } from '../../core/text/shell-quote.ts'
 import { isList, isRecord, keyOf } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadDecision, WorkloadName } from '../../properties/index.ts'
 import { workloads } from '../../properties/isolation/workloads/index.ts'
+import { describeWorkloadWarnings } from '../../properties/isolation/workloads/warnings.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
@@ -107,7 +108,7 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
     mended: open.mended,
     history,
     options: { ...(initial === undefined ? {} : { initial }), ...(negativeBalances === undefined ? {} : { negativeBalances }) },
-    warnings: describeUnusedReadOptions(open, options),
+    warnings: [...describeUnusedReadOptions(open, options), ...describeWorkloadWarnings(decision)],
     decision,
     seconds: (clock.now() - started) / 1000,
   }

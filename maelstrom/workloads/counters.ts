@@ -42,7 +42,9 @@ function counterWorkload(name: string, about: string, delta: (random: Random) =>
 
 /** Checks only the final reads, because earlier ones may be arbitrarily stale. */
 function checkFinalSums({ history, nodeOf, finalFrom }: ObservedRun): WorkloadResult {
-  const finals = history.filter(({ f, index }) => f === 'add' || index >= finalFrom)
+  const finals = history
+    .filter(({ f, index }) => f === 'add' || index >= finalFrom)
+    .map((event) => (event.f === 'read' && event.type === 'invoke' ? { ...event, final: true } : event))
   const decision = judgeCounter(finals)
   const checked = completedRequests(history, 'add').length
   if (decision.verdict === 'violated')

@@ -4,7 +4,15 @@
  */
 import type { Random } from '../../core/random.ts'
 import { showWorkload } from '../../histories/drawing/show-workload.ts'
-import { type HistoryEvent, isList, judgeSet, showValue, type Value, type WorkloadDecision } from '../../properties/index.ts'
+import {
+  type HistoryEvent,
+  isList,
+  judgeBroadcast,
+  judgeSet,
+  showValue,
+  type Value,
+  type WorkloadDecision,
+} from '../../properties/index.ts'
 import {
   BadAnswer,
   type ClientRequest,
@@ -30,7 +38,7 @@ export const broadcast: Workload = {
     topology: Object.fromEntries(nodes.map((node) => [node, nodes.filter((one) => one !== node)])),
   }),
   final: [{ f: 'read', value: null }],
-  judge: checkSets,
+  judge: (run) => checkSets(run, judgeBroadcast),
 }
 
 export const growOnlySet: Workload = {
@@ -41,7 +49,7 @@ export const growOnlySet: Workload = {
   answer: ({ f }, reply) =>
     f === 'add' ? requireAcknowledgement(reply, 'add_ok') : requireElements(requireField(reply, 'value', 'read_ok')),
   final: [{ f: 'read', value: null }],
-  judge: checkSets,
+  judge: (run) => checkSets(run, judgeSet),
 }
 
 function addsAndReads(random: Random, count: number): readonly ClientRequest[] {
@@ -56,12 +64,12 @@ function requireElements(value: Value): Value {
 }
 
 /** Checks each node's final read for lost elements, and then the whole history for elements that were never added. */
-function checkSets({ history, nodeOf, finalFrom }: ObservedRun): WorkloadResult {
+function checkSets({ history, nodeOf, finalFrom }: ObservedRun, judge: typeof judgeSet): WorkloadResult {
   const nodes = [...new Set(nodeOf.values())]
   const ofNode = (node: string): readonly HistoryEvent<Value>[] =>
     history.filter(({ f, process, index }) => f === 'add' || (index >= finalFrom && nodeOf.get(String(process)) === node))
   const parts = [...nodes.map((node) => ({ where: node, events: ofNode(node) })), { where: 'all nodes', events: history }]
-  const decided = parts.map(({ where, events }) => ({ where, events, decision: judgeSet(events) }))
+  const decided = parts.map(({ where, events }) => ({ where, events, decision: judge(events) }))
   const adds = completedRequests(history, 'add').length
   const worst = decided.find(({ decision }) => decision.verdict === 'violated')
   if (worst !== undefined) return violationResult(worst.where, worst.decision, worst.events, adds)

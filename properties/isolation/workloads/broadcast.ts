@@ -5,7 +5,7 @@
 import { requireOptions } from '../../../core/history-options.ts'
 import { isRecord, type Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
-import { judgeSet, type SetOptions, setOptionNames } from './set.ts'
+import { checkSets, type SetOptions, setOptionNames } from './set.ts'
 import type { WorkloadDecision } from './workload.ts'
 
 /** These operations configure the nodes and carry no messages. */
@@ -13,7 +13,8 @@ const setupOperations: ReadonlySet<string> = new Set(['topology', 'init'])
 
 /**
  * Checks a history of `broadcast message` and `read`, which returns the messages that one node has received. Values may also be message
- * bodies, `{message}` and `{messages}`. A key names the node, not a separate set. The findings are those of `judgeSet`.
+ * bodies, `{message}` and `{messages}`. A key names the node, not a separate set. The findings are those of `judgeSet`,
+ * except that `duplicate-elements` is only counted: Maelstrom accepts a node that repeats a message.
  *
  * @throws HistoryError as `judgeSet` does
  * @example
@@ -25,8 +26,8 @@ export function judgeBroadcast(history: Iterable<HistoryEvent<Value>>, options: 
     .filter(({ f }) => !setupOperations.has(f))
     .map(({ key: _, ...event }) => {
       const { f, value } = event
-      const content = isRecord(value) ? (value[f === 'read' ? 'messages' : 'message'] ?? value) : value
-      return { ...event, f: f === 'broadcast' ? 'add' : f, value: content }
+      const content = isRecord(value) ? value[f === 'read' ? 'messages' : 'message'] : undefined
+      return { ...event, f: f === 'broadcast' ? 'add' : f, value: content === undefined ? value : content }
     })
-  return judgeSet(events, options)
+  return checkSets(events, options, 'allowed')
 }

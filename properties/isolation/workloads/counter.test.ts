@@ -7,8 +7,8 @@ import type { Spec } from '../../spec.ts'
 import { counter } from '../../specs/counter.ts'
 import { eventsOf, histories as livedHistories } from '../../testing/histories.ts'
 import { judgeCounter } from './counter.ts'
-import { counterErrors } from './testing/brute-force.ts'
-import { type Draft, events, histories } from './testing/events.ts'
+import { counterErrors, hasSubsetSum } from './testing/brute-force.ts'
+import { type Draft, events, histories, type Line, eventsOf as numberLines } from './testing/events.ts'
 
 const draft: fc.Arbitrary<Draft> = fc.record({
   f: fc.constantFrom('add', 'add', 'decrement', 'read'),
@@ -103,6 +103,47 @@ describe('the counter checker', () => {
   it('returns unknown when no operation completed', () => {
     expect(judgeCounter([]).verdict).toBe('unknown')
     expect(judgeCounter(events([0, 'invoke', 'add', 5], [0, 'info', 'add', 5])).verdict).toBe('unknown')
+  })
+
+  describe('with final reads', () => {
+    /** Adds 2, reads a stale 0, times out on each of `open`, and makes a final read. */
+    function judgeFinal(open: readonly number[], type: Line[1], value: Value): ReturnType<typeof judgeCounter> {
+      const history = numberLines([
+        [0, 'invoke', 'add', 2],
+        [0, 'ok', 'add', 2],
+        [0, 'invoke', 'read', null],
+        [0, 'ok', 'read', 0],
+        ...open.map((amount, i): Line => [i + 1, 'invoke', 'add', amount]),
+        [0, 'invoke', 'read', null],
+        [0, type, 'read', value],
+      ])
+      return judgeCounter(history.map((event) => (event.index === history.length - 2 ? { ...event, final: true } : event)))
+    }
+
+    it('accepts exactly the subset sums of the indeterminate adds, and ignores stale earlier reads', () => {
+      const amounts = fc.array(fc.integer({ min: -9, max: 9 }), { maxLength: 6 })
+      fc.assert(
+        fc.property(amounts, fc.integer({ min: -15, max: 15 }), (open, value) => {
+          expect(judgeFinal(open, 'ok', value).verdict).toBe(hasSubsetSum(value - 2, open) ? 'holds' : 'violated')
+        }),
+        { numRuns: effort(500) },
+      )
+    })
+
+    it('explains a sum that is within bounds but impossible', () => {
+      expect(judgeFinal([4], 'ok', 3).findings).toMatchObject([
+        { name: 'impossible-sum', sentence: expect.stringContaining('returned 3, but the completed adds sum to 2'), events: [4, 5, 6] },
+      ])
+    })
+
+    it('returns unknown if no final read returned a value', () => {
+      expect([judgeFinal([], 'info', null).verdict, judgeFinal([], 'ok', null).verdict]).toEqual(['unknown', 'unknown'])
+    })
+
+    it('returns unknown if the indeterminate adds have too many sums', () => {
+      const open = Array.from({ length: 30 }, (_, i) => 3 ** i)
+      expect(judgeFinal(open, 'ok', 3 ** 28 + 4)).toMatchObject({ verdict: 'unknown', note: expect.stringContaining('too many sums') })
+    })
   })
 
   it('is exact beyond 2^53', () => {

@@ -25,7 +25,7 @@ const draft: fc.Arbitrary<Draft> = fc.oneof(
   })),
 )
 
-const errors = ['lost-write', 'G1a', 'thin-air-read', 'duplicate', 'inconsistent-offsets']
+const errors = ['lost-write', 'G1a', 'thin-air-read', 'duplicate', 'inconsistent-offsets', 'G1c-realtime']
 const orders = ['nonmonotonic-poll', 'poll-skip', 'nonmonotonic-send']
 const counted = ['send-skip', 'unseen']
 
@@ -106,6 +106,11 @@ describe('the Kafka checker', () => {
     ],
     ['thin-air-read', [poll(1, [0, 9])], 'thin-air read: process 1 polled 9 at offset 0 of k, but it was never sent'],
     [
+      'G1c-realtime',
+      [poll(1, [0, 1]), send(0, 1, 0)],
+      'circular information flow: process 1 polled 1 at offset 0 of k before process 0 sent 1 at offset 0 of k',
+    ],
+    [
       'duplicate',
       [send(0, 1, 0), poll(1, [0, 1], [1, 1])],
       'duplicate message: process 0 sent 1 at offset 0 of k, and process 1 polled 1 at offset 1 of k',
@@ -154,6 +159,72 @@ describe('the Kafka checker', () => {
     ])
   })
 
+  describe('on a message beyond the last polled offset', () => {
+    const sends = [send(0, 1, 0), send(0, 2, 1)]
+    const assign = (log: string) => [1, 'assign', [log], [log]] as const
+    const withoutResult = [1, 'poll', [[':poll']], [[':poll']]] as const
+
+    it.each([
+      ['violated', 'the final polls come up empty', [...sends, assign(':k'), poll(1, [0, 1]), poll(1)]],
+      ['unknown', 'a later poll comes up empty', [...sends, poll(1, [0, 1]), poll(1)]],
+      ['unknown', 'the consumer was assigned before the send', [assign(':k'), ...sends, poll(1, [0, 1]), poll(1)]],
+      ['holds', 'the empty poll precedes the send', [send(0, 1, 0), poll(1, [0, 1]), poll(1), send(0, 2, 1)]],
+      ['holds', 'the consumer was still making progress', [...sends, assign(':k'), poll(1), poll(1, [0, 1])]],
+      ['holds', 'the final polls are of another log', [...sends, poll(2, [0, 1]), assign(':j'), poll(1)]],
+      ['holds', 'the final polls have no result', [...sends, poll(2, [0, 1]), assign(':k'), withoutResult]],
+    ])('returns %s if %s', (verdict, _, all) => {
+      expect(judgeKafka(calls(...all))).toMatchObject({ verdict, counts: new Map([['unseen', 1]]) })
+    })
+  })
+
+  describe('on transactions', () => {
+    const sendTo = (log: string, value: Value): Value => ['send', log, value]
+    const namesIn = (...lines: readonly Line[]): string[] => judgeKafka(events(...lines)).findings.map(({ name }) => name)
+    const polled = (process: number, type: Line[1], result: Value): Line[] => [
+      [process, 'invoke', 'poll', [['poll']]],
+      [process, type, 'poll', [['poll', result]]],
+    ]
+    const timedOut: Line[] = [
+      [0, 'invoke', 'txn', [sendTo('x', 1), sendTo('y', 2)]],
+      [0, 'info', 'txn', [sendTo('x', [0, 1]), sendTo('y', [0, 2])]],
+      [1, 'invoke', 'send', [sendTo('y', 3)]],
+      [1, 'ok', 'send', [sendTo('y', [1, 3])]],
+    ]
+
+    it('reports a lost write of an indeterminate one only if another of its messages was polled', () => {
+      expect(namesIn(...timedOut, ...polled(2, 'ok', { x: [[0, 1]], y: [[1, 3]] }))).toEqual(['lost-write'])
+      expect(namesIn(...timedOut, ...polled(2, 'ok', { y: [[1, 3]] }))).toEqual([])
+    })
+
+    it('does not take the list that an indeterminate send repeats for an offset and a message', () => {
+      const steps = [sendTo('x', [5, 6])]
+      expect(namesIn([0, 'invoke', 'send', steps], [0, 'info', 'send', steps], ...polled(1, 'ok', { x: [[0, [5, 6]]] }))).toEqual([])
+    })
+
+    it.each(['ok', 'fail', 'info'] as const)('reports one that polls its own message and ends in %s', (type) => {
+      const result = [sendTo('x', [0, 1]), ['poll', { x: [[0, 1]] }]]
+      expect(namesIn([0, 'invoke', 'txn', [sendTo('x', 1), ['poll']]], [0, type, 'txn', result])).toEqual(['precommitted-read'])
+    })
+
+    it("reports two that poll each other's messages", () => {
+      const { findings } = judgeKafka(
+        events(
+          [0, 'invoke', 'txn', [sendTo('x', 1), ['poll']]],
+          [1, 'invoke', 'txn', [sendTo('y', 2), ['poll']]],
+          [0, 'ok', 'txn', [sendTo('x', [0, 1]), ['poll', { y: [[0, 2]] }]]],
+          [1, 'ok', 'txn', [sendTo('y', [0, 2]), ['poll', { x: [[0, 1]] }]]],
+        ),
+      )
+      expect(findings).toMatchObject([{ name: 'G1c', events: [0, 1, 2, 3], violates: ['read-committed'] }])
+    })
+
+    it('checks the polls of a failed one, and lets its consumer poll the same messages again', () => {
+      const again = [...polled(2, 'fail', { y: [[1, 3]] }), ...polled(2, 'ok', { y: [[1, 3]] })]
+      expect(namesIn(...timedOut, ...again)).toEqual([])
+      expect(namesIn(...timedOut, ...polled(2, 'fail', { y: [[4, 3]] }))).toEqual(['duplicate'])
+    })
+  })
+
   it('allows a consumer to restart after reassignment or a rebalance', () => {
     const sends = [send(0, 1, 0), send(0, 2, 1)]
     const both = [
@@ -170,6 +241,7 @@ describe('the Kafka checker', () => {
     [calls([0, 'send', 5, null]), 'event 0: a send has 5, expected a list'],
     [calls([0, 'poll', [['poll']], [['poll', { k: [3] }]]]), 'event 1: a poll returned 3, expected pairs [offset message]'],
     [calls([0, 'poll', [['poll']], [['poll', { k: [['a', 1]] }]]]), 'event 1: found the offset a, expected an integer'],
+    [calls([0, 'poll', [['poll']], [['poll', [[0, 1]]]]]), 'event 1: a poll returned [[0 1]], expected a map'],
     [calls([0, 'txn', [['append', 'k', 1]], null]), 'event 0: found [append k 1], expected [send log message] or [poll]'],
   ])('rejects malformed operations', (history, message) => {
     expect(() => judgeKafka(history)).toThrow(message)

@@ -181,7 +181,7 @@ describe('the set checker', () => {
     ['an addition that crashed, was seen, and is gone', 'violated', [[0, 'invoke', 'add', 7], ...read([7]), ...read([])]],
     ['an addition that failed', 'unknown', [[0, 'invoke', 'add', 7], [0, 'fail', 'add', 7], ...read([])]],
     ['a read that ran at the same time and misses it', 'unknown', [[1, 'invoke', 'read', null], ...added, [1, 'ok', 'read', []]]],
-    ['a read of null', 'unknown', [...added, ...read(null)]],
+    ['a read of null', 'violated', [...added, ...read(null)]],
     ['no read', 'unknown', added],
     ['nothing', 'unknown', []],
   ] as const)('given %s: %s', (_, verdict, lines) => {

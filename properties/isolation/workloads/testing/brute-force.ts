@@ -1,5 +1,5 @@
 /** Brute-force references for the workload checkers. */
-import { isRecord, type Value } from '../../../../core/value.ts'
+import type { Value } from '../../../../core/value.ts'
 import type { HistoryEvent } from '../../../history.ts'
 import { permutations } from '../../testing/reference-orders.ts'
 import { type Span, spans } from './events.ts'
@@ -7,11 +7,9 @@ import { type Span, spans } from './events.ts'
 /** Counts the bank errors by name, checking each read separately. */
 export function bankErrors(history: readonly HistoryEvent<Value>[]): Record<string, number> {
   const all = spans(history)
-  const reads = all
-    .filter(({ f, completion, output }) => f === 'read' && completion === 'ok' && isRecord(output))
-    .sort((a, b) => a.to - b.to)
+  const reads = all.filter(({ f, completion }) => f === 'read' && completion === 'ok').sort((a, b) => a.to - b.to)
   const balancesOf = (read: (typeof reads)[number]): [string, number | null][] =>
-    Object.entries(read.output as Record<string, number | null>)
+    Object.entries((read.output ?? {}) as Record<string, number | null>)
   const first = reads.find((read) => balancesOf(read).length > 0 && balancesOf(read).every(([, balance]) => balance !== null))
   const sum = (read: (typeof reads)[number]): number => balancesOf(read).reduce((total, [, balance]) => total + (balance ?? 0), 0)
   const counts: Record<string, number> = {}
@@ -61,10 +59,17 @@ export function counterErrors(history: readonly HistoryEvent<Value>[]): { tooLow
   return counts
 }
 
+/** Returns whether some subset of the amounts sums to the target. */
+export function hasSubsetSum(target: number, amounts: readonly number[]): boolean {
+  return sums(amounts).includes(target)
+}
+
 /** Counts the outcomes of the elements, as in Jepsen's set-full, by comparing each element with each read. */
 export function setOutcomes(history: readonly HistoryEvent<Value>[]): Record<string, number> {
   const all = spans(history)
-  const reads = all.filter(({ f, completion, output }) => f === 'read' && completion === 'ok' && output !== null)
+  const reads = all
+    .filter(({ f, completion }) => f === 'read' && completion === 'ok')
+    .map((read) => ({ ...read, output: read.output ?? [] }))
   const has = (read: Span, element: Value): boolean => (read.output as Value[]).includes(element)
   const counts: Record<string, number> = {}
   const count = (name: string): void => {
@@ -144,6 +149,19 @@ export function kafkaErrors(history: readonly HistoryEvent<Value>[]): Record<str
       count(acknowledged.some(isOvertaken) ? 'lost-write' : 'unseen')
     }
   }
+  // Successful polls follow the only possible sender of each of their messages, and whatever ended before they began.
+  const sendersOf = (message: Value): Span[] =>
+    all
+      .filter(({ completion }) => completion !== 'fail')
+      .flatMap((span) => sentIn(span).flatMap(([, one]) => (one === message ? [span] : [])))
+  const precedes = (a: Span, b: Span): boolean =>
+    (a.completion === 'ok' && a.to < b.from) || polledIn(b).some(([, one]) => sendersOf(one).length === 1 && sendersOf(one)[0] === a)
+  const isOnCycle = (start: Span): boolean => {
+    const reached = new Set<Span>(all.filter((next) => precedes(start, next)))
+    for (const span of reached) for (const next of all) if (precedes(span, next)) reached.add(next)
+    return reached.has(start)
+  }
+  if (all.some(isOnCycle)) count('G1c-realtime')
   for (const process of new Set(all.map((span) => span.process)))
     for (const [placesIn, verb] of [
       [sentIn, 'send'],
