@@ -2,7 +2,7 @@
 import { HistoryError } from '../core/history-error.ts'
 import { showValue, type Value } from '../core/value.ts'
 import type { HistoryJudgement } from './decision.ts'
-import type { Spec } from './spec.ts'
+import type { Operation, Spec } from './spec.ts'
 import { keyValue } from './specs/key-value.ts'
 
 /**
@@ -13,13 +13,14 @@ export function withDeletedAsInitial(spec: Spec, initial: Value): Spec {
   if (spec.operations !== keyValue.operations)
     throw new HistoryError('option', `--deleted initial applies only to key-value, not to ${spec.name}; remove it`)
   if (initial === null) return spec
+  const asPut = (operation: Operation): Operation => (operation.f === 'delete' ? { ...operation, f: 'put', input: initial } : operation)
   return {
     ...spec,
     operations: { ...spec.operations, delete: () => ({ state: initial }) },
-    access: (operation) => (operation.f === 'delete' ? { writes: initial } : (spec.access?.(operation) ?? {})),
-    // Both assume that a deleted key is empty.
+    access: (operation) => spec.access?.(asPut(operation)) ?? {},
+    foresight: (operations, start) => spec.foresight?.(operations.map(asPut), start) ?? null,
+    // The monitor for appends assumes that a deleted key is empty.
     monitors: [],
-    foresight: null,
   }
 }
 

@@ -27,10 +27,10 @@ export function objectNameOf(operation: Operation, { name, partition }: Spec): s
   throw refuse('it returned undefined')
 }
 
-/** Labels each operation with its object, unless the objects are the keys. */
+/** Labels each operation with its object, unless the objects are the keys. Those whose argument is unknown are set apart. */
 export function assignObjects(operations: readonly Operation[], spec: Spec): readonly Operation[] {
   if (spec.partition === undefined) return operations
-  const names = operations.map((operation) => objectNameOf(operation, spec))
+  const names = operations.map((operation) => (operation.isInputUnknown ? '' : objectNameOf(operation, spec)))
   if (operations.every(({ key }, i) => key !== undefined && keyOf(key) === names[i])) return operations
   return operations.map((operation, i) => ({ ...operation, objectName: names[i] as string }))
 }

@@ -35,14 +35,26 @@ export interface StateSpace {
   statesOf(step: number): readonly number[]
   /** Equal states have equal hashes. */
   hashOf(state: number): number
+  /** If set, states are hashed only once several have been reached with the same operations. */
+  readonly isHashExpensive?: boolean
   isSame(a: number, b: number): boolean
   /** Called for a state that `step` produced if the search will not use it again. */
   release?(state: number): void
 }
 
+/**
+ * Which crashed operations the search tries. One is recent if it is among the last `recentCrashes` called before the frontier.
+ * - `recent`: only recent ones, which keeps the cost of a step independent of the length of the history.
+ * - `isolated`: any, but two in a row only if both are recent. This avoids a search of their permutations at every dead end.
+ * - `all`: any. Only this policy is always complete.
+ */
+export type CrashedPolicy = 'recent' | 'isolated' | 'all'
+export const recentCrashes = 3
+
 export interface DepthFirstOptions {
   /** Tries the most recently called crashed operations first. Most take effect soon after their call, or never. */
   readonly prefersRecent?: boolean
+  readonly crashed?: CrashedPolicy
   /** Records what `statesAt` needs. */
   readonly keepsStates?: boolean
 }
@@ -97,6 +109,11 @@ export class DepthFirstLinearizer {
   readonly #advances: number[] | null
   /** The direction in which crashed classes are tried: 1 or -1. */
   readonly #crashedOrder: number
+  readonly #policy: CrashedPolicy
+  /** The calls of all crashed operations, in order. */
+  readonly #crashedCalls: number[] = []
+  /** False once the policy has excluded a candidate, which makes a refutation inconclusive. */
+  isComplete = true
   steps = 0
 
   constructor(
@@ -104,19 +121,21 @@ export class DepthFirstLinearizer {
     entries: readonly CallEntry[],
     initial: readonly number[],
     maxBytes: number,
-    { prefersRecent = false, keepsStates = false }: DepthFirstOptions = {},
+    { prefersRecent = false, crashed = 'all', keepsStates = false }: DepthFirstOptions = {},
   ) {
     this.#crashedOrder = prefersRecent ? -1 : 1
+    this.#policy = crashed
     this.#advances = keepsStates ? [] : null
     this.#machine = machine
     this.#entries = entries
     this.#initial = initial
     const classes = new Map<number, number>()
-    entries.forEach(({ classId, return: end }, i) => {
+    entries.forEach(({ classId, call, return: end }, i) => {
       if (end !== Number.POSITIVE_INFINITY) {
         this.#index.push(i)
         return
       }
+      this.#crashedCalls.push(call)
       let k = classes.get(classId)
       if (k === undefined) {
         k = this.#crashedClass.length
@@ -144,6 +163,11 @@ export class DepthFirstLinearizer {
 
   get bytes(): number {
     return this.#cache.bytes + 8 * (this.#advances?.length ?? 0)
+  }
+
+  /** The length of `longest`, plus the number of its operations whose alternatives have all been refuted. */
+  get progress(): number {
+    return 2 * this.#longest.length - this.#commonPrefix
   }
 
   /** After a refutation: some of the states in which the first return that cannot be linearized was due. */
@@ -227,12 +251,28 @@ export class DepthFirstLinearizer {
   /** Pushes the first crashed class, from `first` on, that has an unused operation called before the frontier. */
   #proposeCrashed(first: number): void {
     const frontier = this.#frontiers[this.#frontiers.length - 1] as number
+    const earliestCall = this.#earliestCrashedCall(frontier)
     for (let k = first; k >= 0 && k < this.#crashedClass.length; k += this.#crashedOrder) {
       const entry = this.#crashedEntries[k]?.[this.#used[k] as number]
-      if (entry === undefined || (this.#entries[entry] as CallEntry).call > frontier) continue
-      this.#candidates.push(-1 - k, unapplied)
-      return
+      if (entry === undefined) continue
+      const { call } = this.#entries[entry] as CallEntry
+      if (call > frontier) continue
+      if (call >= earliestCall) {
+        this.#candidates.push(-1 - k, unapplied)
+        return
+      }
+      this.isComplete = false
     }
+  }
+
+  /** Returns the earliest call that the policy allows for a crashed operation that extends the path. */
+  #earliestCrashedCall(frontier: number): number {
+    const calls = this.#crashedCalls
+    if (this.#policy === 'all' || calls.length <= recentCrashes) return Number.NEGATIVE_INFINITY
+    const last = this.#entries[this.#path[this.#path.length - 1] ?? -1]
+    if (this.#policy === 'isolated' && last?.return !== Number.POSITIVE_INFINITY) return Number.NEGATIVE_INFINITY
+    const earliest = calls[calls.findLastIndex((call) => call <= frontier) + 1 - recentCrashes] ?? Number.NEGATIVE_INFINITY
+    return this.#policy === 'recent' || (last as CallEntry).call >= earliest ? earliest : Number.POSITIVE_INFINITY
   }
 
   /** Pops the top frame, which has no candidates left, and undoes the operation that led to it. */
@@ -278,8 +318,7 @@ export class DepthFirstLinearizer {
   #recordFrontier(frontier: number): void {
     const previous = this.#frontiers[this.#frontiers.length - 1] ?? Number.NEGATIVE_INFINITY
     this.#frontiers.push(frontier)
-    if (frontier === previous) return
-    this.#advances?.push(previous, frontier, this.#state)
+    if (frontier > previous) this.#advances?.push(previous, frontier, this.#state)
     if (frontier > this.#greatestFrontier) {
       this.#greatestFrontier = frontier
       this.#lastStates.length = 0
@@ -336,6 +375,15 @@ export class DepthFirstLinearizer {
   }
 }
 
+/** The number of records for one set of operations whose hash may omit the state. */
+const maxUnhashedStates = 2
+const covered = -1
+
+export function mixHash(hash: number, word: number): number {
+  const product = Math.imul(hash ^ word, 0xc2b2ae35)
+  return product ^ (product >>> 15)
+}
+
 /**
  * The visited set: a chained hash table of variable-length records in one array. A record holds the next record's offset, the hash, the
  * state, the first word's index, the number of words, the words, and the counts of used crashed operations.
@@ -366,20 +414,30 @@ class ConfigurationCache {
   /** Adds a configuration and returns true, unless an equal one that used no more crashed operations was already visited. */
   add(state: number, base: number, top: number, bits: Int32Array, used: Int32Array): boolean {
     const words = Math.max(0, top - base + 1)
-    let hash = Math.imul(this.#states.hashOf(state) + 1, 0x9e3779b1) ^ Math.imul(base + 1, 0x85ebca6b)
-    for (let w = base; w <= top; w++) {
-      hash = Math.imul(hash ^ (bits[w] as number), 0xc2b2ae35)
-      hash ^= hash >>> 15
+    let hash = Math.imul(base + 1, 0x85ebca6b)
+    for (let w = base; w <= top; w++) hash = mixHash(hash, bits[w] as number)
+    const states = this.#states
+    let others = states.isHashExpensive ? this.#search(hash, state, base, top, bits, used) : maxUnhashedStates
+    if (others >= maxUnhashedStates) {
+      hash = mixHash(hash, states.hashOf(state) + 1)
+      others = this.#search(hash, state, base, top, bits, used)
     }
-    const arena = this.#arena
-    const bucket = hash & (this.#heads.length - 1)
-    for (let at = this.#heads[bucket] as number; at !== -1; at = arena[at] as number) {
-      if (arena[at + 1] === hash && arena[at + 3] === base && arena[at + 4] === words) {
-        if (this.#covers(at + 5, base, top, bits, used) && this.#states.isSame(arena[at + 2] as number, state)) return false
-      }
-    }
+    if (others === covered) return false
     this.#append(hash, state, base, top, words, bits, used)
     return true
+  }
+
+  /** Returns `covered` if a record with this hash covers the configuration, and otherwise the number of such records. */
+  #search(hash: number, state: number, base: number, top: number, bits: Int32Array, used: Int32Array): number {
+    const arena = this.#arena
+    const words = Math.max(0, top - base + 1)
+    let count = 0
+    for (let at = this.#heads[hash & (this.#heads.length - 1)] as number; at !== -1; at = arena[at] as number) {
+      if (arena[at + 1] !== hash || arena[at + 3] !== base || arena[at + 4] !== words) continue
+      if (this.#covers(at + 5, base, top, bits, used) && this.#states.isSame(arena[at + 2] as number, state)) return covered
+      count++
+    }
+    return count
   }
 
   #covers(from: number, base: number, top: number, bits: Int32Array, used: Int32Array): boolean {

@@ -1,28 +1,64 @@
 /**
  * Runs a specification without interning its states. `SpecMachine` serializes every state, which pays only if states recur, and those with
  * a revision or a log never do. Here each new state gets a fresh ID, and states are compared only when the search asks.
+ *
+ * Large states are evicted soon after their creation, which keeps them out of the garbage collector's old generation. They are recomputed
+ * on demand from their nearest ancestor, and checkpoints along every path bound the distance to it.
  */
 import { isPlainContainer } from '../../core/canonical-key.ts'
-import { equal, keyOf, type Value } from '../../core/value.ts'
-import type { StateSpace } from './depth-first.ts'
-import { bytesPerCharacter, bytesPerState, deepFreeze, illegal, type SpecMachine } from './machine.ts'
+import { equal, isList, keyOf, type Value } from '../../core/value.ts'
+import { mixHash, type StateSpace } from './depth-first.ts'
+import { bytesPerCharacter, bytesPerState, illegal, type SpecMachine } from './machine.ts'
 
-/** After the first few, one state in this many is serialized, to validate it completely and to estimate the size of the others. */
-const statesPerSample = 128
-/** Longer lists are frozen only in sampled states, because copying a frozen list is many times slower. */
+/** After the first few calls, a state is serialized once in this many, to validate it completely and to estimate the size of the others. */
+const callsPerSample = 256
+const bytesPerReleasedState = 8
+/**
+ * Copying a frozen list is many times slower, so longer lists are frozen only for the first `guardedCalls` of each operation, and then once
+ * in `callsPerSample`.
+ */
 const maxFrozenLength = 64
+const guardedCalls = 32
 /** The cost of a call to the specification, in cached steps: a constant, and one more for this many bytes of state. */
 const minStepsPerCall = 2
 const bytesPerStep = 512
+/** The estimated size from which states are evicted, in bytes. */
+const minEvictedBytes = 1 << 13
+/** The number of large states that stay in memory besides the checkpoints. It must exceed `stepsPerCheckpoint`. */
+const maxRecentStates = 64
+const stepsPerCheckpoint = 32
+/** A hash covers this many levels of a state, and this many of the last elements of each list or string. */
+const hashedDepth = 4
+const hashedElements = 32
+
+/** How to recompute a large state. */
+interface Derivation {
+  readonly parent: number
+  readonly classId: number
+  /** The state's index among the successors. */
+  readonly outcome: number
+  /** The number of steps from the last checkpoint. */
+  readonly distance: number
+}
 
 export class DirectMachine implements StateSpace {
   readonly #machine: SpecMachine
-  readonly #states: Value[] = []
+  /** The states by ID; undefined if evicted or released. */
+  readonly #states: (Value | undefined)[] = []
+  /** The states that may be evicted, by ID. */
+  readonly #derivations = new Map<number, Derivation>()
+  /** The IDs of those that are in memory, oldest first. */
+  readonly #recent: number[] = []
+  /** The number of calls, by operation name. */
+  readonly #calls = new Map<string, number>()
+  readonly isHashExpensive = true
   /** The next states of the most recent nondeterministic step. */
   #alternatives: readonly number[] = []
   /** The estimated size of a recent state. */
   #stateBytes = 0
-  /** The estimated memory used by the states that have not been released. */
+  /** The value of `work` from which the next state is sampled. */
+  #nextSample = 0
+  /** The estimated memory used by the states. */
   bytes = 0
   /** The cost of all calls and comparisons, in cached steps. */
   work = 0
@@ -38,19 +74,30 @@ export class DirectMachine implements StateSpace {
   }
 
   /** Stores a state under a new ID. */
-  add(state: Value): number {
+  add(state: Value, derivation?: Derivation): number {
     const id = this.#states.length
-    if (id % statesPerSample === 0 || (id & (id - 1)) === 0) {
-      this.#stateBytes = bytesPerState + bytesPerCharacter * this.#machine.keyOfState(state).length
-      deepFreeze(state)
-    } else if (!freezeNewParts(state, 0)) this.#machine.keyOfState(state)
+    if (this.work >= this.#nextSample) this.#sample(state)
+    if (!freezeNewParts(state, 0)) this.#machine.keyOfState(state)
     this.#states.push(state)
-    this.bytes += this.#stateBytes
+    if (derivation === undefined) this.bytes += this.#stateBytes
+    else {
+      this.bytes += bytesPerState
+      this.#derivations.set(id, derivation)
+      this.#retain(id)
+    }
     return id
   }
 
   state(id: number): Value {
-    return this.#states[id] as Value
+    const stored = this.#states[id]
+    if (stored !== undefined) return stored
+    const { parent, classId, outcome } = this.#derivations.get(id) as Derivation
+    const state = this.#successors(this.state(parent), classId)[outcome]
+    if (state === undefined) throw this.#machine.impurityError(classId)
+    freezeNewParts(state, 0)
+    this.#states[id] = state
+    this.#retain(id)
+    return state
   }
 
   observes(classId: number): boolean {
@@ -58,33 +105,67 @@ export class DirectMachine implements StateSpace {
   }
 
   step(state: number, classId: number): number {
-    this.work += this.stepsPerCall
     const before = this.state(state)
-    const after = this.#machine.successors(before, classId, areEqual)
+    const after = this.#successors(before, classId)
     if (after.length === 0) return illegal
-    const idOf = (next: Value): number => (next === before ? state : this.add(next))
-    if (after.length === 1) return idOf(after[0] as Value)
-    this.#alternatives = after.map(idOf)
-    return illegal - 1
+    if (this.observes(classId)) return state
+    const distance = this.#stateBytes < minEvictedBytes ? 0 : ((this.#derivations.get(state)?.distance ?? 0) + 1) % stepsPerCheckpoint
+    this.#alternatives = after.map((next, outcome) =>
+      next === before ? state : this.add(next, distance === 0 ? undefined : { parent: state, classId, outcome, distance }),
+    )
+    return after.length === 1 ? (this.#alternatives[0] as number) : illegal - 1
   }
 
   statesOf(): readonly number[] {
     return this.#alternatives
   }
 
-  hashOf(): number {
-    return 0
+  hashOf(state: number): number {
+    this.work += this.stepsPerCall
+    return hashValue(this.state(state), hashedDepth)
   }
 
   isSame(a: number, b: number): boolean {
     this.work++
-    return areEqual(this.state(a), this.state(b))
+    return a === b || areEqual(this.state(a), this.state(b))
   }
 
   release(state: number): void {
-    this.#states[state] = null
-    this.bytes -= this.#stateBytes
+    this.#states[state] = undefined
+    if (!this.#derivations.delete(state)) this.bytes -= this.#stateBytes - bytesPerReleasedState
   }
+
+  #successors(state: Value, classId: number): Value[] {
+    this.work += this.stepsPerCall
+    const { f } = this.#machine.exemplar(classId)
+    const calls = this.#calls.get(f) ?? 0
+    this.#calls.set(f, calls + 1)
+    if (calls < guardedCalls || calls % callsPerSample === 0) freezeAll(state)
+    return this.#machine.successors(state, classId, areEqual)
+  }
+
+  /** Validates a whole state, and takes its size as the estimate for the following ones. */
+  #sample(state: Value): void {
+    this.#stateBytes = bytesPerState + bytesPerCharacter * this.#machine.keyOfState(state).length
+    this.#nextSample = this.work + Math.min(this.work, callsPerSample * this.stepsPerCall)
+  }
+
+  #retain(id: number): void {
+    if (this.#recent.push(id) > maxRecentStates) this.#states[this.#recent.shift() as number] = undefined
+  }
+}
+
+/** Returns a hash that ignores the order of an object's members, and is the same for a number and the equal bigint. */
+function hashValue(value: Value, depth: number): number {
+  let hash = 1
+  if (typeof value === 'string')
+    for (let i = Math.max(0, value.length - hashedElements); i < value.length; i++) hash = mixHash(hash, value.charCodeAt(i))
+  else if (typeof value !== 'object' || value === null) return Number(value) | 0
+  else if (depth === 0) return hash
+  else if (isList(value))
+    for (const element of value.slice(-hashedElements)) hash = mixHash(hash + value.length, hashValue(element, depth - 1))
+  else for (const name in value) hash = (hash + mixHash(hashValue(name, 0), hashValue(value[name] as Value, depth - 1))) | 0
+  return hash
 }
 
 /** Deeper values are left to `keyOf`, which detects cycles. */
@@ -107,6 +188,12 @@ function freezeNewParts(value: unknown, depth: number): boolean {
   }
   Object.freeze(value)
   return true
+}
+
+function freezeAll(value: Value): void {
+  if (typeof value !== 'object' || value === null) return
+  for (const member of isList(value) ? value : Object.values(value)) freezeAll(member)
+  Object.freeze(value)
 }
 
 /** Like `equal`, but skips shared parts and stops at the first difference. */

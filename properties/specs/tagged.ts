@@ -2,9 +2,9 @@
  * A key-value store whose versions are opaque tags that the store chooses, such as HTTP ETags or Consul's modify indexes. A tag identifies
  * one value of its key: it may recur only with that value, as a hash of the content does.
  */
-import { equal, isList, isRecord, type Value } from '../../core/value.ts'
+import { equal, isList, isRecord, keyOf, type Value } from '../../core/value.ts'
 import { noArgument } from '../signature.ts'
-import { defineSpec, type Operation, type Outcome, type Signature, type Spec } from '../spec.ts'
+import { type Apply, defineSpec, type Operation, type Outcome, type Signature, type Spec } from '../spec.ts'
 import {
   isMissingResult,
   isZeroValue,
@@ -141,3 +141,40 @@ export const taggedKeyValue: Spec<Value> = defineSpec<TaggedEntry>({
   results: ['get', 'read', 'put', 'write', 'delete'],
   failuresChange: true,
 }) as unknown as Spec<Value>
+
+/**
+ * Returns a specification that is equivalent for the linearizations of `operations`, and whose states do not grow with the history. It
+ * forgets a tag once all operations that mention it have returned, because those precede every operation called later.
+ * @param operations the history of one key
+ */
+export function forgetSpentTags(operations: readonly Operation[]): Spec {
+  const lastReturns = new Map<string, number>()
+  for (const operation of operations)
+    for (const tag of tagsOf(operation)) lastReturns.set(keyOf(tag), Math.max(operation.return, lastReturns.get(keyOf(tag)) ?? 0))
+  const forgetBefore = (state: Value, position: number): Value => {
+    const entry = state as TaggedEntry
+    const issued = entry.issued.filter(([, tag]) => (lastReturns.get(keyOf(tag)) ?? 0) >= position)
+    return issued.length === entry.issued.length ? entry : { ...entry, issued }
+  }
+  const wrap =
+    (apply: Apply): Apply =>
+    (state, input, operation) => {
+      const result = apply(state, input, operation)
+      if (typeof result === 'string') return result
+      return [result]
+        .flat()
+        .map((outcome) => (outcome.state === undefined ? outcome : { ...outcome, state: forgetBefore(outcome.state, operation.call) }))
+    }
+  return {
+    ...taggedKeyValue,
+    operations: Object.fromEntries(Object.entries(taggedKeyValue.operations).map(([f, apply]) => [f, wrap(apply)])),
+  }
+}
+
+/** Returns the values that the operation may reveal as tags, and possibly others. */
+function tagsOf(operation: Operation): Value[] {
+  const { f, input, output = null } = operation
+  if (f === 'get' || f === 'read') return [parseVersioned(output)?.[1] ?? null]
+  const result = parseResult(operation)
+  return [parseVersioned(input)?.[1] ?? input, result?.kind === 'applied' ? result.version : null].filter((tag) => tag !== null)
+}
