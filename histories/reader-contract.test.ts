@@ -81,6 +81,23 @@ describe('a custom specification', () => {
     expect(verdictOf(rows(deposit, { op: 'balance', output: { value: 9, status: 'ok' } }), account)).toBe('holds')
   })
 
+  it('does not pass because a wrapper hides a result, or because its only result is an error', () => {
+    const spec = defineSpec({ name: 'dice', initial: null, operations: { roll: () => ({ returns: (number) => number !== 7 }) } })
+    expect(verdictOf(porcupine([{ op: 'roll' }, { Value: 6 }]), spec)).toBe('holds')
+    expect(verdictOf(porcupine([{ op: 'roll' }, { Value: 7 }]), spec)).toContain('whether the specification gets {Value: 7} or 7')
+    expect(verdictOf(porcupine([{ op: 'pay', amountDue: 0 }, { Err: 'ErrFunds' }]), account)).toBe('violated')
+  })
+
+  it('gets the field names of Porcupine in lower case if it spells them so', () => {
+    const spec = defineSpec({
+      name: 'echo',
+      initial: null,
+      operations: { say: (_, { sometext }: { sometext: string }) => ({ returns: sometext }) },
+    })
+    const { judgements, warnings } = verifyFile(save(porcupine([{ Op: 'say', SomeText: 'a' }, 'a'])), { spec: spec as unknown as Spec })
+    expect([judgements[0]?.verdict, warnings]).toEqual(['holds', []])
+  })
+
   it('does not pass by taking its results for statuses', () => {
     const spec = defineSpec({
       name: 'door',
@@ -131,6 +148,10 @@ describe('decode', () => {
     expect(verdictOf(jsonLines(refused(20), { did: ['note'] }, first), spec)).toBe('holds')
     expect(verdictOf(jsonLines(refused(5), first), spec)).toBe('violated')
     expect(verdictOf(jsonLines(refused(5), { ...first, span: [1, null] }), spec)).toBe('holds')
+  })
+
+  it('orders overlapping operations for a streamed check', () => {
+    expect(verdictOf(jsonLines({ ...first, span: [1, 9] }, { ...first, who: 2, span: [2, 3] }), spec, { stream: true })).toBe('holds')
   })
 
   it('reads events from CSV', () => {
@@ -226,6 +247,12 @@ describe('conditional puts', () => {
     expect(verdictOf(http(...lines), undefined, mapped('status.409=refused'))).toBe('violated')
     expect(verdictOf(http(...lines, 'PUT,k,b,e0,,,412'))).toBe('holds')
   })
+})
+
+it.each([false, true])('suggests --deleted initial if it explains a violation (stream: %s)', (stream) => {
+  const path = save(csv('op,key,value', 'put,k,1', 'delete,k,', 'get,k,0'))
+  expect(verifyFile(path, { initial: 0, stream }).warnings.join()).toContain('--deleted initial')
+  expect(verifyFile(path, { initial: 0, stream, reading: { deleted: 'initial' } }).judgements[0]?.verdict).toBe('holds')
 })
 
 describe('a list inside an object', () => {

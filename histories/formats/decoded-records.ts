@@ -45,13 +45,16 @@ export function* decodeRecords(rows: Iterable<HistoryRow>, source: TextSource, s
   const compare = (a: number | bigint, b: number | bigint): number => (a < b ? -1 : a > b ? 1 : 0)
   operations.sort((a, b) => compare(a.start, b.start) || compare(a.end ?? Number.POSITIVE_INFINITY, b.end ?? Number.POSITIVE_INFINITY))
   const clients = new Map<string, (number | bigint)[]>()
+  const timed: { readonly time: number | bigint; readonly event: RawEvent }[] = []
   for (const { row, operation, start, end } of operations) {
     const { f, key, input = null, output = null, type = end === null ? 'info' : 'ok' } = operation
     const process = assignProcess(clients, operation.process, start, type === 'info' ? Number.POSITIVE_INFINITY : (end ?? start))
     const createEvent = (fields: Partial<RawEvent>): RawEvent => Object.assign(rawEvent(row.line, row.column), { process, f, key }, fields)
-    yield createEvent({ type: 'invoke', value: input, time: operation.start })
-    if (end !== null) yield createEvent({ type, value: output, time: operation.end, observed: isObserved(type) })
+    timed.push({ time: start, event: createEvent({ type: 'invoke', value: input, time: operation.start }) })
+    if (end !== null)
+      timed.push({ time: end, event: createEvent({ type, value: output, time: operation.end, observed: isObserved(type) }) })
   }
+  for (const { event } of timed.sort((a, b) => compare(a.time, b.time))) yield event
 }
 
 /** A decoded result is never an echo of the argument. */

@@ -13,6 +13,7 @@ import {
   type OutcomeField,
   selectDecisive,
 } from '../../properties/outcome-fields.ts'
+import { mentionsField } from '../../properties/outcomes.ts'
 import { classifyVersionField } from '../../properties/specs/versioned-values.ts'
 import type { PorcupineCall } from './etcd-request.ts'
 import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
@@ -133,11 +134,25 @@ function parseRequest(
 /** Returns the recorded value for a custom specification, and the one with normalized names and without wrappers for the others. */
 function chooseValue(recorded: Value, unwrapped: Value, place: string, notes: ReadNotes): Value {
   if (!notes.context.hasCustomSpec || equal(recorded, unwrapped)) return unwrapped
-  const isUnwrapped = notes.offerUnwrapping(() => ({
-    place,
-    question: `whether the specification gets ${showValue(recorded, 40)} or ${showValue(unwrapped, 40)}`,
-    remedy: 'give the specification a decode function to state the layout',
-  }))
+  // The spelling that the specification uses shows which of the two it expects.
+  const { spec } = notes.context
+  const isMentioned = (name: string): boolean =>
+    spec !== undefined && Object.keys(spec.operations).some((f) => mentionsField(spec, f, name))
+  const respelled = Object.keys(isRecord(recorded) ? recorded : {}).filter((name) => name !== normalizeName(name))
+  if (respelled.some(isMentioned)) return recorded
+  if (isRecord(unwrapped) && respelled.some((name) => normalizeName(name) in unwrapped && isMentioned(normalizeName(name))))
+    return unwrapped
+  const wrapper = isRecord(recorded)
+    ? Object.keys(recorded).find((name) => valueName.test(normalizeName(name)) && recorded[name] === unwrapped)
+    : undefined
+  const isUnwrapped = notes.offerUnwrapping(
+    () => ({
+      place,
+      question: `whether the specification gets ${showValue(recorded, 40)} or ${showValue(unwrapped, 40)}`,
+      remedy: 'give the specification a decode function to state the layout',
+    }),
+    wrapper,
+  )
   return isUnwrapped ? unwrapped : recorded
 }
 
@@ -204,8 +219,11 @@ class OutputReader {
     const decisive = selectDecisive(
       fields.filter((field) => (isLookupName(f) || !isPresenceFlag(field)) && !this.#isUnusedFlag(field, f, record.place)),
     )
-    if (this.#isForSpecification(record, decisive) && chooseValue(record.output, result, record.place, this.#notes) !== result)
-      return { ...call, output: record.output }
+    if (this.#isForSpecification(record, decisive)) {
+      const { spec } = this.#notes.context
+      const checksField = decisive !== null && spec !== undefined && mentionsField(spec, f, decisive.name)
+      if (checksField || chooseValue(record.output, result, record.place, this.#notes) !== result) return { ...call, output: record.output }
+    }
     if (decisive === null || decisive.signal === 'success') return isLookupName(f) ? call : this.#applyPresence(call, fields, record.place)
     const { name, value, signal } = decisive
     const shown = `${name}: ${showValue(value, 40)}`

@@ -3,6 +3,7 @@
  * reported here.
  */
 import type { Spec, Value } from '../../properties/index.ts'
+import { mentionsField } from '../../properties/outcomes.ts'
 import { describeIgnoredFields } from '../../properties/verify.ts'
 import { type FieldMap, formatMapOption } from './field-map.ts'
 
@@ -50,6 +51,8 @@ export class ReadNotes {
   map: FieldMap | undefined
   /** Set if a custom specification got values, such as `{"Value": 1}`, that would be unwrapped for a built-in one. */
   wrapping: Pick<Ambiguity, 'place' | 'question' | 'remedy'> | undefined
+  /** Whether the source of that specification never mentions the field that wraps a value. */
+  hasUnnamedWrapper = false
   readonly #ignoredFields = new Set<string>()
   readonly #warnings = new Map<string, string>()
   readonly #ambiguities = new Map<string, Ambiguity>()
@@ -79,8 +82,14 @@ export class ReadNotes {
     return this.map && `add ${formatMapOption({ [field]: column })} or ${formatMapOption({ ignore: column })}`
   }
 
-  /** Records that a value of a custom specification has a wrapper, and returns whether this pass must remove it. */
-  offerUnwrapping(describe: () => NonNullable<ReadNotes['wrapping']>): boolean {
+  /**
+   * Records that a value of a custom specification has a wrapper, and returns whether this pass must remove it.
+   * @param field the member that holds the value, if there is one
+   */
+  offerUnwrapping(describe: () => NonNullable<ReadNotes['wrapping']>, field?: string): boolean {
+    const { spec } = this.context
+    if (field !== undefined && spec !== undefined)
+      this.hasUnnamedWrapper ||= !Object.keys(spec.operations).some((f) => mentionsField(spec, f, field))
     this.wrapping ??= describe()
     return this.context.unwrapsValues === true
   }

@@ -117,11 +117,14 @@ function staysWrapped(table: RowTable, path: string, members: readonly string[],
   const isUnwrapped =
     content !== undefined &&
     table.rows.some((row) => readCell(row, `${path}.${content}`) !== null && !reportsFailure(readCell(row, path))) &&
-    notes.offerUnwrapping(() => ({
-      place: `${table.source.file}:${table.line}`,
-      question: `whether the specification gets ${path} or ${path}.${content}`,
-      remedy: `add ${formatMapOption({ [guessField(content) === 'key' ? 'key' : field]: `${path}.${content}` })} or ${formatMapOption({ [field]: path })}`,
-    }))
+    notes.offerUnwrapping(
+      () => ({
+        place: `${table.source.file}:${table.line}`,
+        question: `whether the specification gets ${path} or ${path}.${content}`,
+        remedy: `add ${formatMapOption({ [guessField(content) === 'key' ? 'key' : field]: `${path}.${content}` })} or ${formatMapOption({ [field]: path })}`,
+      }),
+      content,
+    )
   return !isUnwrapped
 }
 

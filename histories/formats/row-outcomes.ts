@@ -2,7 +2,7 @@
 import { showValue, type Value } from '../../core/value.ts'
 import type { Completion } from '../../properties/index.ts'
 import { classifyField, isFailure, isLookupName, type OutcomeField, selectDecisive } from '../../properties/outcome-fields.ts'
-import { mentionsFailure } from '../../properties/outcomes.ts'
+import { mentionsField } from '../../properties/outcomes.ts'
 import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { nullText, parseCanonicalNumber } from './row-cells.ts'
@@ -102,7 +102,7 @@ export class RowOutcomes {
       return false
     // A custom specification that can refuse the operation checks the failure instead.
     const { spec, hasCustomSpec } = this.#notes.context
-    if (hasCustomSpec && spec !== undefined && mentionsFailure(spec, f)) return true
+    if (hasCustomSpec && spec !== undefined && mentionsField(spec, f, 'completes')) return true
     return this.#notes.raise(`flag ${path}`, () => {
       const all = [...new Set(this.#calls.map((call) => call.f))]
       const some = all.filter((other) => other === 'cas' || flagged.has(other))

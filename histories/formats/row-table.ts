@@ -47,7 +47,8 @@ export function isBlank(cell: Value): boolean {
 
 /** @param listName the member that holds the rows, if the file is one object with several lists */
 export function readJsonTable(source: TextSource, listName: string | undefined, notes: ReadNotes): RowTable {
-  const rows = [...readJsonRows(source, listName, notes)]
+  const rows: HistoryRow[] = []
+  for (const row of readJsonRows(source, listName, notes)) source.requireRoomForRows(rows.push(row), row.line)
   const names = new Set<string>()
   for (const { cells } of rows) for (const name in cells) names.add(name)
   return { source, rows, names: [...names], isUntyped: false, line: rows[0]?.line ?? 1 }
@@ -172,7 +173,7 @@ export function readCsvTable(source: TextSource): RowTable {
     } else if (!header.every((name, i) => name === cells[i]?.replace('\ufeff', ''))) {
       const record = { ...template }
       for (let i = 0; i < names.length; i++) record[names[i] as string] = intern(texts[i] as Map<string, string>, cells[i] ?? '')
-      rows.push({ cells: record, line: at, column: 1 })
+      source.requireRoomForRows(rows.push({ cells: record, line: at, column: 1 }), at)
     }
   }
   return { source, rows, names, isUntyped: true, line }

@@ -101,6 +101,18 @@ describe('tables with one row per operation', () => {
     expect(verdictOf(text, { map: { version: 'epoch_no' } })).toBe('violated')
   })
 
+  it('reads quoted cells, and counts the lines inside them', () => {
+    const text = csv('1,write,"a,""b""",1,2,', '1,write, "c', '', 'd" ,3,4,', '1,write,5",5,6,', '1,write,"",7,8,')
+    const values = readText(text, { map: { empty: 'text' } }).history.flatMap(({ type, value }) => (type === 'invoke' ? [value] : []))
+    expect(values).toEqual(['a,"b"', 'c\n\nd', '5"', ''])
+    expect(errorOf(() => readText(`${text}\n1,read`))).toContain('h:8:1: found a row of 2 cells')
+  })
+
+  it('stops reading when the rows exceed the memory limit', { tags: 'slow' }, () => {
+    const text = csv(`1,write,${'x'.repeat(60)},1,2,\n`.repeat(80_000))
+    expect(() => readText(text, { memoryBytes: 2 ** 20 })).toThrow('reading was stopped by the memory limit')
+  })
+
   it('leaves a PolyLin file that names its columns to its own reader', () => {
     expect(readText('# queue\n# method,value,start,end\nenq 1 0 5\n').format).toBe('polylin')
   })

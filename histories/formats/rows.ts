@@ -208,13 +208,21 @@ function readOperationNames({ rows, source }: RowTable, path: string, map: Field
   return codes.map(nameOf)
 }
 
-function createEvent({ table, layout }: RowContext, { row, f, key }: RowCall, fields: Partial<RawEvent>): RawEvent {
-  const event = Object.assign(rawEvent(row.line, row.column), { f, key }, fields)
-  for (const path of layout.others) {
+/** The columns without a field. It does not refer to the table, so that the rows can be released. */
+interface OtherColumns {
+  readonly paths: readonly string[]
+  readonly isUntyped: boolean
+}
+
+function createEvent({ paths, isUntyped }: OtherColumns, { row, f, key }: RowCall, fields: Partial<RawEvent>): RawEvent {
+  const event = Object.assign(rawEvent(row.line, row.column), fields)
+  event.f = f
+  event.key = key
+  for (const path of paths) {
     const cell = readCell(row, path)
     if (isBlank(cell)) continue
     event.others ??= new Map()
-    event.others.set(path, table.isUntyped ? parseCanonicalNumber(cell as string) : cell)
+    event.others.set(path, isUntyped ? parseCanonicalNumber(cell as string) : cell)
   }
   return event
 }
@@ -258,7 +266,8 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
     const busyUntil = type === 'info' ? Number.POSITIVE_INFINITY : (end ?? start) + (end === start && unsortedClients.has(client) ? 1n : 0n)
     return isBlank(client) ? `${basename(table.source.file)}#${numbers.get(row)}` : assignProcess(clients, client, start, busyUntil)
   })
-  return { events: emitEvents(context, operations, processes, hasUnit), areNanoseconds: hasUnit }
+  const columns = { paths: layout.others, isUntyped: table.isUntyped }
+  return { events: emitEvents(columns, operations, processes, hasUnit), areNanoseconds: hasUnit }
 }
 
 /**
@@ -266,7 +275,7 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
  * @param operations in the order of their start times; emptied in the process
  */
 function* emitEvents(
-  context: RowContext,
+  columns: OtherColumns,
   operations: (RowOperation | null)[],
   processes: readonly (number | string)[],
   hasUnit: boolean,
@@ -282,13 +291,13 @@ function* emitEvents(
     const { input, output, end, type, fields } = operation
     const [process, time] = [processes[event >> 1], toEventTime(timeOf(event), hasUnit)]
     if ((event & 1) === 0) {
-      yield createEvent(context, operation, { process, type: 'invoke', value: input, time })
+      yield createEvent(columns, operation, { process, type: 'invoke', value: input, time })
       continue
     }
     operations[event >> 1] = null
     if (end === null && type === 'info') continue
     const others = fields.length === 0 ? undefined : new Map(fields)
-    yield createEvent(context, operation, { process, type, value: type === 'ok' ? output : input, others, time })
+    yield createEvent(columns, operation, { process, type, value: type === 'ok' ? output : input, others, time })
   }
 }
 
@@ -316,7 +325,7 @@ function convertEvents(context: RowContext, calls: readonly RowCall[]): RowEvent
       throw table.source.refuse(row.line, row.column, `the meaning of the type ${showValue(code, 40)} is unknown; ${remedy}`)
     }
     const outcomes = layout.outcomes.map(([name, path]) => [name, readCell(row, path)] as const).filter(([, cell]) => !isBlank(cell))
-    return createEvent(context, call, {
+    return createEvent({ paths: layout.others, isUntyped: table.isUntyped }, call, {
       process: isBlank(client) ? undefined : client,
       type,
       value: type === 'invoke' ? input : output,

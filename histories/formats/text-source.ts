@@ -18,6 +18,8 @@ const freeBytes = 4 << 20
 /** Estimates of the memory that a value needs: for copies of its text, and for each parsed element. */
 const bytesPerCharacter = 8
 const bytesPerElement = 32
+/** An estimate of the memory for a row of a table, apart from its text, while it is converted to events. */
+const bytesPerRow = 500
 
 /** Thrown by a parser that reaches the end of the window before the end of the file; see `TextSource.retry`. */
 export const needMore: unique symbol = Symbol('needMore')
@@ -124,6 +126,14 @@ export class TextSource {
    */
   requireTime(line?: number): void {
     if (this.#bytesRead > freeBytes && clock.now() - this.#started > 1000 * this.#seconds) this.#stop('time', line)
+  }
+
+  /**
+   * Checks the memory limit for a reader that holds all rows of the file.
+   * @throws ReadLimitReached if `rows` rows and the text read so far would exceed it
+   */
+  requireRoomForRows(rows: number, line: number): void {
+    if (this.#bytesRead > freeBytes && bytesPerRow * rows + this.#bytesRead > this.#valueBytesMax) this.#stop('memory', line)
   }
 
   /** Returns the 1-based line of an offset, and sets `column`. Offsets must not go back to an earlier line. */

@@ -4,7 +4,7 @@
  */
 import type { Value } from '../../core/value.ts'
 import type { HistoryEvent, Operation, Outcome, Spec } from '../../properties/index.ts'
-import { mentionsFailure } from '../../properties/outcomes.ts'
+import { mentionsField } from '../../properties/outcomes.ts'
 
 /** The number of states, and of failures of each operation, that are sampled. */
 const samplesMax = 50
@@ -45,7 +45,9 @@ export class RefusalEvidence {
   findRefusable(): string[] {
     const isRefused = (operation: Operation): boolean =>
       this.#states.some((state) => this.#apply(state, operation).some(({ completes }) => completes === 'fail'))
-    return [...this.#failures].filter(([f, failures]) => mentionsFailure(this.#spec, f) || failures.some(isRefused)).map(([f]) => f)
+    return [...this.#failures]
+      .filter(([f, failures]) => mentionsField(this.#spec, f, 'completes') || failures.some(isRefused))
+      .map(([f]) => f)
   }
 
   #apply(state: Value, operation: Operation): readonly Outcome[] {

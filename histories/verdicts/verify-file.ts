@@ -173,7 +173,7 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
 /**
  * Checks the file with the values of a custom specification unchanged. If that fails and they have wrappers, such as `{"Value": 1}`, the
  * specification may expect their contents instead. The pass that explains more of the history is returned.
- * @throws HistoryError `history-events` if the history holds only because unwrapping turned results into failures
+ * @throws HistoryError `history-events` if the history may hold only because a wrapper hid a result, or unwrapping dropped one
  */
 function checkWithEitherValues(
   path: string,
@@ -192,13 +192,18 @@ function checkWithEitherValues(
   let notes = new ReadNotes(context)
   let found = attempt(notes)
   const { wrapping } = notes
-  if (wrapping !== undefined && measureProgress(found) < Number.POSITIVE_INFINITY) {
+  const passes = measureProgress(found) === Number.POSITIVE_INFINITY
+  // A specification that never names the wrapper may pass only because it overlooks the value inside.
+  if (wrapping !== undefined && (!passes || notes.hasUnnamedWrapper)) {
     const otherNotes = new ReadNotes({ ...context, unwrapsValues: true })
     const other = attempt(otherNotes)
-    if (!(other instanceof HistoryError) && measureProgress(other) > measureProgress(found)) {
+    if (
+      !(other instanceof HistoryError) &&
+      (passes ? measureProgress(other) < measureProgress(found) : measureProgress(other) > measureProgress(found))
+    ) {
       const { place, question, remedy } = wrapping
       const hasDropped = (other.failedOperations ?? 0) > (found instanceof HistoryError ? 0 : (found.failedOperations ?? 0))
-      if (hasDropped) throw new HistoryError('history-events', `${place}: the verdict depends on ${question}; ${remedy}`)
+      if (passes || hasDropped) throw new HistoryError('history-events', `${place}: the verdict depends on ${question}; ${remedy}`)
       otherNotes.warn('unwrapped', () => `The specification does not accept the values as recorded, so they were unwrapped; ${remedy}.`)
       ;[found, notes] = [other, otherNotes]
     }
@@ -290,7 +295,7 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const given = options.reading ?? {}
   for (const f of refusals?.findRefusable() ?? []) {
     const chosen = typeof given.fail === 'object' ? given.fail[f] : given.fail
-    if (chosen !== undefined || (typeof reading.fail === 'object' && reading.fail[f] === 'observed')) continue
+    if (chosen !== undefined || (typeof reading.fail === 'object' ? reading.fail[f] : reading.fail) === 'observed') continue
     notes.raise(refusalId(f), () => ({
       place: file,
       question: `whether the failures of ${f} are the refusals that ${spec.name} defines`,
@@ -367,10 +372,12 @@ function resolveReading(format: Reading, { reading = {}, initial = reading.initi
   }
   if (reading.nil === 'value' && spec.observers.size === 0)
     throw new HistoryError('option', `--nil value: nil always means an unknown result for ${spec.name}; remove the option`)
+  const defaults =
+    format.fail === 'observed' ? Object.fromEntries(Object.keys(spec.operations).map((f) => [f, 'observed' as const])) : format.fail
   return {
     ...format,
     ...withoutUndefined(reading),
-    ...(typeof fail === 'object' && typeof format.fail === 'object' ? { fail: { ...format.fail, ...fail } } : {}),
+    ...(typeof fail === 'object' && typeof defaults === 'object' ? { fail: { ...defaults, ...fail } } : {}),
     ...(initial === undefined ? {} : { initial }),
   }
 }
