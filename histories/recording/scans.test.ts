@@ -94,6 +94,15 @@ describe('scans in files', () => {
     expect(outcomeOf(judge(moved, 'strict-serializable', { neverWritten: 'ignored' }))).toBe('holds')
   })
 
+  it('finds one double booking in a long history of bookings and cancellations', { tags: 'slow' }, () => {
+    const bookAndCancel = (id: number): string[] => [`[:rp [:= 7] {}] [:insert ${id} 7]`, `[:rp [:= 7] {${id} 7}] [:delete ${id}]`]
+    const serial = Array.from({ length: 70 }, (_, i) => bookAndCancel(10 + i)).flat()
+    expect(outcomeOf(judge(serial, 'strict-serializable'))).toBe('holds')
+    const doubled = [...doubleBooking, '[:rp [:= 7] {1 7, 2 7}] [:delete 1] [:delete 2]', ...serial]
+    expect(outcomeOf(judge(doubled, 'serializable'))).toBe('G2')
+    expect(outcomeOf(judge(doubled, 'snapshot-isolation'))).toBe('holds')
+  })
+
   it('is unknown if the omitted rows exceed the memory limit', () => {
     expect(judge(doubleBooking, 'repeatable-read', { memoryBytes: 300 }).levels).toMatchObject([
       { verdict: 'unknown', because: { limit: 'memory' } },

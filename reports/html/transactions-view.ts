@@ -8,6 +8,7 @@ import { type DrawnEdge, drawnEdges } from '../../properties/isolation/evidence/
 import { anomalySummary } from '../../properties/isolation/evidence/explain-titles.ts'
 import { keyText, stepText, wholeStepText } from '../../properties/isolation/evidence/explain-words.ts'
 import { TransactionLabels } from '../../properties/isolation/evidence/transaction-labels.ts'
+import { operationsOfTransaction } from '../../properties/isolation/table/scans.ts'
 import { aborted, committed, isRecorded } from '../../properties/isolation/table/transaction-table.ts'
 import type { DependencyEdge, TransactionBar, TransactionsView } from './document.ts'
 import { tones } from './history-view.ts'
@@ -114,18 +115,16 @@ function barOf(table: TransactionTable, cast: TransactionLabels, transaction: nu
 const wholeWidth = 10_000
 
 function wholeSteps(table: TransactionTable, transaction: number): string[] {
-  const [from, end] = [table.stepsFrom[transaction] as number, table.stepsFrom[transaction + 1] as number]
-  return Array.from({ length: end - from }, (_, i) => wholeStepText(table, from + i, wholeWidth))
+  return operationsOfTransaction(table, transaction).map((operation) => wholeStepText(table, operation, wholeWidth))
 }
 
 /** The maximum number of steps shown for a transaction outside the proof. */
 const stepsMax = 8
 
 function firstSteps(table: TransactionTable, transaction: number): string[] {
-  const [from, end] = [table.stepsFrom[transaction] as number, table.stepsFrom[transaction + 1] as number]
-  const count = Math.min(end - from, stepsMax)
-  const texts = Array.from({ length: count }, (_, i) => stepText(table, from + i, () => false))
-  return count < end - from ? [...texts, '…'] : texts
+  const operations = operationsOfTransaction(table, transaction)
+  const texts = operations.slice(0, stepsMax).map((operation) => stepText(table, operation, () => false))
+  return operations.length > stepsMax ? [...texts, '…'] : texts
 }
 
 function edgeOf({ facts: { table }, cast }: Story, edge: DrawnEdge, explanation: readonly string[]): DependencyEdge {

@@ -23,7 +23,7 @@ export function drawnEdges({ facts, cast, edges }: Story): DrawnEdge[] {
     for (const edge of [...readsFrom(facts, to, transactions), ...sessionBefore(facts, to, transactions)])
       add({ ...edge, ...justifyEdge({ facts, labels: cast }, edge) }, false)
   }
-  return [...drawn.values()]
+  return [...drawn.values()].map((edge) => ({ ...edge, fromStep: cast.listedAs(edge.fromStep), toStep: cast.listedAs(edge.toStep) }))
 }
 
 function readsFrom({ readsFrom: from, readSlot, readKey, writer }: Facts, to: number, transactions: readonly number[]): Edge[] {

@@ -1,7 +1,7 @@
 /** Labels the transactions of an explanation T1, T2 and so on, in order of first mention. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { processName } from '../../operation-text.ts'
-import { operationsOfTransaction } from '../table/scans.ts'
+import { operationsOfTransaction, scanOfStep } from '../table/scans.ts'
 import { aborted, isRecorded, type TableScan, type TransactionTable, unknownOutcome } from '../table/transaction-table.ts'
 import { scanText, stepText, withGaps } from './explain-words.ts'
 
@@ -67,6 +67,11 @@ export class TransactionLabels {
       }),
       gap: { step: -1, text: '…' },
     })
+  }
+
+  /** Returns the step under which `steps` lists a marked step: itself, or the one that stands for its scan. */
+  listedAs(step: number): number {
+    return this.#stepOf(scanOfStep(this.table, step) ?? step)
   }
 
   #stepOf(operation: number | TableScan): number {

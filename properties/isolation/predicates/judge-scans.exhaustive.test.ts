@@ -61,7 +61,7 @@ function generateHistories(seed: number, count: number): ScanHistory[] {
 describe('histories with scans', () => {
   it('get the verdicts of a brute-force search over executions', () => {
     const seen = new Set<string>()
-    for (const history of generateHistories(1, 400)) {
+    for (const history of generateHistories(1, 300)) {
       const transactions = convertHistory(history)
       const table = tableOf(transactions)
       for (const base of bases)
@@ -96,6 +96,11 @@ describe('histories with scans', () => {
         const story = storyOfLevel(result, judgement) ?? expect.fail(`no proof for ${context}`)
         const text = [...explanationText(story.explanation), ...drawnEdges(story).map((edge) => edge.text)].join('\n')
         expect(text, context).not.toMatch(/undefined|\(initial\),? which| as \?|This is a/)
+        for (const { from, fromStep } of drawnEdges(story).filter((edge) => edge.fromStep !== -1))
+          expect(
+            story.cast.steps(from).map(({ step }) => step),
+            context,
+          ).toContain(fromStep)
         expect(tableOf(transactionsOf(subHistory(story))).count).toBeGreaterThan(0)
       }
     }

@@ -27,7 +27,9 @@ export interface ScanHistory {
   readonly transactions: readonly ScanTransaction[]
 }
 
-export type ScanReferenceLevel = keyof typeof visibilityRules | 'read-committed' | 'repeatable-read'
+type SnapshotLevel = 'read-atomic' | 'causal' | 'prefix' | 'parallel-snapshot-isolation' | 'snapshot-isolation' | 'serializable'
+
+export type ScanReferenceLevel = SnapshotLevel | 'read-committed' | 'repeatable-read'
 
 const keys = [0, 1, 2]
 
@@ -50,14 +52,14 @@ const seesConflicts = ({ order, visible }: PartialExecution): boolean => {
   return order.slice(0, -1).every((other, i) => visible.at(-1)?.includes(i) || ![...writesOf(other).keys()].some((key) => own.has(key)))
 }
 
-const visibilityRules = {
+const visibilityRules: Readonly<Record<SnapshotLevel, readonly ((execution: PartialExecution) => boolean)[]>> = {
   'read-atomic': [],
   causal: [seesTransitively],
   prefix: [seesPrefix],
   'parallel-snapshot-isolation': [seesTransitively, seesConflicts],
   'snapshot-isolation': [seesPrefix, seesConflicts],
   serializable: [({ order, visible }: PartialExecution): boolean => visible.at(-1)?.length === order.length - 1],
-} as const
+}
 
 /** @param isRealTime whether a transaction must follow and see those that ended before it began */
 export function satisfiesByBruteForce({ initial, transactions }: ScanHistory, level: ScanReferenceLevel, isRealTime: boolean): boolean {
