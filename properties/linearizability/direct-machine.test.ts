@@ -122,9 +122,16 @@ describe('a long history of a custom specification', () => {
     expect(search.steps).toBeGreaterThan(3 * operations.length)
   })
 
+  it('is rejected if one call of a frequent operation modifies a long list', () => {
+    const append: Apply<Log> = (log, item: number) => {
+      if (item === 290) (log.items as number[]).pop()
+      return { state: { ...log, items: [...log.items, item] }, returns: [item] }
+    }
+    expect(() => judge(sequence(appends(300)), defineLog('', { append }))).toThrow(/must not modify the state/)
+  })
+
   it.each<[string, Apply<Log>, RegExp]>([
     ['modifies its state', (log) => ({ state: Object.assign(log, { padding: 'changed' }) }), /must not modify the state/],
-    ['modifies a long list', (log) => ({ returns: (log.items as number[]).splice(0, 1) }), /must not modify the state/],
     ['returns a state that is not plain data', (log) => ({ state: { ...log, items: [Number.NaN] } }), /items\[0\] is NaN/],
     ['returns an undefined member', () => ({ returns: { found: undefined } as unknown as Value }), /found is undefined/],
   ])('is rejected if a late operation %s', (_, drop, message) => {

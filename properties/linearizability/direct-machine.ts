@@ -8,17 +8,11 @@
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import { equal, isList, keyOf, type Value } from '../../core/value.ts'
 import { mixHash, type StateSpace } from './depth-first.ts'
-import { bytesPerCharacter, bytesPerState, illegal, type SpecMachine } from './machine.ts'
+import { bytesPerCharacter, bytesPerState, deepFreeze, illegal, type SpecMachine } from './machine.ts'
 
-/** After the first few calls, a state is serialized once in this many, to validate it completely and to estimate the size of the others. */
+/** After the first few calls, a state is serialized once in this many, to estimate the size of the others. */
 const callsPerSample = 256
 const bytesPerReleasedState = 8
-/**
- * Copying a frozen list is many times slower, so longer lists are frozen only for the first `guardedCalls` of each operation, and then once
- * in `callsPerSample`.
- */
-const maxFrozenLength = 64
-const guardedCalls = 32
 /** The cost of a call to the specification, in cached steps: a constant, and one more for this many bytes of state. */
 const minStepsPerCall = 2
 const bytesPerStep = 512
@@ -49,8 +43,6 @@ export class DirectMachine implements StateSpace {
   readonly #derivations = new Map<number, Derivation>()
   /** The IDs of those that are in memory, oldest first. */
   readonly #recent: number[] = []
-  /** The number of calls, by operation name. */
-  readonly #calls = new Map<string, number>()
   readonly isHashExpensive = true
   /** The next states of the most recent nondeterministic step. */
   #alternatives: readonly number[] = []
@@ -77,7 +69,7 @@ export class DirectMachine implements StateSpace {
   add(state: Value, derivation?: Derivation): number {
     const id = this.#states.length
     if (this.work >= this.#nextSample) this.#sample(state)
-    if (!freezeNewParts(state, 0)) this.#machine.keyOfState(state)
+    this.#freeze(state)
     this.#states.push(state)
     if (derivation === undefined) this.bytes += this.#stateBytes
     else {
@@ -94,7 +86,7 @@ export class DirectMachine implements StateSpace {
     const { parent, classId, outcome } = this.#derivations.get(id) as Derivation
     const state = this.#successors(this.state(parent), classId)[outcome]
     if (state === undefined) throw this.#machine.impurityError(classId)
-    freezeNewParts(state, 0)
+    this.#freeze(state)
     this.#states[id] = state
     this.#retain(id)
     return state
@@ -137,14 +129,17 @@ export class DirectMachine implements StateSpace {
 
   #successors(state: Value, classId: number): Value[] {
     this.work += this.stepsPerCall
-    const { f } = this.#machine.exemplar(classId)
-    const calls = this.#calls.get(f) ?? 0
-    this.#calls.set(f, calls + 1)
-    if (calls < guardedCalls || calls % callsPerSample === 0) freezeAll(state)
     return this.#machine.successors(state, classId, areEqual)
   }
 
-  /** Validates a whole state, and takes its size as the estimate for the following ones. */
+  /** @throws HistoryError `not-plain-data` */
+  #freeze(state: Value): void {
+    if (freezeNewParts(state, 0)) return
+    this.#machine.keyOfState(state)
+    deepFreeze(state)
+  }
+
+  /** Takes the size of a state as the estimate for the following ones. */
   #sample(state: Value): void {
     this.#stateBytes = bytesPerState + bytesPerCharacter * this.#machine.keyOfState(state).length
     this.#nextSample = this.work + Math.min(this.work, callsPerSample * this.stepsPerCall)
@@ -180,20 +175,16 @@ function freezeNewParts(value: unknown, depth: number): boolean {
   if (value === null || Object.isFrozen(value)) return true
   if (depth > maxDepth) return false
   if (Array.isArray(value)) {
-    if (value.length > maxFrozenLength) return true
-    for (const member of value) if (!freezeNewParts(member, depth + 1)) return false
+    for (let i = 0; i < value.length; i++) {
+      const member: unknown = value[i]
+      if (!(typeof member === 'number' ? Number.isFinite(member) : freezeNewParts(member, depth + 1))) return false
+    }
   } else {
-    if (!isPlainContainer(value)) return false
+    if (!isPlainContainer(value) || Object.getOwnPropertySymbols(value).length > 0) return false
     for (const name in value) if (!freezeNewParts((value as Record<string, unknown>)[name], depth + 1)) return false
   }
   Object.freeze(value)
   return true
-}
-
-function freezeAll(value: Value): void {
-  if (typeof value !== 'object' || value === null) return
-  for (const member of isList(value) ? value : Object.values(value)) freezeAll(member)
-  Object.freeze(value)
 }
 
 /** Like `equal`, but skips shared parts and stops at the first difference. */
