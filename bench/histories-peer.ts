@@ -2,7 +2,8 @@
  * `npm run bench:histories`: checks histories with timeouts, at two sizes, alternating with another checker.
  *
  * `HISTORY_PEER` is the path of that checker. It is run as `HISTORY_PEER FAMILY FILE SECONDS` on the output of `timeout-histories.ts`, and
- * must print its `PeerFigures` as JSON. `--smoke` uses tiny sizes, and an argument selects one family.
+ * must print its `PeerFigures` as JSON. `--smoke` uses tiny sizes, and an argument selects one family. `--custom` runs the
+ * user-written specifications of `histories-custom.ts` instead of the built-in ones; the peer needs its own versions of them.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,7 +22,7 @@ export interface PeerFigures {
 }
 
 const limitSeconds = 10
-const workloads: readonly Pick<TimeoutWorkload, 'family' | 'operations' | 'values'>[] = [
+const builtInWorkloads: readonly Pick<TimeoutWorkload, 'family' | 'operations' | 'values'>[] = [
   { family: 'reg', operations: 2000, values: 0 },
   { family: 'cas', operations: 2000, values: 5 },
   { family: 'kv', operations: 2000, values: 0 },
@@ -30,8 +31,17 @@ const workloads: readonly Pick<TimeoutWorkload, 'family' | 'operations' | 'value
   { family: 'set', operations: 2000, values: 20 },
   { family: 'ver', operations: 2000, values: 0 },
 ]
+const customWorkloads: typeof builtInWorkloads = [
+  { family: 'config', operations: 1000, values: 0 },
+  { family: 'journal', operations: 1000, values: 0 },
+  { family: 'seats', operations: 1000, values: 0 },
+]
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { smoke: { type: 'boolean', default: false } } })
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { smoke: { type: 'boolean', default: false }, custom: { type: 'boolean', default: false } },
+})
+const workloads = values.custom ? customWorkloads : builtInWorkloads
 const peer = process.env['HISTORY_PEER']
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-bench-'))
 const rows: string[][] = []

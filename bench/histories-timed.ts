@@ -1,7 +1,8 @@
 /** Child script: checks one history with timeouts, and prints its `PeerFigures` as JSON. Reading the file is not timed. */
 import { cpuUsage, resourceUsage } from 'node:process'
-import { judge, operationsOf, type Spec, specs, type Value } from 'counterpoint/properties'
+import { defineSpec, judge, operationsOf, type Spec, specs, type Value } from 'counterpoint/properties'
 import { readHistoryFile } from 'counterpoint/traces'
+import { customSystems, isCustomFamily } from './histories-custom.ts'
 import type { PeerFigures } from './histories-peer.ts'
 import type { HistoryFamily } from './timeout-histories.ts'
 
@@ -15,9 +16,9 @@ const objects: Readonly<Record<HistoryFamily, { readonly spec: string; readonly 
   ver: { spec: 'versioned-key-value', initial: [0, 0] },
 }
 
-const [family, file = '', limit] = process.argv.slice(2)
-const { spec: name, ...start } = objects[family as HistoryFamily]
-const spec = specs.get(name) as Spec
+const [family = '', file = '', limit] = process.argv.slice(2)
+const { spec: name, ...start } = isCustomFamily(family) ? { spec: family } : objects[family as HistoryFamily]
+const spec = (isCustomFamily(family) ? defineSpec(customSystems[family].definition) : specs.get(name)) as Spec
 const { history, reading } = readHistoryFile(file)
 const before = cpuUsage()
 const { verdict } = judge(operationsOf(history, spec, { ...reading, nil: 'value' }), spec, { ...start, limits: { seconds: Number(limit) } })
