@@ -8,7 +8,20 @@ import { groupBy } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
 
-const libraries = ['io', 'checker', 'properties', 'models', 'tla', 'races', 'histories', 'cluster', 'traces', 'maelstrom', 'reports']
+const libraries = [
+  'io',
+  'checker',
+  'properties',
+  'models',
+  'tla',
+  'races',
+  'histories',
+  'cluster',
+  'traces',
+  'maelstrom',
+  'databases',
+  'reports',
+]
 
 /** The layer table: the folders that each top-level folder may import, besides `core/`. It applies to type imports too. */
 const layers: Readonly<Record<string, readonly string[]>> = {
@@ -23,6 +36,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   cluster: ['properties', 'races', 'histories'],
   traces: ['io', 'checker', 'properties', 'models', 'cluster'],
   maelstrom: ['io', 'checker', 'properties', 'histories', 'cluster'],
+  databases: ['properties', 'histories', 'traces'],
   reports: ['checker', 'properties', 'traces', 'races', 'histories'],
   api: libraries,
   cli: [...libraries, 'api'],

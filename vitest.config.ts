@@ -39,6 +39,7 @@ const folders = [
   'histories',
   'cluster',
   'maelstrom',
+  'databases',
   'reports',
   'api',
   'cli',

@@ -68,6 +68,7 @@ export { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } 
 
 // Real systems: replays, random walks, logs, Maelstrom nodes
 
+export { checkDatabase, type DatabaseCheckOptions, type DatabaseCheckResult } from '../databases/check-database.ts'
 export { readSchedule, type ScheduleDocument, writeSchedule } from '../maelstrom/document.ts'
 export { strategies as maelstromStrategies } from '../maelstrom/explorer.ts'
 export {

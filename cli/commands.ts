@@ -24,6 +24,12 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/compare.ts')).defineCompare,
   },
   {
+    name: 'database',
+    about: 'Run concurrent workloads on a database, and compare the guarantees that it promises with those observed.',
+    argument: ['<url>', 'URL of a PostgreSQL, MySQL, MariaDB or Redis server; or postgres, mysql, mariadb or redis to start a private one'],
+    load: async () => (await import('./commands/database.ts')).defineDatabase,
+  },
+  {
     name: 'explore',
     about: 'Step through a model in a browser: choose each step, and see which actions are disabled and why.',
     argument: ['<model>', `${modelArgument}; or a saved trace, to open at its end`],

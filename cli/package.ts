@@ -16,6 +16,7 @@ export const sourceFolders: readonly string[] = [
   'histories',
   'races',
   'maelstrom',
+  'databases',
   'reports',
   'api',
   'cli',

@@ -70,7 +70,7 @@ function isRun({ command }: Transcript): boolean {
   const [, on] = /^(?:replay|fuzz) .*--on ([\w-]+)(?: |$)/.exec(command) ?? []
   const target = targets.find(({ name }) => name === on)
   if (target !== undefined) return target.missing() === null && (isWriting || target.isInProcess === true)
-  return isWriting || !command.startsWith('maelstrom ')
+  return isWriting || !/^(maelstrom|database) /.test(command)
 }
 
 describe('the manual', () => {

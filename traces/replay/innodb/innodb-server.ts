@@ -69,7 +69,7 @@ export async function startInnodb(
     command: '/bin/sh',
     args: [
       '-c',
-      `${[install, ...data, ...installOptions].map(shellQuote).join(' ')} && exec ${[program, ...data, ...settings, ...instanceOptions, ...options].map(shellQuote).join(' ')}`,
+      `{ [ -d data ] || ${[install, ...data, ...installOptions].map(shellQuote).join(' ')}; } && exec ${[program, ...data, ...settings, ...instanceOptions, ...options].map(shellQuote).join(' ')}`,
     ],
     folder,
     owner,

@@ -39,6 +39,8 @@ export class ServerError extends Error {
   override readonly name = 'ServerError'
 }
 
+const maxRestartAttempts = 20
+
 /**
  * Owns a temporary directory, reserved ports and server processes. All processes and files are registered with a `ProcessReaper`, which
  * removes them if this process dies before calling `close`.
@@ -94,6 +96,23 @@ export class ServerSandbox {
     return server
   }
 
+  /**
+   * Kills a server, and starts it again with the same data and port. The children of the old process may briefly keep it from starting.
+   *
+   * @throws ServerError if it does not start
+   */
+  async restart(server: PrivateServer): Promise<void> {
+    await server.kill()
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return void (await this.start(server.options))
+      } catch (error) {
+        if (attempt === maxRestartAttempts) throw error
+        await sleep(100 * attempt)
+      }
+    }
+  }
+
   /** Kills all servers and releases the ports. Removes the directory unless `keep` is set. */
   async close({ keep = false }: { readonly keep?: boolean } = {}): Promise<void> {
     await Promise.all([...this.#servers].map((server) => server.kill()))
@@ -110,14 +129,14 @@ export class ServerSandbox {
 export class PrivateServer {
   readonly pid: number
   readonly ended: Promise<void>
-  readonly #options: ServerOptions
+  readonly options: ServerOptions
   readonly #child: ChildProcess
   readonly #log: string
   #hasEnded = false
 
   constructor(options: ServerOptions, sandbox: Pick<ServerSandbox, 'folder'>) {
     const { name, command, args, folder = sandbox.folder, env = {}, owner = null } = options
-    this.#options = options
+    this.options = options
     this.#log = join(sandbox.folder, `${name}.log`)
     const log = openSync(this.#log, 'a')
     this.#child = spawn('/bin/sh', ['-c', waitThenExecScript, 'sh', command, ...args], {
@@ -160,7 +179,7 @@ export class PrivateServer {
   }
 
   async ready(): Promise<void> {
-    const { name, isReady, readyWithinMs = 120_000 } = this.#options
+    const { name, isReady, readyWithinMs = 120_000 } = this.options
     const deadline = clock.wall() + readyWithinMs
     while (!(await isReady().catch(() => false))) {
       if (this.#hasEnded) throw new ServerError(`${name} exited during startup: ${this.recentOutput}`)

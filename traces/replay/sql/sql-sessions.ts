@@ -117,6 +117,11 @@ export class SqlSessions {
     return this.#withTimeout(this.#server.query(statement))
   }
 
+  /** Opens a connection that belongs to no actor. The caller must close it. */
+  connect(): Promise<SqlConnection> {
+    return this.#server.connect()
+  }
+
   /** Ends the transaction of every session with `rollback`. A session that is blocked, or in which that fails, is closed. */
   async rollBackAll(rollback: string): Promise<void> {
     for (const [actor, { connection, open }] of this.#sessions) {

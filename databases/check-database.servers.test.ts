@@ -1,0 +1,171 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { runCli } from '../cli/testing/io.ts'
+import { mariadbPrograms, mariadbRemedy } from '../traces/replay/innodb/innodb-server.ts'
+import { connectTo, makeTemplate, postgresPrograms, postgresRemedy, startPostgres } from '../traces/replay/postgres/postgres-server.ts'
+import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../traces/replay/redis/redis-server.ts'
+import { ServerSandbox } from '../traces/replay/servers/server-sandbox.ts'
+import { requireInstalled } from '../traces/replay/target.ts'
+import { anomalies as hermitageAnomalies, published } from '../traces/replay/transactions/testing/hermitage.ts'
+import { checkDatabase, type DatabaseCheckResult, testGuarantees } from './check-database.ts'
+import type { Database, DatabaseSetup } from './database.ts'
+import { openRedis } from './open-redis.ts'
+import { openPostgres } from './open-sql.ts'
+
+const describeIfInstalled = (name: string, programs: unknown, remedy: string, body: () => void) =>
+  describe.skipIf(programs === null)(programs === null ? `${name} (skipped: ${remedy})` : name, body)
+
+function createSandbox(): ServerSandbox {
+  const sandbox = new ServerSandbox('test')
+  onTestFinished(() => sandbox.close())
+  return sandbox
+}
+
+function openPrivate(open: (setup: DatabaseSetup) => Promise<Database>): Promise<Database> {
+  return open({ url: undefined, replica: undefined, name: 'counterpoint_test', defer: (cleanUp) => onTestFinished(cleanUp) })
+}
+
+const listVerdicts = ({ guarantees }: DatabaseCheckResult) => Object.fromEntries(guarantees.map(({ name, verdict }) => [name, verdict]))
+const listAnomalies = ({ guarantees }: DatabaseCheckResult, name: string) =>
+  guarantees.filter((one) => one.name.startsWith(name))[0]?.workloads.flatMap(({ anomalies }) => anomalies) ?? []
+
+/** Our names for those of Hermitage. OTV has none of its own, and G0 shows as lists in incompatible orders. */
+const synonyms: Readonly<Record<string, readonly string[]>> = {
+  PMP: ['phantom'],
+  P4: ['lost-update'],
+  'G-single': ['G-single', 'fractured-read'],
+  'G2-item': ['G2-item', 'write-skew'],
+}
+
+function expectHermitage(result: DatabaseCheckResult, product: keyof typeof published): void {
+  for (const [level, occurrences] of Object.entries(published[product])) {
+    const found = listAnomalies(result, level).map(({ name }) => name)
+    for (const [i, anomaly] of hermitageAnomalies.entries()) {
+      if (anomaly === 'OTV' || occurrences[i] === 'in writes') continue
+      const occurs = (synonyms[anomaly] ?? [anomaly]).some((name) => found.includes(name))
+      expect(occurs, `${anomaly} at ${level}`).toBe(occurrences[i] === 'occurs')
+    }
+  }
+}
+
+describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, () => {
+  const programs = () => requireInstalled(postgresPrograms(), postgresRemedy)
+  const urlOf = (port: number, user = 'postgres') => `postgres://${user}@127.0.0.1:${port}/postgres`
+
+  it('agrees with Hermitage, and proves each anomaly with statements', async () => {
+    const result = await checkDatabase('postgres', { transactions: 300 })
+    expect(result.verdict).toBe('holds')
+    expect(listVerdicts(result)).toMatchObject({ atomicity: 'holds', durability: 'holds' })
+    expectHermitage(result, 'PostgreSQL')
+    const phantom = listAnomalies(result, 'repeatable read').find(({ name }) => name === 'G2')
+    for (const label of ['T1', 'T2'])
+      expect(phantom?.proof).toMatch(new RegExp(`${label}  select k, v .*${label}  insert .*${label}  commit`, 's'))
+  })
+
+  it('finds a weaker level than was asked for, and a commit on disconnection', async () => {
+    const database = await openPrivate(openPostgres)
+    const connect = async () => {
+      const connection = await database.connect()
+      const run = (statement: string) => connection.run(statement.replace('serializable', 'repeatable read'))
+      return { run, close: () => connection.run('commit').then(() => connection.close()) }
+    }
+    const sql = database.sql && { ...database.sql, promises: { serializable: 'serializable' } as const }
+    const result = await testGuarantees({ ...database, ...(sql && { sql }), connect, crash: undefined }, 200)
+    expect(listVerdicts(result)).toEqual({ serializable: 'violated', atomicity: 'violated' })
+    expect(listAnomalies(result, 'atomicity')).toContainEqual(expect.objectContaining({ breaksPromise: true }))
+  })
+
+  it('saves evidence, and leaves nothing on a server, also after an interruption', async () => {
+    const { port } = await startPostgres(createSandbox(), programs())
+    const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-database-test-'))
+    onTestFinished(() => rmSync(cwd, { recursive: true }))
+    const { status, stdout } = await runCli(['database', urlOf(port), '--transactions', '100', '--out', 'found'], { cwd })
+    expect([status, stdout]).toEqual([0, expect.stringContaining('not tested: durability')])
+    const base = join(cwd, 'found', readdirSync(join(cwd, 'found'))[0] ?? '', 'read-committed-bank')
+    for (const extension of ['txt', 'html']) expect(readFileSync(`${base}.${extension}`, 'utf8')).toContain('lost-update')
+    expect((await runCli(['verify', `${base}.json`, '--level', 'snapshot-isolation'], { cwd })).status).toBe(1)
+
+    const controller = new AbortController()
+    const onProgress = (text: string) => text.includes('bank: 10') && controller.abort()
+    const interrupted = await checkDatabase(urlOf(port), { signal: controller.signal, onProgress })
+    expect(new Set(Object.values(listVerdicts(interrupted)))).toEqual(new Set(['unknown']))
+    const admin = await connectTo(port)
+    const { rows } = await admin.query("select from pg_namespace where nspname like 'counterpoint%'").finally(() => admin.end())
+    expect(rows).toEqual([])
+    await expect(checkDatabase(urlOf(port, 'nobody:secret'))).rejects.toThrow(/^(?!.*secret).*role "nobody" does not exist/)
+  })
+
+  it('measures the staleness of a standby, unless its table would be published', async () => {
+    const sandbox = createSandbox()
+    const data = await makeTemplate(sandbox, programs())
+    const primary = await startPostgres(sandbox, programs(), [], { data, isStandby: false })
+    const settings = [`primary_conninfo=host=127.0.0.1 port=${primary.port} user=postgres`, 'recovery_min_apply_delay=500ms']
+    const standby = await startPostgres(sandbox, programs(), settings, { data, isStandby: true })
+    const options = { replica: urlOf(standby.port), transactions: 40 }
+    const { guarantees } = await checkDatabase(urlOf(primary.port), options)
+    expect(guarantees.at(-1)).toMatchObject({
+      verdict: 'holds',
+      observed: ['convergence', 'monotonic-reads'],
+      note: expect.stringContaining('ms stale'),
+    })
+    const admin = await connectTo(primary.port)
+    await admin.query('create publication everything for all tables').finally(() => admin.end())
+    await expect(checkDatabase(urlOf(primary.port), options)).rejects.toThrow('the publication everything')
+  })
+})
+
+describeIfInstalled('checking MariaDB', mariadbPrograms(), mariadbRemedy, () => {
+  it('agrees with Hermitage', async () => {
+    const result = await checkDatabase('mariadb', { transactions: 300 })
+    expect(result.verdict).toBe('holds')
+    expect(listVerdicts(result)).toMatchObject({ atomicity: 'holds', durability: 'holds' })
+    expectHermitage(result, 'InnoDB')
+  })
+})
+
+describeIfInstalled('checking Redis', redisProgram(), redisRemedy, () => {
+  it('passes a private server', async () => {
+    const verdicts = listVerdicts(await checkDatabase('redis'))
+    expect(verdicts).toEqual({ registers: 'holds', counters: 'holds', atomicity: 'holds', durability: 'holds' })
+  })
+
+  it('finds a server that loses its data in a crash, and increments that apply twice', async () => {
+    const database = await openPrivate(openRedis)
+    const connect = async () => {
+      const connection = await database.connect()
+      return { ...connection, run: (statement: string) => connection.run(statement.replace(/^INCR (.*)/, 'INCRBY $1 2')) }
+    }
+    const crash = async () => {
+      const connection = await database.connect()
+      await connection.run('FLUSHALL').finally(() => connection.close())
+    }
+    const verdicts = listVerdicts(await testGuarantees({ ...database, connect, crash }, 100))
+    expect(verdicts).toEqual({ registers: 'holds', counters: 'violated', atomicity: 'holds', durability: 'violated' })
+  })
+
+  it('keeps the other keys of a server, and is inconclusive if the server refuses writes', async () => {
+    const server = await RedisServer.start(createSandbox(), requireInstalled(redisProgram(), redisRemedy))
+    const [admin, url] = [await RedisConnection.open(server.address), `redis://127.0.0.1:${server.port}`]
+    onTestFinished(() => admin.close())
+    await admin.commandOrThrow('SET', 'k000000', 'mine')
+    expect((await checkDatabase(url, { replica: url })).guarantees.at(-1)).toMatchObject({
+      verdict: 'holds',
+      note: 'no stale read was observed',
+    })
+    expect([await admin.commandOrThrow('KEYS', '*'), await admin.commandOrThrow('GET', 'k000000')]).toEqual([['k000000'], 'mine'])
+    await admin.commandOrThrow('CONFIG', 'SET', 'min-replicas-to-write', 1)
+    expect((await checkDatabase(url)).verdict).toBe('unknown')
+  })
+})
+
+it.each([
+  ['oracle://user:secret@host', {}, /^unknown database "(?!.*secret)/],
+  ['constructor', {}, 'unknown database'],
+  ['postgres', { replica: 'postgres://host' }, 'a private server has no replica'],
+  ['postgres', { transactions: 5 }, 'from 20 to 10000'],
+  ['postgres://host:0', {}, /^the URL postgres:\/\/host:0: the port/],
+])('checkDatabase rejects %s with %j', async (target, options, message) => {
+  await expect(checkDatabase(target, options)).rejects.toThrow(message)
+})

@@ -1,0 +1,218 @@
+/** Runs workloads on a database server, and compares the guarantees that they observe with those that the server promises. */
+import { randomBytes } from 'node:crypto'
+import { isUserError, thrownText, UserError } from '../core/errors.ts'
+import { type OptionNames, requireOptions } from '../core/history-options.ts'
+import { redactText, redactUrl } from '../core/redact.ts'
+import { worstVerdict } from '../histories/verdicts/verdict-document.ts'
+import type { OracleVerdict } from '../properties/decision.ts'
+import type { IsolationLevel, LevelName, Spec } from '../properties/index.ts'
+import { counter } from '../properties/specs/counter.ts'
+import { register } from '../properties/specs/register.ts'
+import type { WorkloadContext } from './clients.ts'
+import type { Database, DatabaseSetup } from './database.ts'
+import { checkOperations, checkTransactions, type DatabaseWorkload } from './findings.ts'
+import { openRedis } from './open-redis.ts'
+import { openInnodb, openPostgres } from './open-sql.ts'
+import { runOperations, runReplicaReads } from './register-workloads.ts'
+import { TransactionLog } from './transaction-log.ts'
+import { runAppends, runBookings, runCrash, runDisconnections, runTransfers } from './transaction-workloads.ts'
+
+export interface DatabaseCheckOptions {
+  /** The URL of a replica of the server, from which to read. */
+  readonly replica?: string
+  /** The number of transactions or operations in each workload, from 20 to 10,000. The default is 200. */
+  readonly transactions?: number
+  /** Ends the check early. Its objects are still removed, and the guarantees that it has not tested are unknown. */
+  readonly signal?: AbortSignal
+  readonly onProgress?: (text: string) => void
+}
+
+export interface DatabaseGuarantee {
+  /** An isolation level of the server, `registers`, `counters`, `replica reads`, `atomicity` or `durability`. */
+  readonly name: string
+  /** The level that the histories must satisfy. */
+  readonly promised: string
+  /** `holds` means that no violation of the promise was observed, not that none is possible. */
+  readonly verdict: OracleVerdict
+  /** The tested levels that every history satisfies. */
+  readonly observed: readonly string[]
+  readonly workloads: readonly DatabaseWorkload[]
+  /** The largest staleness that was measured, or why the verdict is unknown. */
+  readonly note?: string
+}
+
+export interface DatabaseCheckResult {
+  /** The product and version. */
+  readonly database: string
+  readonly verdict: OracleVerdict
+  readonly guarantees: readonly DatabaseGuarantee[]
+  /** What this run could not test, and why. */
+  readonly untested: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+const optionNames: OptionNames<DatabaseCheckOptions> = { replica: true, transactions: true, signal: true, onProgress: true }
+const transactionCounts = { min: 20, usual: 200, max: 10_000 } as const
+
+const openers: Readonly<Record<string, (setup: DatabaseSetup) => Promise<Database>>> = {
+  postgres: openPostgres,
+  mariadb: (setup) => openInnodb('mariadb', setup),
+  mysql: (setup) => openInnodb('mysql', setup),
+  redis: openRedis,
+}
+const productsByAlias: Readonly<Record<string, string>> = { postgresql: 'postgres', rediss: 'redis', valkey: 'redis', valkeys: 'redis' }
+
+/**
+ * Tests the isolation, atomicity and durability of PostgreSQL, MariaDB, MySQL or Redis. It touches only objects that it creates, and kills
+ * only a server that it has started.
+ * @param target the URL of a server, or `postgres`, `mariadb`, `mysql` or `redis` to start a private one
+ * @throws UserError `bad-option` if an option is invalid, the server cannot be used, or the objects cannot be removed
+ *
+ * @example
+ * const { verdict, guarantees } = await checkDatabase(process.env.DATABASE_URL)
+ */
+export async function checkDatabase(target: string, options: DatabaseCheckOptions = {}): Promise<DatabaseCheckResult> {
+  requireOptions('checkDatabase', options, optionNames)
+  const { replica, transactions = transactionCounts.usual } = options
+  const { min, max } = transactionCounts
+  if (!Number.isInteger(transactions) || transactions < min || transactions > max)
+    throw new UserError('bad-option', `transactions is ${transactions}; expected a whole number from ${min} to ${max}`)
+  const [, scheme = '', separator] = /^\s*([a-z]+)(?:\+\w+)?(:\/\/|$)/i.exec(String(target)) ?? []
+  const product = productsByAlias[scheme.toLowerCase()] ?? scheme.toLowerCase()
+  const open = Object.hasOwn(openers, product) ? openers[product] : undefined
+  if (open === undefined)
+    throw new UserError(
+      'bad-option',
+      `unknown database "${redactUrl(String(target))}"; give a URL such as postgres://USER:PASSWORD@HOST/DATABASE, or one of ${Object.keys(openers).join(', ')} for a private server`,
+    )
+  const url = separator === '' ? undefined : target.trim()
+  if (url === undefined && replica !== undefined)
+    throw new UserError('bad-option', "a private server has no replica; give the primary's URL")
+
+  // The URL parsers name the option of `replay`.
+  const reword = (text: string): string => redactText(text.replaceAll('--target', 'the URL'), [target, replica ?? ''])
+  const name = `counterpoint_${randomBytes(6).toString('hex')}`
+  const cleanUps: (() => Promise<void>)[] = []
+  const problems: string[] = []
+  options.onProgress?.(url === undefined ? 'starting a private server' : 'connecting')
+  const result = await open({ url, replica, name, defer: (cleanUp) => void cleanUps.unshift(cleanUp) })
+    .then((database) => testGuarantees(database, transactions, options))
+    .catch((error: unknown) => void problems.push(isUserError(error) ? error.message : `${redactUrl(target)}: ${thrownText(error)}`))
+  for (const cleanUp of cleanUps)
+    await cleanUp().catch((error: unknown) => problems.push(`the objects named ${name} may remain; remove them: ${thrownText(error)}`))
+  if (result === undefined || problems.length > 0) throw new UserError('bad-option', reword(problems.join('; ')))
+  return { ...result, warnings: result.warnings.map(reword) }
+}
+
+interface GuaranteeTest {
+  readonly name: string
+  readonly promised: string
+  run(createContext: (workload: string) => WorkloadContext): Promise<Pick<DatabaseGuarantee, 'workloads' | 'note'>>
+}
+
+/** After an error of the server, the remaining tests do not run, since each could wait for its timeout. */
+export async function testGuarantees(database: Database, count: number, options: DatabaseCheckOptions = {}): Promise<DatabaseCheckResult> {
+  const guarantees: DatabaseGuarantee[] = []
+  let hasFailed = false
+  for (const { name, promised, run } of listTests(database)) {
+    const createContext = (workload: string): WorkloadContext => ({
+      database,
+      count,
+      onStart: (started) => {
+        options.signal?.throwIfAborted()
+        options.onProgress?.(`${name}, ${workload}: ${started} of ${count}`)
+      },
+    })
+    const fail = (error: unknown): Pick<DatabaseGuarantee, 'workloads' | 'note'> => {
+      hasFailed = true
+      return { workloads: [], note: options.signal?.aborted ? 'interrupted' : thrownText(error) }
+    }
+    const { workloads, note } = hasFailed ? { workloads: [], note: 'not run' } : await run(createContext).catch(fail)
+    const combine = (level: string): OracleVerdict => worstVerdict(workloads.map(({ verdicts }) => verdicts[level] ?? 'unknown'))
+    const observed = Object.keys(workloads[0]?.verdicts ?? {}).filter((level) => combine(level) === 'holds')
+    guarantees.push({
+      name,
+      promised,
+      verdict: workloads.length === 0 ? 'unknown' : combine(promised),
+      observed,
+      workloads,
+      ...(note && { note }),
+    })
+  }
+  const untested = [
+    database.crash === undefined
+      ? 'durability, because only a private server is killed'
+      : 'power loss, because killing the server spares the cache of the operating system',
+    ...(database.connectReplica === undefined ? ['replica reads, because no replica was given'] : []),
+  ]
+  return {
+    database: database.name,
+    verdict: worstVerdict(guarantees.map(({ verdict }) => verdict)),
+    guarantees,
+    untested,
+    warnings: database.warnings,
+  }
+}
+
+const isolationLevels: readonly IsolationLevel[] = [
+  'read-uncommitted',
+  'read-committed',
+  'snapshot-isolation',
+  'repeatable-read',
+  'serializable',
+]
+const replicaLevels: readonly LevelName[] = ['monotonic-reads', 'read-your-writes', 'linearizable']
+/** With real-time order, the final read must see every acknowledged commit, and all or nothing of the others. */
+const allOrNothing: IsolationLevel = 'strong-read-atomic'
+
+function listTests({ sql, statements, connectReplica, crash }: Database): GuaranteeTest[] {
+  type Workload = (context: WorkloadContext, log: TransactionLog) => Promise<void>
+  const testTransactions = (name: string, level: string, promised: IsolationLevel, named: Record<string, Workload>): GuaranteeTest => ({
+    name,
+    promised,
+    run: async (createContext) => {
+      const workloads: DatabaseWorkload[] = []
+      for (const [workload, run] of Object.entries(named)) {
+        const log = new TransactionLog(statements, level)
+        await run(createContext(workload), log)
+        workloads.push(checkTransactions(workload, log, promised === allOrNothing ? [promised] : isolationLevels, promised))
+      }
+      return { workloads }
+    },
+  })
+  const testOperations = (name: string, spec: Spec, update: 'write' | 'add'): GuaranteeTest => ({
+    name,
+    promised: 'linearizable',
+    run: async (createContext) => ({
+      workloads: [
+        checkOperations(spec.name, await runOperations(createContext(spec.name), update), spec, ['linearizable'], 'linearizable'),
+      ],
+    }),
+  })
+  const tests =
+    sql === undefined
+      ? [testOperations('registers', register, 'write'), testOperations('counters', counter as unknown as Spec, 'add')]
+      : Object.entries(sql.promises).map(([level, promised]) =>
+          testTransactions(level, level, promised, {
+            append: runAppends,
+            bank: (context, log) => runTransfers(context, log, sql.tables),
+            predicate: (context, log) => runBookings(context, log, sql.tables),
+          }),
+        )
+  tests.push(testTransactions('atomicity', 'read committed', allOrNothing, { disconnections: runDisconnections }))
+  if (crash !== undefined)
+    tests.push(testTransactions('durability', 'read committed', allOrNothing, { crash: (context, log) => runCrash(context, log, crash) }))
+  if (connectReplica !== undefined)
+    tests.push({
+      name: 'replica reads',
+      promised: 'convergence',
+      run: async (createContext) => {
+        const { history, stalenessMs, hasConverged } = await runReplicaReads(createContext('register'), connectReplica)
+        const note = stalenessMs > 0 ? `reads were up to ${stalenessMs.toFixed(1)} ms stale` : 'no stale read was observed'
+        const workload = checkOperations('register', history, register, replicaLevels)
+        // A finite run cannot refute convergence.
+        return { workloads: [{ ...workload, verdicts: { convergence: hasConverged ? 'holds' : 'unknown', ...workload.verdicts } }], note }
+      },
+    })
+  return tests
+}

@@ -1,0 +1,96 @@
+/** Checks the history of one workload, and explains its anomalies. */
+import { sortBy, uniqBy } from '../core/collections.ts'
+import { showJudgement } from '../histories/drawing/show-history.ts'
+import type { OracleVerdict } from '../properties/decision.ts'
+import type { History, IsolationLevel, LevelName, Spec, Story, Value } from '../properties/index.ts'
+import { explanationText, storyOf } from '../properties/isolation/evidence/explain.ts'
+import { storyOfLevel } from '../properties/isolation/evidence/story-of-level.ts'
+import { judgeIsolation } from '../properties/isolation/judge-isolation.ts'
+import { tableOf, transactionOf } from '../properties/isolation/table/table-builder.ts'
+import { isRecorded } from '../properties/isolation/table/transaction-table.ts'
+import { transactionsOf } from '../properties/isolation/table/transactions-of.ts'
+import { verify } from '../properties/verify.ts'
+import type { TransactionLog } from './transaction-log.ts'
+
+export interface DatabaseAnomaly {
+  /** The name of an anomaly, such as `lost-update`, or else that of a violated level. */
+  readonly name: string
+  /** Whether this is the proof that the promised level is violated. */
+  readonly breaksPromise: boolean
+  /** The smallest proof that was found. For transactions, it ends with their statements. */
+  readonly proof: string
+}
+
+export interface DatabaseWorkload {
+  readonly name: string
+  /** The `--model` with which `verify` reads the history. */
+  readonly model: string
+  readonly history: History
+  /** The number of transactions that committed, or of operations. */
+  readonly completed: number
+  /** By level. `holds` means that this history does not violate it. */
+  readonly verdicts: Readonly<Record<string, OracleVerdict>>
+  readonly anomalies: readonly DatabaseAnomaly[]
+}
+
+/** Bounds the search for a version order, which can be exponential. */
+const timeMs = 30_000
+
+export function checkTransactions(
+  name: string,
+  log: TransactionLog,
+  levels: readonly IsolationLevel[],
+  promised: IsolationLevel,
+): DatabaseWorkload {
+  const { history } = log
+  const judgement = judgeIsolation(tableOf(transactionsOf(history)), { levels, anomalies: true, timeMs })
+  // Cycles through session or real-time order violate only the variants of the levels.
+  const named = judgement.anomalies.filter((anomaly) => !/-(session|realtime)$/.test(anomaly.name))
+  const smallest = uniqBy(
+    sortBy(named, ({ transactions }) => transactions.length),
+    (anomaly) => anomaly.name,
+  )
+  const broken = judgement.levels.flatMap((one) =>
+    one.level === promised && one.verdict === 'violated' ? (storyOfLevel(one, judgement) ?? []) : [],
+  )
+  const stories = uniqBy([...broken, ...smallest.map((anomaly) => storyOf(anomaly, judgement.facts))], (story) => story.name)
+  return {
+    name,
+    model: history.some(({ value }) => (value as Value[][]).some(([f]) => f === 'append')) ? 'list-append' : 'rw-register',
+    history,
+    completed: judgement.transactions.committed,
+    verdicts: Object.fromEntries(judgement.levels.map(({ level, verdict }) => [level, toOracleVerdict(verdict)])),
+    anomalies: stories.map((story) => ({ name: story.name, breaksPromise: broken.includes(story), proof: formatProof(story, log) })),
+  }
+}
+
+export function checkOperations(
+  name: string,
+  history: History,
+  spec: Spec,
+  levels: readonly LevelName[],
+  promised?: LevelName,
+): DatabaseWorkload {
+  const judgements = levels.map((level) => verify(history, spec, { level, timeMs, reading: { nil: 'value' } }))
+  return {
+    name,
+    model: spec.name,
+    history,
+    completed: history.filter(({ type }) => type === 'ok').length,
+    verdicts: Object.fromEntries(judgements.map(({ level, verdict }) => [level, toOracleVerdict(verdict)])),
+    anomalies: judgements
+      .filter(({ verdict }) => verdict === 'violated')
+      .map((one) => ({ name: `not ${one.level}`, breaksPromise: one.level === promised, proof: showJudgement(one) })),
+  }
+}
+
+function toOracleVerdict(verdict: OracleVerdict | 'inapplicable'): OracleVerdict {
+  return verdict === 'inapplicable' ? 'unknown' : verdict
+}
+
+function formatProof({ explanation, cast, facts: { table } }: Story, log: TransactionLog): string {
+  const recorded = cast.transactions.filter((number) => isRecorded(table, number))
+  const labels = new Map(recorded.map((number) => [transactionOf(table, number).began ?? -1, cast.name(number)]))
+  const statements = log.listStatements(labels).map((line) => `  ${line}`)
+  return `${[...explanationText(explanation, 80), 'Statements, in the order of their replies', ...statements].join('\n')}\n`
+}

@@ -1,0 +1,145 @@
+/** Opens a scratch schema on PostgreSQL, MariaDB or MySQL. */
+import type { IsolationLevel } from '../properties/index.ts'
+import { innodbScratchSchema, queryServerInfo, snapshotLevels } from '../traces/replay/innodb/innodb-scratch-schema.ts'
+import * as innodb from '../traces/replay/innodb/innodb-server.ts'
+import { innodbSessions } from '../traces/replay/innodb/innodb-sessions.ts'
+import { parseInnodbUrl } from '../traces/replay/innodb/innodb-url.ts'
+import { postgresScratchSchema } from '../traces/replay/postgres/postgres-scratch-schema.ts'
+import * as postgres from '../traces/replay/postgres/postgres-server.ts'
+import { PostgresSessions } from '../traces/replay/postgres/postgres-sessions.ts'
+import { parsePostgresUrl } from '../traces/replay/postgres/postgres-url.ts'
+import { type DatabaseServer, ServerSandbox } from '../traces/replay/servers/server-sandbox.ts'
+import { privateTimeoutMs, targetTimeoutMs } from '../traces/replay/servers/timeout.ts'
+import type { ScratchSchema } from '../traces/replay/sql/scratch-schema.ts'
+import type { SqlSessions } from '../traces/replay/sql/sql-sessions.ts'
+import { requireInstalled } from '../traces/replay/target.ts'
+import { withVersion } from '../traces/replay/versions.ts'
+import { createKeyNamer, type Database, type DatabaseConnection, type DatabaseSetup } from './database.ts'
+
+/** PostgreSQL runs read uncommitted as read committed. */
+const postgresPromises: Readonly<Record<string, IsolationLevel>> = {
+  'read committed': 'read-committed',
+  'repeatable read': 'snapshot-isolation',
+  serializable: 'serializable',
+}
+
+/** Ends a wait that the server does not recognize as a deadlock, before the client's own timeout does. */
+const lockTimeoutMs = 5000
+
+export async function openPostgres(setup: DatabaseSetup): Promise<Database> {
+  const { url, replica, name, defer } = setup
+  const start = (sandbox: ServerSandbox): Promise<DatabaseServer> =>
+    postgres.startPostgres(sandbox, requireInstalled(postgres.postgresPrograms(), postgres.postgresRemedy))
+  const [primary, standby] = [url, replica].map((one) => (one === undefined ? undefined : parsePostgresUrl(one)))
+  const own = primary === undefined ? await startPrivate('postgres', start, setup) : undefined
+  const open = (): ReturnType<typeof postgres.connect> => (own ? postgres.connectTo(own.port) : postgres.connect(primary?.config))
+  const schema = await postgresScratchSchema(open, name, own !== undefined)
+  const sessions = await prepare(schema, setup)
+  const standbySessions = standby && (await PostgresSessions.start(() => postgres.connect(standby.config), { timeoutMs: targetTimeoutMs }))
+  if (standbySessions !== undefined) {
+    defer(() => standbySessions.close())
+    await replicateTable(sessions, schema.tables.item, name)
+  }
+  return {
+    ...describeSchema(schema, () => sessions.connect(), postgresPromises),
+    warnings: [primary, standby].flatMap((one) => one?.warnings ?? []),
+    connectReplica: standbySessions && (() => standbySessions.connect()),
+    crash: own?.crash,
+  }
+}
+
+export async function openInnodb(product: 'mariadb' | 'mysql', setup: DatabaseSetup): Promise<Database> {
+  const { url, replica, name, defer } = setup
+  const findPrograms = (): innodb.InnodbPrograms =>
+    product === 'mariadb'
+      ? requireInstalled(innodb.mariadbPrograms(), innodb.mariadbRemedy)
+      : requireInstalled(innodb.mysqlPrograms(), innodb.mysqlRemedy)
+  const [primary, standby] = [url, replica].map((one) => (one === undefined ? undefined : parseInnodbUrl(one)))
+  const own =
+    primary === undefined ? await startPrivate(product, (sandbox) => innodb.startInnodb(sandbox, findPrograms()), setup) : undefined
+  const openSessions = (): Promise<SqlSessions> =>
+    innodbSessions(() => (own ? innodb.connectTo(own) : innodb.connect(primary?.config ?? {})), own ? privateTimeoutMs : targetTimeoutMs)
+  const server = await queryServerInfo(openSessions)
+  const schema = innodbScratchSchema(openSessions, withVersion(server.product, server.version), name)
+  const sessions = await prepare(schema, setup)
+  const standbySessions = standby && (await innodbSessions(() => innodb.connect(standby.config), targetTimeoutMs))
+  if (standbySessions !== undefined) defer(() => standbySessions.close())
+  // At repeatable read, writes see rows that are newer than the snapshot, so the level guarantees no more than read committed does.
+  const promises: Readonly<Record<string, IsolationLevel>> = {
+    'read uncommitted': 'read-uncommitted',
+    'read committed': 'read-committed',
+    ...(server.detects === null
+      ? { 'repeatable read': 'read-committed' }
+      : { [snapshotLevels.OFF]: 'read-committed', [snapshotLevels.ON]: 'snapshot-isolation' }),
+    serializable: 'serializable',
+  }
+  return {
+    ...describeSchema(schema, () => connectWithAutocommit(sessions), promises),
+    warnings: [primary, standby].flatMap((one) => one?.warnings ?? []),
+    connectReplica: standbySessions && (() => connectWithAutocommit(standbySessions)),
+    crash: own?.crash,
+  }
+}
+
+async function startPrivate(
+  product: string,
+  start: (sandbox: ServerSandbox) => Promise<DatabaseServer>,
+  { defer }: DatabaseSetup,
+): Promise<{ readonly port: number; readonly crash: () => Promise<void> }> {
+  const sandbox = new ServerSandbox(product)
+  defer(() => sandbox.close())
+  const { port, server } = await start(sandbox)
+  return { port, crash: () => sandbox.restart(server) }
+}
+
+async function prepare(schema: ScratchSchema, { defer }: DatabaseSetup): Promise<SqlSessions> {
+  defer(() => schema.remove())
+  const sessions = await schema.prepare()
+  defer(() => sessions.close())
+  await sessions.query(`alter table ${schema.tables.item} add column list varchar(2000) not null default ''`)
+  await sessions.query(`create index by_value on ${schema.tables.rows} (v)`)
+  return sessions
+}
+
+/** Makes an unlogged table reach the standbys, unless it would also reach logical subscribers, which stop at a table that they lack. */
+async function replicateTable(sessions: SqlSessions, table: string, schema: string): Promise<void> {
+  const [publication] = (await sessions.query('select pubname from pg_catalog.pg_publication where puballtables')).flat()
+  if (publication !== undefined)
+    throw new Error(`the publication ${publication} would send schema ${schema} to its subscribers; use another database, or no replica`)
+  await sessions.query(`alter table ${table} set logged`)
+}
+
+async function connectWithAutocommit(sessions: SqlSessions): Promise<DatabaseConnection> {
+  const connection = await sessions.connect()
+  await connection.run('set autocommit = 1')
+  return connection
+}
+
+function describeSchema(
+  { dialect, tables }: ScratchSchema,
+  connect: Database['connect'],
+  promises: Readonly<Record<string, IsolationLevel>>,
+): Omit<Database, 'warnings'> {
+  const nameKeys = createKeyNamer()
+  return {
+    name: dialect.name,
+    sql: { tables, promises },
+    connect,
+    statements: {
+      begin: (level) => dialect.begin({ level, lockTimeoutMs }, tables),
+      end: dialect.end,
+      append: (key, element) => `update ${tables.item} set list = concat(list, ',${element}') where k = '${key}'`,
+      readLists: (keys) => `select list from ${tables.item} where k in ('${keys.join("', '")}') order by k`,
+      write: (key, value) => `update ${tables.item} set v = ${value} where k = '${key}'`,
+      read: (key) => `select v from ${tables.item} where k = '${key}'`,
+    },
+    createKeys: async (count) => {
+      const keys = nameKeys(count)
+      const connection = await connect()
+      const outcome = await connection.run(`insert into ${tables.item} (k, v) values ${keys.map((key) => `('${key}', 0)`).join(', ')}`)
+      await connection.close()
+      if (outcome.kind === 'error') throw new Error(outcome.message)
+      return keys
+    },
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * The workloads of transactions. Each transaction writes its keys in ascending order, because a server may take a second to detect a
+ * deadlock.
+ */
+import type { Json } from '../core/json.ts'
+import { type Random, seeded } from '../core/random.ts'
+import type { RecordedTransaction } from '../histories/recording/transaction-recorder.ts'
+import type { SqlTables } from '../traces/replay/sql/scratch-schema.ts'
+import { clientCount, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
+import type { TransactionEnding, TransactionLog } from './transaction-log.ts'
+
+/** The workloads move on to new keys after so many transactions, which keeps lists short and proofs small. */
+const transactionsPerGroup = 20
+/** With fewer keys, most transactions conflict and abort. With more, few of them meet. */
+const keysPerGroup = 6
+const accountCount = 3
+
+/** Transactions read and append to lists, whose contents reveal the order of the writes. Some roll back. */
+export async function runAppends(context: WorkloadContext, log: TransactionLog): Promise<void> {
+  const { append, readLists } = context.database.statements
+  const groups = await createKeyGroups(context)
+  let element = 0
+  await runClients(context, (client, index) =>
+    log.transact(client, async (recorded, send) => {
+      const [random, keys] = [seeded(index), groups.at(index)]
+      const written = chooseKeys(random, keys, 1 + random(2))
+      const read = async (): Promise<void> => {
+        const chosen = random(4) > 0 ? keys : chooseKeys(random, keys, 1)
+        recordLists(recorded, chosen, await send(readLists(chosen)))
+      }
+      for (const key of written) {
+        if (random(2) === 0) await read()
+        recorded.append(key, ++element)
+        await send(append(key, element))
+      }
+      await read()
+      return random(10) === 0 ? 'rollback' : 'commit'
+    }),
+  )
+  await readAllLists(context, log, groups.all)
+}
+
+/** Transfers read two balances and write both, and audits read all. The column `was` identifies the write, as the checker requires. */
+export async function runTransfers(context: WorkloadContext, log: TransactionLog, { item }: SqlTables): Promise<void> {
+  const groups = await createKeyGroups(context)
+  await runClients(context, (client, index) =>
+    log.transact(client, async (recorded, send) => {
+      const [random, accounts] = [seeded(index), groups.at(index).slice(0, accountCount)]
+      const read = async (key: string): Promise<number> => {
+        const [balance, transfer] = listValues(await send(`select v, was from ${item} where k = '${key}'`)).map(Number)
+        if (balance === undefined || transfer === undefined) throw new Error(`the row ${key} of ${item} has disappeared`)
+        recorded.read(key, balance === 0 && transfer === 0 ? null : { balance, transfer })
+        return balance
+      }
+      const isAudit = random(3) === 0
+      const keys = isAudit ? accounts : accounts.toSpliced(random(accountCount), 1)
+      const balances: number[] = []
+      for (const key of keys) balances.push(await read(key))
+      const amount = (1 + random(9)) * (random(2) === 0 ? 1 : -1)
+      for (const [i, key] of isAudit ? [] : keys.entries()) {
+        const balance = (balances[i] as number) + (i === 0 ? -amount : amount)
+        recorded.write(key, { balance, transfer: index + 1 })
+        await send(`update ${item} set v = ${balance}, was = ${index + 1} where k = '${key}'`)
+      }
+      return 'commit'
+    }),
+  )
+}
+
+/** Transactions book a room if a query finds it free, or repeat the query. */
+export async function runBookings(context: WorkloadContext, log: TransactionLog, { rows }: SqlTables): Promise<void> {
+  // Keys are never reused, so their numbers can also serve as rooms.
+  const keys = await context.database.createKeys(context.count)
+  await runClients(context, (client, index) =>
+    log.transact(client, async (recorded, send) => {
+      const [key = '', room] = [keys[index], Number(keys[index - (index % clientCount)]?.slice(1))]
+      const scan = async (): Promise<number> => {
+        const found = (await send(`select k, v from ${rows} where v = ${room}`)) as readonly (readonly [string, number])[]
+        recorded.scan(['=', room], found)
+        return found.length
+      }
+      const isFree = (await scan()) === 0
+      if (isFree && seeded(index)(2) === 0) {
+        recorded.write(key, room)
+        await send(`insert into ${rows} (k, v) values ('${key}', ${room})`)
+      } else for (let repetition = 0; repetition < 2; repetition++) await scan()
+      return 'commit'
+    }),
+  )
+}
+
+/** Transactions append to two lists, and half of them lose their connection. A final read must see each whole or not at all. */
+export function runDisconnections(context: WorkloadContext, log: TransactionLog): Promise<void> {
+  const endings: readonly TransactionEnding[] = ['commit', 'disconnect', 'commit', 'commit and disconnect']
+  return appendPairs(context, log, (index) => endings[index % endings.length] as TransactionEnding)
+}
+
+/** Transactions append to two lists, and the server is killed halfway through. A final read must see every acknowledged commit. */
+export function runCrash(context: WorkloadContext, log: TransactionLog, crash: () => Promise<void>): Promise<void> {
+  return appendPairs(context, log, (index) => {
+    if (index === Math.floor(context.count / 2)) log.recovery = crash()
+    return 'commit'
+  })
+}
+
+async function appendPairs(
+  context: WorkloadContext,
+  log: TransactionLog,
+  chooseEnding: (index: number) => TransactionEnding,
+): Promise<void> {
+  const groups = await createKeyGroups(context)
+  try {
+    await runClients(context, (client, index) =>
+      log.transact(client, async (recorded, send) => {
+        for (const key of groups.at(index).filter((_, i) => (i + index) % (keysPerGroup / 2) === 0)) {
+          recorded.append(key, index + 1)
+          await send(context.database.statements.append(key, index + 1))
+        }
+        return chooseEnding(index)
+      }),
+    )
+  } finally {
+    await log.recovery
+  }
+  await readAllLists(context, log, groups.all)
+}
+
+function readAllLists({ database }: WorkloadContext, log: TransactionLog, keys: readonly string[]): Promise<void> {
+  return withClient(clientCount, database.connect, (client) =>
+    log.query(client, database.statements.readLists(keys), (recorded, reply) => recordLists(recorded, keys, reply)),
+  )
+}
+
+function recordLists(recorded: RecordedTransaction, keys: readonly string[], reply: Json): void {
+  const lists = listValues(reply)
+  // All rows were created by one statement, so a crash that loses any of them loses all.
+  if (lists.length !== keys.length && lists.length > 0) throw new Error(`a read of ${keys.length} rows returned ${lists.length}`)
+  for (const [i, key] of keys.entries())
+    recorded.read(
+      key,
+      String(lists[i] ?? '')
+        .split(',')
+        .slice(1)
+        .map(Number),
+    )
+}
+
+interface KeyGroups {
+  readonly all: readonly string[]
+  /** Returns the keys of the transaction with this index. */
+  at(index: number): readonly string[]
+}
+
+async function createKeyGroups({ database, count }: WorkloadContext): Promise<KeyGroups> {
+  const all = await database.createKeys(keysPerGroup * Math.ceil(count / transactionsPerGroup))
+  const findFirst = (index: number): number => keysPerGroup * Math.floor(index / transactionsPerGroup)
+  return { all, at: (index) => all.slice(findFirst(index), findFirst(index) + keysPerGroup) }
+}
+
+/** Returns sorted keys, which may repeat. */
+function chooseKeys(random: Random, keys: readonly string[], count: number): string[] {
+  return Array.from({ length: count }, () => keys[random(keys.length)] as string).sort()
+}
