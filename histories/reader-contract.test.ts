@@ -120,7 +120,10 @@ describe('a custom specification', () => {
 
   it('has its refusals found if another function produces them, and other failures dropped', () => {
     expect(verdictOf(csv('op,value,status', 'close,,conflict', 'deposit,9,ok'), account)).toContain('--fail close=observed')
-    expect(verdictOf(csv('op,value,status', 'deposit,9,conflict', 'balance,0,ok'), account)).toBe('holds')
+    const { judgements, warnings } = verifyFile(save(csv('op,value,status', 'deposit,9,conflict', 'balance,0,ok')), {
+      spec: account as unknown as Spec,
+    })
+    expect([judgements[0]?.verdict, warnings]).toEqual(['holds', [expect.stringContaining('The failures of deposit were omitted')]])
   })
 
   it("gets a warning about such a refusal in Jepsen's formats, which define failures", () => {

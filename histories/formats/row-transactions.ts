@@ -1,8 +1,7 @@
 /** Groups the rows of a log with one row per statement into transactions. */
-import { isList, keyOf, showValue, type Value } from '../../core/value.ts'
+import { keyOf, showValue, type Value } from '../../core/value.ts'
 import type { Completion } from '../../properties/index.ts'
 import { classifyField } from '../../properties/outcome-fields.ts'
-import { isZeroValue } from '../../properties/specs/versioned-values.ts'
 import { formatMapOption } from './field-map.ts'
 import type { ReadNotes } from './read-notes.ts'
 import type { RowLayout } from './row-layout.ts'
@@ -83,40 +82,7 @@ export function groupStatements(table: RowTable, path: string, statements: reado
   const logsCommits = statements.some(({ f }) => f === 'commit')
   if (!logsCommits)
     notes.warn('no commits', () => 'The log has no commit rows, so each transaction was assumed to commit with its last statement.')
-  const transactions = groups.map((group) => joinStatements(group, logsCommits && !isBlank(readCell((group[0] as RowOperation).row, path))))
-  return confirmCommits(transactions, groups)
-}
-
-/**
- * The checker ignores the reads of an indeterminate transaction, but this log has their results. If only the commit's outcome is unknown
- * and a later committed transaction read a value that no other wrote, the commit succeeded at some time before the log ends.
- */
-function confirmCommits(transactions: RowOperation[], groups: readonly (readonly RowOperation[])[]): RowOperation[] {
-  if (!transactions.some(({ type }) => type === 'info')) return transactions
-  const writers = new Map<string, number>()
-  const lastRead = new Map<string, bigint>()
-  let latest = 0n
-  for (const [i, group] of groups.entries())
-    for (const { f, key = null, input = null, output = null, start, end } of group) {
-      const time = end ?? start
-      if (time > latest) latest = time
-      if (stepNames.get(f) !== 'r') writers.set(keyOf([key, input]), (writers.get(keyOf([key, input])) ?? 0) + 1)
-      else if (transactions[i]?.type === 'ok')
-        for (const name of (isList(output) ? output : [output]).map((value) => keyOf([key, value])))
-          if (time > (lastRead.get(name) ?? time - 1n)) lastRead.set(name, time)
-    }
-  return transactions.map((transaction, i) => {
-    const group = groups[i] as readonly RowOperation[]
-    const commit = group.at(-1) as RowOperation
-    if (transaction.type !== 'info' || commit.f !== 'commit' || group.some((one) => one !== commit && one.type !== 'ok')) return transaction
-    // A zero value may be the initial one.
-    const wasRead = ({ f, key = null, input = null }: RowOperation): boolean =>
-      stepNames.has(f) &&
-      !isZeroValue(input) &&
-      writers.get(keyOf([key, input])) === 1 &&
-      (lastRead.get(keyOf([key, input])) ?? commit.start) > commit.start
-    return group.some(wasRead) ? { ...transaction, type: 'ok', end: latest } : transaction
-  })
+  return groups.map((group) => joinStatements(group, logsCommits && !isBlank(readCell((group[0] as RowOperation).row, path))))
 }
 
 /** @param needsCommit whether the transaction's outcome is unknown without a commit row */
@@ -128,12 +94,16 @@ function joinStatements(statements: readonly RowOperation[], needsCommit: boolea
   const isUncertain = has('info') || (isCommitted && has('fail')) || (needsCommit && !isEnd(last.f) && !has('fail'))
   const isAborted = (isEnd(last.f) && last.f !== 'commit') || last.type === 'fail'
   const type = isAborted ? 'fail' : isUncertain ? 'info' : has('fail') ? 'fail' : 'ok'
-  const steps = statements.filter((one) => stepNames.has(one.f) && (type === 'fail' || one.type !== 'fail'))
+  // A read without a result shows nothing, and a failed write belongs only to an aborted transaction.
+  const steps = statements.filter(
+    (one) => stepNames.has(one.f) && (one.type === 'ok' || (stepNames.get(one.f) !== 'r' && (one.type === 'info' || type === 'fail'))),
+  )
   const listSteps = (hasResults: boolean): Value =>
     steps.map(({ f, key = null, input = null, output = null, fields }) => {
       const name = stepNames.get(f) as string
       const isMissing = fields.some(([field, value]) => classifyField(field, value) === 'missing')
       return [name, key, name !== 'r' ? input : hasResults && !isMissing ? output : null]
     })
-  return { ...first, f: 'txn', key: undefined, input: listSteps(false), output: listSteps(true), end: last.end, type, fields: [] }
+  const end = last.end ?? last.start
+  return { ...first, f: 'txn', key: undefined, input: listSteps(false), output: listSteps(true), end, type, fields: [] }
 }

@@ -267,7 +267,7 @@ function splitOperations(context: RowContext, calls: readonly RowCall[]): RowEve
     return isBlank(client) ? `${basename(table.source.file)}#${numbers.get(row)}` : assignProcess(clients, client, start, busyUntil)
   })
   const columns = { paths: layout.others, isUntyped: table.isUntyped }
-  return { events: emitEvents(columns, operations, processes, hasUnit), areNanoseconds: hasUnit }
+  return { events: emitEvents(columns, operations, processes, hasUnit, transaction !== undefined), areNanoseconds: hasUnit }
 }
 
 /**
@@ -279,6 +279,7 @@ function* emitEvents(
   operations: (RowOperation | null)[],
   processes: readonly (number | string)[],
   hasUnit: boolean,
+  areTransactions: boolean,
 ): Generator<RawEvent, void, undefined> {
   // The invocation of operation i is event 2i, and its completion 2i + 1.
   const timeOf = (event: number): bigint => {
@@ -297,7 +298,9 @@ function* emitEvents(
     operations[event >> 1] = null
     if (end === null && type === 'info') continue
     const others = fields.length === 0 ? undefined : new Map(fields)
-    yield createEvent(columns, operation, { process, type, value: type === 'ok' ? output : input, others, time })
+    // An indeterminate transaction has read its results, which count if it turns out to have committed.
+    const hasResult = type === 'ok' || (type === 'info' && areTransactions)
+    yield createEvent(columns, operation, { process, type, value: hasResult ? output : input, others, time })
   }
 }
 

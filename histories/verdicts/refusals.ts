@@ -41,13 +41,16 @@ export class RefusalEvidence {
     }
   }
 
-  /** Returns the operations that failed and that the specification can refuse, judging by its source and by the sampled states. */
-  findRefusable(): string[] {
+  /** The operations with a failure that may have reached the object. */
+  get failed(): string[] {
+    return [...this.#failures.keys()]
+  }
+
+  /** Whether the specification is known to refuse `f`, judging by its source and by the sampled states. */
+  canRefuse(f: string): boolean {
     const isRefused = (operation: Operation): boolean =>
       this.#states.some((state) => this.#apply(state, operation).some(({ completes }) => completes === 'fail'))
-    return [...this.#failures]
-      .filter(([f, failures]) => mentionsField(this.#spec, f, 'completes') || failures.some(isRefused))
-      .map(([f]) => f)
+    return mentionsField(this.#spec, f, 'completes') || (this.#failures.get(f) ?? []).some(isRefused)
   }
 
   #apply(state: Value, operation: Operation): readonly Outcome[] {

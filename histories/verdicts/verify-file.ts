@@ -293,18 +293,7 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const { format, independent, annotations, setAside, mended, times } = open
   const { isSorted, isOneClient } = open.found()
   const given = options.reading ?? {}
-  for (const f of refusals?.findRefusable() ?? []) {
-    const chosen = typeof given.fail === 'object' ? given.fail[f] : given.fail
-    if (chosen !== undefined || (typeof reading.fail === 'object' ? reading.fail[f] : reading.fail) === 'observed') continue
-    notes.raise(refusalId(f), () => ({
-      place: file,
-      question: `whether the failures of ${f} are the refusals that ${spec.name} defines`,
-      remedy: `add --fail ${shellQuote(`${f}=observed`)} to check them, or --fail ${shellQuote(`${f}=did-not-happen`)}`,
-      threatens: 'holds',
-      isRoutine: true,
-      isConvention: !isRowFormat(format),
-    }))
-  }
+  if (refusals !== null) noteRefusals(refusals, open, spec, given, reading, notes)
   const unusedOptions = [
     ...describeUnusedReadOptions(open, options),
     ...describeUnusedOptions([
@@ -341,6 +330,31 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
     mended,
     warnings: [...new Set(warnings), ...(isComplete ? [...survey.warnings, ...allReadsUnknown, ...unusedOptions] : [])],
     ...found,
+  }
+}
+
+/** Raises an ambiguity for each operation whose failures were omitted by default, although the specification may define them. */
+function noteRefusals(
+  refusals: RefusalEvidence,
+  { file, format }: HistoryFiles,
+  spec: Spec,
+  given: Reading,
+  used: Reading,
+  notes: ReadNotes,
+): void {
+  for (const f of refusals.failed) {
+    const meaningIn = ({ fail }: Reading): string | undefined => (typeof fail === 'object' ? fail[f] : fail)
+    if (meaningIn(given) !== undefined || meaningIn(used) === 'observed') continue
+    const remedy = `add --fail ${shellQuote(`${f}=observed`)} to check them, or --fail ${shellQuote(`${f}=did-not-happen`)}`
+    const question = `whether the failures of ${f} are the refusals that ${spec.name} defines`
+    const isConvention = !isRowFormat(format)
+    if (refusals.canRefuse(f))
+      notes.raise(refusalId(f), () => ({ place: file, question, remedy, threatens: 'holds', isRoutine: true, isConvention }))
+    else if (!isConvention && !spec.observers.has(f))
+      notes.warn(
+        refusalId(f),
+        () => `The failures of ${f} were omitted, because ${spec.name} does not seem to refuse it. If it does, ${remedy}.`,
+      )
   }
 }
 
