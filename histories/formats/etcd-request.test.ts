@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { seeded } from '../../core/random.ts'
 import { etcd, type Value, verify } from '../../properties/index.ts'
-import { readText } from '../testing/read-text.ts'
+import { errorOf, readText } from '../testing/read-text.ts'
 
 type Exchange = readonly [input: Value, output: Value]
 
@@ -24,12 +24,16 @@ function range(options: Readonly<Record<string, Value>>, KVs: readonly Value[], 
   ]
 }
 
-/** Checks exchanges that happen one after another. */
-function check(...exchanges: readonly Exchange[]): string {
+/** Formats exchanges that happen one after another. */
+function toLines(...exchanges: readonly Exchange[]): string {
   const lines = exchanges.map(([Input, Output], i) =>
     JSON.stringify({ ClientId: i % 2, Input, Output, Call: 10 * i + 1, Return: 10 * i + 5 }),
   )
-  const { history, reading } = readText(lines.join('\n'))
+  return lines.join('\n')
+}
+
+function check(...exchanges: readonly Exchange[]): string {
+  const { history, reading } = readText(toLines(...exchanges))
   return verify(history, etcd, { reading }).verdict
 }
 
@@ -55,6 +59,17 @@ describe('a read of etcd at a revision', () => {
     expect(check(...twoPuts, range({ Revision: 4 }, [entry('k', '3', 4)], 3), put('k', '3', 4))).toBe('violated')
   })
 
+  it('is violated if it reads beyond the revision in its header, although that revision appears before it returns', () => {
+    const checkOverlapping = (header: number): string => {
+      const [Input, Output] = range({ Revision: 2 }, [entry('k', '1', 2)], header)
+      const { history, reading } = readText(
+        `${toLines(put('k', '1', 2))}\n${JSON.stringify({ ClientId: 1, Input, Output, Call: 0, Return: 9 })}`,
+      )
+      return verify(history, etcd, { reading }).verdict
+    }
+    expect([checkOverlapping(1), checkOverlapping(2)]).toEqual(['violated', 'holds'])
+  })
+
   it('holds exactly if it returns the keys of that revision', () => {
     const random = seeded(1)
     for (let run = 0; run < 60; run++) {
@@ -72,5 +87,19 @@ describe('a read of etcd at a revision', () => {
       const last = range({ Revision: requested }, snapshots[returned] as Value[], 7)
       expect(check(...exchanges, last)).toBe(requested === returned ? 'holds' : 'violated')
     }
+  })
+})
+
+describe('the requests to etcd that are not checked', () => {
+  it('get a warning if they are compactions', () => {
+    const { warnings } = readText(toLines(...twoPuts, [{ Type: 'compact', Compact: { Revision: 2 } }, { Revision: -1 }]))
+    expect(warnings).toEqual([expect.stringContaining('Compactions were omitted')])
+  })
+
+  it.each([
+    { Request: { Key: 'k', Revision: 2 }, Responses: [] },
+    { ClientId: 0, Input: { Type: 'watch', Watch: { Key: 'k' } }, Output: { Events: [] }, Call: 30, Return: 31 },
+  ])('are rejected if they are watches: %j', (watch) => {
+    expect(errorOf(() => readText(`${toLines(...twoPuts)}\n${JSON.stringify(watch)}`))).toContain('h:3:1: found')
   })
 })
