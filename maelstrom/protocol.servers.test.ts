@@ -349,7 +349,7 @@ describe('a run in which no operation could reveal a violation', () => {
   it.each([
     ['lin-kv', ['write']],
     ['lin-kv', ['read']],
-    ['kafka', ['send']],
+    ['kafka', ['commit_offsets']],
     ['g-set', ['read']],
     ['g-counter', ['read']],
   ])('is inconclusive in %s if only %s is answered', async (workload, answered) => {

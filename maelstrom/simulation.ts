@@ -62,6 +62,8 @@ const recoveryStepMs = { virtual: 500, real: 50 } as const
 const maxRepetitions = 8
 /** The maximum number of deliveries without advancing time, in case the nodes never stop sending. */
 const maxDeliveries = 3000
+/** Final readers that make no progress retry this often, in case a node fetches data only after it has been asked for it. */
+const finalRetries = { count: 5, pauseMs: 1000 } as const
 
 /** Returns a key for a message that ignores its message IDs. */
 function contentKey({ src, dest, body: { msg_id: _, in_reply_to: __, ...body } }: Message): string {
@@ -252,12 +254,35 @@ class NodeSimulation {
     const { workload } = this.#options
     if (workload.final.length === 0) return
     const readers = this.#cluster.names.map((node, i) => this.#cluster.clients.add(`c${this.#options.clients + i + 1}`, node))
-    for (const reader of readers) {
-      for (const operation of workload.final) {
-        if (this.#isInterrupted || reader.open !== null) continue
-        await this.#cluster.take({ do: 'invoke', client: reader.name, ...operation })
-        await this.#recover(() => reader.open !== null)
-      }
+    for (const reader of readers) for (const operation of workload.final) await this.#invokeAndWait(reader, operation)
+    await this.#continueFinalReads(readers)
+  }
+
+  /** Repeats a read on every node until the workload has read enough, or the readers stop making progress. */
+  async #continueFinalReads(readers: readonly SimulatedClient[]): Promise<void> {
+    const { history } = this.#cluster.clients
+    const showSessions = (): string => readers.map(({ session }) => [...session].join()).join(';')
+    let retries = 0
+    // A correct node has fewer items to return than the history has events, but a faulty one may invent them forever.
+    for (let advancesLeft = history.length; advancesLeft > 0 && !this.#isInterrupted; ) {
+      const operation = this.#options.workload.continueFinal?.(history) ?? null
+      if (operation === null) return
+      const before = showSessions()
+      for (const reader of readers) await this.#invokeAndWait(reader, operation)
+      if (showSessions() !== before) [retries, advancesLeft] = [0, advancesLeft - 1]
+      else if (retries++ === finalRetries.count) return
+      else await this.#pause(finalRetries.pauseMs)
     }
+  }
+
+  async #pause(ms: number): Promise<void> {
+    const until = this.#cluster.now + ms
+    await this.#recover(() => this.#cluster.now < until)
+  }
+
+  async #invokeAndWait(reader: SimulatedClient, operation: ClientRequest): Promise<void> {
+    if (this.#isInterrupted || reader.open !== null) return
+    await this.#cluster.take({ do: 'invoke', client: reader.name, ...operation })
+    await this.#recover(() => reader.open !== null)
   }
 }

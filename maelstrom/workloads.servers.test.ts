@@ -136,3 +136,40 @@ describe('txn-list-append', () => {
     expect([verdict, schedules]).toEqual(['holds', strict.schedules])
   })
 })
+
+describe("kafka's final polls", () => {
+  /** Runs one node, whose polls return the expression `page`. It may use `rest`, the entries from the requested offset on. */
+  const runLog = (page: string): ReturnType<typeof runMaelstrom> => {
+    const bin = programs.node(`
+      const logs = { k1: [], k2: [] }
+      let polls = 0
+      node.on('send', ({ key, msg }) => ({ type: 'send_ok', offset: logs[key].push(msg) - 1 }))
+      node.on('poll', ({ offsets }) => {
+        polls++
+        const read = (key) => { const rest = logs[key].map((msg, i) => [i, msg]).slice(offsets[key]); return ${page} }
+        const msgs = { k1: read('k1'), k2: read('k2') }
+        return Object.values(msgs).includes('busy') ? { type: 'error', code: 11 } : { type: 'poll_ok', msgs }
+      })
+      node.on('commit_offsets', () => ({ type: 'commit_offsets_ok' }))
+      node.on('list_committed_offsets', () => ({ type: 'list_committed_offsets_ok', offsets: {} }))`)
+    return runMaelstrom({ bin, workload: 'kafka', nodes: 1, ops: 16, schedules: 1, shrinkRuns: 0 })
+  }
+
+  it.each([
+    [
+      'loses the tail of a log',
+      'rest.slice(0, -1)',
+      'violated',
+      /^lost write: process c\d sent \d+ at offset \d+ of k\d, but the final polls/,
+    ],
+    ['returns one message in every third poll', 'rest.slice(0, polls % 3 === 0 ? 1 : 0)', 'holds', /^no violation/],
+    [
+      'refuses to return the tail of a log',
+      "offsets[key] > 0 ? 'busy' : rest.slice(0, 1)",
+      'inconclusive',
+      /n0 did not reply to the final read/,
+    ],
+  ])('judge a node that %s', async (_, page, verdict, reason) => {
+    expect(await runLog(page)).toMatchObject({ verdict, reason: expect.stringMatching(reason) })
+  })
+})

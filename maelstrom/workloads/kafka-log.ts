@@ -20,16 +20,23 @@ export function findKafkaProblems(history: readonly HistoryEvent<Value>[]): read
   const polls = pollsOf(history)
   const knownOffsets = new Map<string, Set<Integer>>()
   const addOffset = (key: string, offset: Integer): unknown => knownOffsets.set(key, (knownOffsets.get(key) ?? new Set()).add(offset))
-  for (const { result } of completedRequests(history, 'send')) {
-    const { key, offset } = result as unknown as SentRecord
-    addOffset(key, offset)
-  }
+  for (const { key, offset } of sendsOf(history)) addOffset(key, offset)
   for (const { key, offsets } of polls) for (const offset of offsets) addOffset(key, offset)
   return [
     ...judgeKafka(history.flatMap(asTransaction)).findings.map(({ sentence }) => sentence),
     ...polls.flatMap((poll) => checkPollStart(poll, knownOffsets.get(poll.key) ?? new Set())),
     ...findInventedCommits(history, polls),
   ]
+}
+
+/** Returns the acknowledged sends whose offsets no poll has returned. */
+export function findUnpolledSends(history: readonly HistoryEvent<Value>[]): readonly AcknowledgedSend[] {
+  const polled = new Set(pollsOf(history).flatMap(({ key, offsets }) => offsets.map((offset) => `${offset} ${key}`)))
+  return sendsOf(history).filter(({ key, offset }) => !polled.has(`${offset} ${key}`))
+}
+
+interface AcknowledgedSend extends SentRecord {
+  readonly process: string | number
 }
 
 interface SentRecord {
@@ -75,6 +82,10 @@ function findInventedCommits(history: readonly HistoryEvent<Value>[], polls: rea
         : []
     }),
   )
+}
+
+function sendsOf(history: readonly HistoryEvent<Value>[]): readonly AcknowledgedSend[] {
+  return completedRequests(history, 'send').map(({ process, result }) => ({ process, ...(result as unknown as SentRecord) }))
 }
 
 function pollsOf(history: readonly HistoryEvent<Value>[]): readonly Poll[] {

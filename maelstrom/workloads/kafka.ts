@@ -2,16 +2,19 @@
 import type { Random } from '../../core/random.ts'
 import { isList, isRecord, showValue, type Value } from '../../properties/index.ts'
 import { integerOf, minus, plus } from '../../properties/isolation/workloads/integer.ts'
-import { findKafkaProblems } from './kafka-log.ts'
+import { findKafkaProblems, findUnpolledSends } from './kafka-log.ts'
 import {
   BadAnswer,
   type ClientRequest,
   type ClientSession,
   completedRequests,
+  type ObservedRun,
   requireAcknowledgement,
   requireField,
   resultFromProblems,
+  unansweredResult,
   type Workload,
+  type WorkloadResult,
 } from './workload.ts'
 
 const keys = ['k1', 'k2']
@@ -25,9 +28,8 @@ export const kafka: Workload = {
       case 'send':
         return { type: 'send', key, msg: value }
       case 'poll':
-        return { type: 'poll', offsets: Object.fromEntries(keys.map((item) => [item, session.get(item) ?? 0])) }
       case 'poll-all':
-        return { type: 'poll', offsets: Object.fromEntries(keys.map((item) => [item, 0])) }
+        return { type: 'poll', offsets: nextOffsets(session) }
       case 'commit':
         return { type: 'commit_offsets', offsets: lastPolledOffsets(session) }
       default:
@@ -40,9 +42,8 @@ export const kafka: Workload = {
       case 'send':
         return { key, msg: value, offset: requireOffset(requireField(reply, 'offset', 'send_ok')) }
       case 'poll':
-        return parsePoll(requireField(reply, 'msgs', 'poll_ok') ?? {}, session)
       case 'poll-all':
-        return parsePoll(requireField(reply, 'msgs', 'poll_ok') ?? {}, new Map())
+        return parsePoll(requireField(reply, 'msgs', 'poll_ok') ?? {}, session)
       case 'commit':
         requireAcknowledgement(reply, 'commit_offsets_ok')
         return lastPolledOffsets(session)
@@ -50,17 +51,30 @@ export const kafka: Workload = {
         return requireOffsets(requireField(reply, 'offsets', 'list_committed_offsets_ok') ?? {})
     }
   },
+  // Final readers are new clients, so they start at offset 0. A node may return any prefix of a log, so one poll need not reach its end.
   final: [{ f: 'poll-all', value: null }],
-  judge: ({ history }) => {
-    const sends = completedRequests(history, 'send').length
-    const polls = [...completedRequests(history, 'poll'), ...completedRequests(history, 'poll-all')]
-    return resultFromProblems(
-      'no message is lost, duplicated, moved or out of order',
-      findKafkaProblems(history),
-      `${sends} messages were sent; ${polls.length} polls are in order and skip none of them`,
-      polls.filter(({ result }) => hasMessages(result)).length,
-    )
-  },
+  continueFinal: (history) => (findUnpolledSends(history).length > 0 ? { f: 'poll', value: null } : null),
+  judge: checkLogs,
+}
+
+function checkLogs({ history, nodeOf, finalFrom }: ObservedRun): WorkloadResult {
+  const property = 'no message is lost, duplicated, moved or out of order'
+  const sends = completedRequests(history, 'send').length
+  const polls = [...completedRequests(history, 'poll'), ...completedRequests(history, 'poll-all')]
+  const checked = polls.filter(({ result }) => hasMessages(result)).length
+  const note = `${sends} messages were sent; ${polls.length} polls are in order and skip none of them`
+  const problems = findKafkaProblems(history)
+  const unpolled = findUnpolledSends(history)
+  if (problems.length > 0 || unpolled.length === 0) return resultFromProblems(property, problems, note, checked)
+  // A node whose last poll did not succeed may still have the messages.
+  const lastEvents = new Map(history.filter(({ index }) => index >= finalFrom).map((event) => [nodeOf.get(String(event.process)), event]))
+  const silent = [...nodeOf.values()].find((node) => lastEvents.get(node)?.type !== 'ok')
+  if (silent !== undefined) return unansweredResult(property, silent, checked)
+  const lost = unpolled.map(
+    ({ process, key, msg, offset }) =>
+      `lost write: process ${process} sent ${showValue(msg)} at offset ${offset} of ${key}, but the final polls of every node ended without it`,
+  )
+  return resultFromProblems(property, lost, note, checked)
 }
 
 function operations(random: Random, count: number): readonly ClientRequest[] {
@@ -71,6 +85,10 @@ function operations(random: Random, count: number): readonly ClientRequest[] {
   })
 }
 
+function nextOffsets(session: ClientSession): Value {
+  return Object.fromEntries(keys.map((key) => [key, session.get(key) ?? 0]))
+}
+
 /** Returns the last offset that the client has polled for each key. */
 function lastPolledOffsets(session: ClientSession): Value {
   return Object.fromEntries([...session].map(([key, next]) => [key, minus(next, 1)]))
@@ -79,7 +97,7 @@ function lastPolledOffsets(session: ClientSession): Value {
 /** Validates a poll reply and advances the client's offsets past it. Returns the messages with the offsets that were requested. */
 function parsePoll(messages: Value, session: ClientSession): Value {
   if (!isRecord(messages)) throw new BadAnswer(`expected lists of [offset message] by key, found ${showValue(messages)}`)
-  const from = Object.fromEntries(keys.map((item) => [item, session.get(item) ?? 0]))
+  const from = nextOffsets(session)
   for (const [key, pairs] of Object.entries(messages)) {
     if (pairs === null) continue
     if (!isList(pairs)) throw new BadAnswer(`expected pairs [offset message], found ${showValue(pairs)} for ${key}`)

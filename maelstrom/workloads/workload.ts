@@ -32,6 +32,11 @@ export interface Workload {
   setup?(node: string, nodes: readonly string[]): Body
   /** The operations to run on every node after recovery. */
   readonly final: readonly ClientRequest[]
+  /**
+   * Returns the operation with which the final readers continue, or null if they have read enough. A reader makes progress if the reply
+   * changes its session.
+   */
+  continueFinal?(history: readonly HistoryEvent<Value>[]): ClientRequest | null
   judge(observed: ObservedRun, options: WorkloadJudgeOptions): WorkloadResult
   /** The default isolation level. Only transactional workloads have one. */
   readonly defaultLevel?: string
