@@ -72,6 +72,10 @@ describe('verifyWorkloadFile', () => {
     const eventual = (mark: string): string =>
       verify(verifyText(start + call('read', 'nil', '2', mark)).history, counter, { level: 'eventual' }).verdict
     expect([eventual(', :final? true'), eventual('')]).toEqual(['holds', 'violated'])
+    expect(verifyText(start + call('read', 'nil', '9') + call('read', 'nil', '2', ', :final? true'))).toMatchObject({
+      decision: { verdict: 'holds', note: '1 final read of a counter with 1 add, all within bounds; 2 other reads not checked' },
+      warnings: [expect.stringContaining('1 read returned a value that no earlier adds can produce')],
+    })
   })
 
   it('reads gzipped JSON, and reports progress', () => {

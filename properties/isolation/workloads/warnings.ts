@@ -5,6 +5,8 @@ import type { WorkloadDecision } from './workload.ts'
 const warnings: Readonly<Record<string, (count: number) => string>> = {
   'duplicate-elements': (count) => `Reads returned ${formatCount(count, 'message')} more than once, which Maelstrom allows.`,
   unseen: (count) => `The polls ended before ${formatCount(count, 'acknowledged message')}, whose loss would not have been detected.`,
+  'impossible-read': (count) =>
+    `${formatCount(count, 'read')} returned a value that no earlier adds can produce. As in Maelstrom, only final reads decide the verdict.`,
   'null-read': (count) => `${formatCount(count, 'read')} returned nil and could not be checked.`,
 }
 
