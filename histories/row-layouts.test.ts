@@ -96,8 +96,10 @@ it('gets the right verdict in every layout, after at most the first option that 
         counts.questions++
         verdict = check(parseFieldMap(entries))
       }
-      expect(verdict, text).toBe(right)
-      counts[right]++
+      // Equal times can leave the order of a client's operations among the others open.
+      const hasTies = run.some((a) => run.some((b) => a !== b && a.client === b.client && a.end === b.start))
+      expect(hasTies ? [right, 'unknown'] : [right], text).toContain(verdict)
+      counts[verdict === right ? right : 'questions']++
     }),
     { numRuns: effort(400) },
   )
