@@ -53,7 +53,7 @@ function convertHistory({ initial, transactions }: ScanHistory): Transaction[] {
 
 function generateHistories(seed: number, count: number): ScanHistory[] {
   const random = seeded(seed + Number(process.env['FUZZ_SEED'] ?? 0))
-  return Array.from({ length: effort(count) }, () => generateScanHistory(random)).filter(({ transactions }) =>
+  return Array.from({ length: Math.max(count / 2, effort(count)) }, () => generateScanHistory(random)).filter(({ transactions }) =>
     transactions.some(({ status, steps }) => status === 'committed' && steps.some(({ f }) => f === 'write')),
   )
 }
