@@ -315,6 +315,12 @@ describe('one row per statement', () => {
     expect(isolationOf(table(...race, ...rest))).toBe(verdict)
   })
 
+  it('shows the option for an unknown statement', () => {
+    const path = save(table('1,write,x,1,', '1,selectForUpdate,x,1,'))
+    expect(errorOf(() => verifyTransactionsFile(path))).toContain('add --map f.select-for-update=NAME')
+    expect(verifyTransactionsFile(path, { map: { 'f.select-for-update': 'read' } }).judgement.levels[0]?.verdict).toBe('holds')
+  })
+
   it('assumes commits if none is logged', () => {
     expect(isolationOf(table(...race.filter((line) => !line.includes('commit'))))).toBe('violated')
   })

@@ -184,7 +184,9 @@ function proposeValueColumn(rows: readonly HistoryRow[], some: readonly HistoryR
 
 function readOperationNames({ rows, source }: RowTable, path: string, map: FieldMap, notes: ReadNotes): string[] {
   const { hasCustomSpec } = notes.context
-  const nameOf = memoizeByText((code) => findCode(map, 'f', code) ?? (hasCustomSpec ? code : normalizeOperation(code)))
+  const spell = (code: string): string => (hasCustomSpec ? code : normalizeOperation(code))
+  // Errors show the normalized name, so an entry may use it too.
+  const nameOf = memoizeByText((code) => findCode(map, 'f', code) ?? findCode(map, 'f', spell(code)) ?? spell(code))
   const codes = rows.map((row) => {
     const cell = readCell(row, path)
     if (isBlank(cell) || typeof cell === 'object')
@@ -201,7 +203,7 @@ function readOperationNames({ rows, source }: RowTable, path: string, map: Field
     throw source.refuse(row.line, row.column, `the column ${path} has codes instead of the names of operations; ${remedy}`)
   }
   for (const name of Object.keys(map))
-    if (name.startsWith('f.') && !distinct.some((code) => `f.${code}`.toLowerCase() === name.toLowerCase()))
+    if (name.startsWith('f.') && !distinct.some((code) => [code.toLowerCase(), spell(code)].includes(name.slice(2).toLowerCase())))
       notes.warn(name, () => `The entry ${name} of --map has no effect: no row of ${source.file} has that operation.`)
   const renamed = distinct.filter((code) => nameOf(code) !== code.toLowerCase() && findCode(map, 'f', code) === undefined)
   notes.map = { ...notes.map, ...Object.fromEntries(renamed.slice(0, 10).map((code) => [`f.${code}`, nameOf(code)])) }
