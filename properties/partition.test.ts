@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Value } from '../core/value.ts'
 import type { HistoryEvent } from './history.ts'
+import { history as createMonitor } from './in-models/history.ts'
 import { LinearizabilityStream } from './linearizability/stream.ts'
 import { defineSpec, type Spec, type SpecDefinition } from './spec.ts'
 import { keyValue, register } from './specs/index.ts'
@@ -60,6 +61,10 @@ describe('partition', () => {
   it('that returns the key keeps the key in the verdict', () => {
     const spec = defineFiles({ partition: ({ key }) => key ?? null })
     expect(verify(moveThenRead('x'), spec)).toMatchObject({ verdict: 'violated', key: 'a/2', warnings: [] })
+  })
+
+  it('is rejected by the monitor for models, which checks one object', () => {
+    expect(() => createMonitor(defineFiles({ partition: () => null }))).toThrow('files has a partition')
   })
 
   it('is rejected if it is no function, or returns undefined', () => {

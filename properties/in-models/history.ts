@@ -61,7 +61,7 @@ export interface HistoryMonitor<V = HistoryValue> {
 
 /**
  * Creates a monitor that checks the linearizability of operations on one object.
- * @throws HistoryError `specification` if the specification uses timestamps, which models do not have
+ * @throws HistoryError `specification` if the specification uses timestamps, which models do not have, or has a `partition`
  * @example
  * const { initial, events, questions } = history(register)
  * const written = events.ok(events.invoke(initial, 0, 'write', 1), 0)
@@ -72,6 +72,8 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
   const { fail = 'did-not-happen', initial } = options
   const untypedSpec = spec as unknown as Spec
   if (spec.timed) throw new HistoryError('specification', `${spec.name} uses the timestamps of operations, which models do not have`)
+  if (spec.partition)
+    throw new HistoryError('specification', `${spec.name} has a partition, but a monitor checks one object; remove it for the model`)
   const space = new ConfigurationSpace(new EffectEvaluator(untypedSpec, fail === 'observed'))
 
   const end = (value: HistoryValue, process: Process, ending: CallOutcome, eventType: string): HistoryValue => {
