@@ -12,6 +12,7 @@ import { type HistoryJudgement, keyOf, type Operation, operationText, type Spec,
 import { splitByObject } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
 import { describeInvocation, describeOutcome } from '../../properties/monitors/wording.ts'
+import { assignObjects, reportedKeyOf } from '../../properties/partition.ts'
 import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
 import { buildOrderEntries } from './order-entries.ts'
 
@@ -29,9 +30,13 @@ export const tones: Readonly<Record<HistoryJudgement['verdict'], Tone>> = {
 
 /** @param operationsMax the maximum number of operations to include, preferring those near the failing one */
 export function historyView(found: FileVerdict, judgement: HistoryJudgement, operationsMax: number): HistoryView {
-  const parts = splitByObject(found.operations ?? evidenceOperations(judgement))
+  const parts = splitByObject(assignObjects(found.operations ?? evidenceOperations(judgement), found.spec))
   const about = judgement.key === undefined ? null : keyOf(judgement.key)
-  const isAbout = ([first]: readonly Operation[]): boolean => about !== null && first?.key !== undefined && keyOf(first.key) === about
+  const failing = judgement.decision.verdict === 'violated' ? judgement.decision.failing : null
+  const isAbout = (part: readonly Operation[]): boolean => {
+    const key = reportedKeyOf(part[0])
+    return key === undefined ? part.some(({ id }) => id === failing?.id) : keyOf(key) === about
+  }
   const sorted = [...parts.filter(isAbout), ...parts.filter((part) => !isAbout(part))]
   const objects: HistoryObject[] = []
   let left = operationsMax
@@ -109,10 +114,10 @@ function objectOf(found: FileVerdict, judgement: HistoryJudgement, operations: r
   const failing = violated?.failing != null && ids.has(violated.failing.id) ? violated.failing : null
   const core = new Set(violated?.core.map(({ id }) => id))
   const shown = selectOperations(operations, failing, core, limit)
-  const [first] = operations
+  const key = reportedKeyOf(operations[0])
   const isOfTime = judgement.level === 'linearizable' && failing !== null
   return {
-    name: first?.key === undefined ? null : showValue(first.key, keyWidth),
+    name: key === undefined ? null : showValue(key, keyWidth),
     operations: shown.map((operation) => operationOf(operation, core)),
     order: found.operations === null ? null : orderOf(judgement, ids, shown, found.spec, found.reading.initial ?? found.spec.initial),
     failing: failing?.id ?? null,
@@ -184,7 +189,7 @@ function operationOf(operation: Operation, core: ReadonlySet<number>): DrawnOper
   return {
     id,
     process: String(process),
-    text: operationText({ ...operation, key: undefined }, textWidth),
+    text: operationText(operation.objectName === undefined ? { ...operation, key: undefined } : operation, textWidth),
     call,
     return: Number.isFinite(operation.return) ? operation.return : null,
     callTime: callTime ?? null,

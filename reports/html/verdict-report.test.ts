@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../../histories/verdicts/verify-transactions.ts'
 import { verifyWorkloadFile } from '../../histories/verdicts/verify-workload.ts'
-import { isolationLevels, levelNames, queue, type Spec } from '../../properties/index.ts'
+import { defineSpec, isolationLevels, levelNames, queue, type Spec } from '../../properties/index.ts'
 import type { HistoryObject, HistoryView, ReportDocument, TransactionsView } from './document.ts'
 import { buildOrderEntries } from './order-entries.ts'
 import { verdictReport } from './verdict-report.ts'
@@ -49,6 +49,23 @@ function orderTexts({ order, operations }: HistoryObject): (string | undefined)[
     ({ id, position, before, after }) => `${position} ${operations.find((one) => one.id === id)?.text}: ${before} -> ${after}`,
   )
 }
+
+it('draws the keys of one partition as one object', () => {
+  const path = join(folder, 'partition.jsonl')
+  const calls = [
+    ['add', 'a', 1],
+    ['add', 'b', 2],
+    ['read', 'a', 3],
+  ] as const
+  const events = calls.flatMap(([f, key, value]) =>
+    ['invoke', 'ok'].map((type) => ({ process: 0, type, f, key, value: f === 'read' && type === 'invoke' ? null : value })),
+  )
+  writeFileSync(path, events.map((event) => JSON.stringify(event)).join('\n'))
+  const operations = { add: (sum: number, n: number) => ({ state: sum + n }), read: (sum: number) => ({ returns: sum }) }
+  const spec = defineSpec({ name: 'total', initial: 0, operations, partition: () => null }) as unknown as Spec
+  const { objects } = historyOf(reportOf(path, { spec }))
+  expect(objects.map(({ name, order }) => [name, order?.places.map(({ after }) => after)])).toEqual([[null, ['1', '3', '3']]])
+})
 
 describe('the summary of a history report', () => {
   it.each<[headline: string, rule: string, Parameters<typeof verifyFile>]>([
