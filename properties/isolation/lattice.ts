@@ -87,18 +87,15 @@ export function impliesWithScans(stronger: IsolationLevel, weaker: IsolationLeve
 }
 
 /** Returns the maximal levels under implication. Among equivalent levels, keeps the last in `isolationLevels`. */
-export function strongest(levels: readonly IsolationLevel[]): IsolationLevel[] {
-  return maximalLevels(levels, implies)
-}
-
-function maximalLevels(levels: readonly IsolationLevel[], implies: LevelImplication): IsolationLevel[] {
+export function strongest(levels: readonly IsolationLevel[], implication: LevelImplication = implies): IsolationLevel[] {
   const ordered = isolationLevels.filter((level) => levels.includes(level))
-  return ordered.filter((level, i) => !ordered.some((other, j) => implies(other, level) && (j > i || !implies(level, other))))
+  return ordered.filter((level, i) => !ordered.some((other, j) => implication(other, level) && (j > i || !implication(level, other))))
 }
 
 /** Returns the minimal levels under implication. Among equivalent levels, keeps the first in `isolationLevels`. */
-export function weakest(levels: readonly IsolationLevel[]): IsolationLevel[] {
-  return minimalLevels(levels, implies)
+export function weakest(levels: readonly IsolationLevel[], implication: LevelImplication = implies): IsolationLevel[] {
+  const ordered = isolationLevels.filter((level) => levels.includes(level))
+  return ordered.filter((level, i) => !ordered.some((other, j) => implication(level, other) && (j < i || !implication(other, level))))
 }
 
 /** Returns the strongest levels that hold, and the weakest that are violated. */
@@ -107,12 +104,7 @@ export function extremeLevels(
   implication: LevelImplication = implies,
 ): { readonly strongest: IsolationLevel[]; readonly weakest: IsolationLevel[] } {
   const levelsWith = (verdict: string): IsolationLevel[] => results.filter((one) => one.verdict === verdict).map(({ level }) => level)
-  return { strongest: maximalLevels(levelsWith('holds'), implication), weakest: minimalLevels(levelsWith('violated'), implication) }
-}
-
-function minimalLevels(levels: readonly IsolationLevel[], implies: LevelImplication): IsolationLevel[] {
-  const ordered = isolationLevels.filter((level) => levels.includes(level))
-  return ordered.filter((level, i) => !ordered.some((other, j) => implies(level, other) && (j < i || !implies(other, level))))
+  return { strongest: strongest(levelsWith('holds'), implication), weakest: weakest(levelsWith('violated'), implication) }
 }
 
 /**
