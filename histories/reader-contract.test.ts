@@ -329,3 +329,17 @@ describe('one row per statement', () => {
     expect(verdictOf(table('1,write,x,1,', '1,read,x,1,'))).toBe('holds')
   })
 })
+
+describe('the first hint for a table', () => {
+  it('proposes the column of values, and not that of tags', () => {
+    const text = csv('method,key,if_match,etag,body,status', 'PUT,a,,t1,x,200', 'PUT,a,t1,t2,y,200', 'GET,a,,t2,y,200')
+    expect(verdictOf(text)).toContain('add --map value=body')
+    expect(verdictOf(text, undefined, mapped('value=body'))).toBe('holds')
+  })
+
+  it("settles Redis's commands on counters", () => {
+    const text = csv('command,arg,reply', 'INCRBY,5,5', 'DECR,,4', 'INCR,,5', 'GET,,6')
+    expect(verdictOf(text)).toMatch(/add --map f\.get=read\)/i)
+    expect(verdictOf(text, undefined, mapped('f.get=read'))).toBe('violated')
+  })
+})

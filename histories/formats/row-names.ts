@@ -48,6 +48,10 @@ export function guessField(name: string): RowField | null {
 const operationAliases: ReadonlyMap<string, string> = new Map([
   ['set', 'put'],
   ['del', 'delete'],
+  ['incr', 'increment'],
+  ['incrby', 'increment'],
+  ['decr', 'decrement'],
+  ['decrby', 'decrement'],
   ['enq', 'enqueue'],
   ['deq', 'dequeue'],
   ['compare-and-set', 'cas'],

@@ -6,7 +6,7 @@ import { basename } from 'node:path'
 import { equal, showValue, type Value } from '../../core/value.ts'
 import { isLookupName, memoizeByText, reportsFailure } from '../../properties/outcome-fields.ts'
 import { noArgument } from '../../properties/signature.ts'
-import { isZeroValue } from '../../properties/specs/versioned-values.ts'
+import { classifyVersionField, isZeroValue } from '../../properties/specs/versioned-values.ts'
 import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
 import { assignProcess, neverReturned } from './porcupine-json.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
@@ -99,7 +99,10 @@ function readCalls(table: RowTable, layout: RowLayout, names: readonly string[],
   const [inputFunctions, resultFunctions] = [findFunctions(paths.input), findFunctions(paths.output)]
   const argumentPathOf = (f: string): string | undefined => (inputFunctions.has(f) ? paths.input : (paths.value ?? paths.input))
   if (queries.length > 0 && !isFilled(queries, resultPath)) {
-    const filled = [...layout.others, ...(paths.input === undefined ? [] : [paths.input])].filter((path) => isFilled(queries, path))
+    const unused = [...layout.others, ...(paths.input === undefined ? [] : [paths.input])].filter((path) => isFilled(queries, path))
+    // Versions are read back as values are, but mapping their column would hide them from the specification.
+    const unversioned = unused.filter((path) => classifyVersionField(path) === null)
+    const filled = unversioned.length > 0 ? unversioned : unused
     const onlyInQueries = filled.find((path) => !isFilled(updates, path))
     const proposal = onlyInQueries ?? (resultPath === undefined ? (proposeValueColumn(rows, queries, filled) ?? 'COLUMN') : undefined)
     if (proposal !== undefined && map['output'] === undefined) {
