@@ -10,7 +10,7 @@ import { ServerSandbox } from '../traces/replay/servers/server-sandbox.ts'
 import { requireInstalled } from '../traces/replay/target.ts'
 import { anomalies as hermitageAnomalies, published } from '../traces/replay/transactions/testing/hermitage.ts'
 import { checkDatabase, type DatabaseCheckResult, testGuarantees } from './check-database.ts'
-import type { Database, DatabaseSetup } from './database.ts'
+import type { DatabaseSetup, ScratchDatabase } from './database.ts'
 import { openRedis } from './open-redis.ts'
 import { openPostgres } from './open-sql.ts'
 
@@ -23,7 +23,7 @@ function createSandbox(): ServerSandbox {
   return sandbox
 }
 
-function openPrivate(open: (setup: DatabaseSetup) => Promise<Database>): Promise<Database> {
+function openPrivate(open: (setup: DatabaseSetup) => Promise<ScratchDatabase>): Promise<ScratchDatabase> {
   return open({ url: undefined, replica: undefined, name: 'counterpoint_test', defer: (cleanUp) => onTestFinished(cleanUp) })
 }
 

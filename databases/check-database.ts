@@ -9,7 +9,7 @@ import type { IsolationLevel, LevelName, Spec } from '../properties/index.ts'
 import { counter } from '../properties/specs/counter.ts'
 import { register } from '../properties/specs/register.ts'
 import type { WorkloadContext } from './clients.ts'
-import type { Database, DatabaseSetup } from './database.ts'
+import type { DatabaseSetup, ScratchDatabase } from './database.ts'
 import { checkOperations, checkTransactions, type DatabaseWorkload } from './findings.ts'
 import { openRedis } from './open-redis.ts'
 import { openInnodb, openPostgres } from './open-sql.ts'
@@ -54,7 +54,7 @@ export interface DatabaseCheckResult {
 const optionNames: OptionNames<DatabaseCheckOptions> = { replica: true, transactions: true, signal: true, onProgress: true }
 const transactionCounts = { min: 20, usual: 200, max: 10_000 } as const
 
-const openers: Readonly<Record<string, (setup: DatabaseSetup) => Promise<Database>>> = {
+const openers: Readonly<Record<string, (setup: DatabaseSetup) => Promise<ScratchDatabase>>> = {
   postgres: openPostgres,
   mariadb: (setup) => openInnodb('mariadb', setup),
   mysql: (setup) => openInnodb('mysql', setup),
@@ -111,7 +111,11 @@ interface GuaranteeTest {
 }
 
 /** After an error of the server, the remaining tests do not run, since each could wait for its timeout. */
-export async function testGuarantees(database: Database, count: number, options: DatabaseCheckOptions = {}): Promise<DatabaseCheckResult> {
+export async function testGuarantees(
+  database: ScratchDatabase,
+  count: number,
+  options: DatabaseCheckOptions = {},
+): Promise<DatabaseCheckResult> {
   const guarantees: DatabaseGuarantee[] = []
   let hasFailed = false
   for (const { name, promised, run } of listTests(database)) {
@@ -165,7 +169,7 @@ const replicaLevels: readonly LevelName[] = ['monotonic-reads', 'read-your-write
 /** With real-time order, the final read must see every acknowledged commit, and all or nothing of the others. */
 const allOrNothing: IsolationLevel = 'strong-read-atomic'
 
-function listTests({ sql, statements, connectReplica, crash }: Database): GuaranteeTest[] {
+function listTests({ sql, statements, connectReplica, crash }: ScratchDatabase): GuaranteeTest[] {
   type Workload = (context: WorkloadContext, log: TransactionLog) => Promise<void>
   const testTransactions = (name: string, level: string, promised: IsolationLevel, named: Record<string, Workload>): GuaranteeTest => ({
     name,

@@ -2,14 +2,14 @@
 import type { Json } from '../core/json.ts'
 import type { OperationError } from '../traces/replay/adapter.ts'
 import { withTimeout } from '../traces/replay/servers/timeout.ts'
-import type { Database, DatabaseConnection } from './database.ts'
+import type { DatabaseConnection, ScratchDatabase } from './database.ts'
 
 export const clientCount = 6
 /** Long enough for a private server on a busy machine. */
 const responseTimeoutMs = 60_000
 
 export interface WorkloadContext {
-  readonly database: Database
+  readonly database: ScratchDatabase
   /** The number of transactions or operations. */
   readonly count: number
   /** Called before each of them, with the number that have started. Throws if the check is aborted. */

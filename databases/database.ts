@@ -21,7 +21,7 @@ export interface DatabaseStatements {
 }
 
 /** A scratch area on a server. */
-export interface Database {
+export interface ScratchDatabase {
   /** The product and version. */
   readonly name: string
   readonly warnings: readonly string[]

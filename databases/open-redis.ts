@@ -11,12 +11,12 @@ import {
 } from '../traces/replay/redis/redis-server.ts'
 import { ServerSandbox } from '../traces/replay/servers/server-sandbox.ts'
 import { requireInstalled } from '../traces/replay/target.ts'
-import { createKeyNamer, type Database, type DatabaseConnection, type DatabaseSetup } from './database.ts'
+import { createKeyNamer, type DatabaseConnection, type DatabaseSetup, type ScratchDatabase } from './database.ts'
 
 /** Redis promises durability only with these settings. */
 const durableSettings: readonly string[] = ['--appendonly', 'yes', '--appendfsync', 'always']
 
-export async function openRedis({ url, replica, name, defer }: DatabaseSetup): Promise<Database> {
+export async function openRedis({ url, replica, name, defer }: DatabaseSetup): Promise<ScratchDatabase> {
   const createSandbox = (): ServerSandbox => {
     const sandbox = new ServerSandbox('redis')
     defer(() => sandbox.close())

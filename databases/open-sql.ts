@@ -14,7 +14,8 @@ import type { ScratchSchema } from '../traces/replay/sql/scratch-schema.ts'
 import type { SqlSessions } from '../traces/replay/sql/sql-sessions.ts'
 import { requireInstalled } from '../traces/replay/target.ts'
 import { withVersion } from '../traces/replay/versions.ts'
-import { createKeyNamer, type Database, type DatabaseConnection, type DatabaseSetup } from './database.ts'
+import { withClient } from './clients.ts'
+import { createKeyNamer, type DatabaseConnection, type DatabaseSetup, type ScratchDatabase } from './database.ts'
 
 /** PostgreSQL runs read uncommitted as read committed. */
 const postgresPromises: Readonly<Record<string, IsolationLevel>> = {
@@ -26,7 +27,7 @@ const postgresPromises: Readonly<Record<string, IsolationLevel>> = {
 /** Ends a wait that the server does not recognize as a deadlock, before the client's own timeout does. */
 const lockTimeoutMs = 5000
 
-export async function openPostgres(setup: DatabaseSetup): Promise<Database> {
+export async function openPostgres(setup: DatabaseSetup): Promise<ScratchDatabase> {
   const { url, replica, name, defer } = setup
   const start = (sandbox: ServerSandbox): Promise<DatabaseServer> =>
     postgres.startPostgres(sandbox, requireInstalled(postgres.postgresPrograms(), postgres.postgresRemedy))
@@ -48,7 +49,7 @@ export async function openPostgres(setup: DatabaseSetup): Promise<Database> {
   }
 }
 
-export async function openInnodb(product: 'mariadb' | 'mysql', setup: DatabaseSetup): Promise<Database> {
+export async function openInnodb(product: 'mariadb' | 'mysql', setup: DatabaseSetup): Promise<ScratchDatabase> {
   const { url, replica, name, defer } = setup
   const findPrograms = (): innodb.InnodbPrograms =>
     product === 'mariadb'
@@ -117,9 +118,9 @@ async function connectWithAutocommit(sessions: SqlSessions): Promise<DatabaseCon
 
 function describeSchema(
   { dialect, tables }: ScratchSchema,
-  connect: Database['connect'],
+  connect: ScratchDatabase['connect'],
   promises: Readonly<Record<string, IsolationLevel>>,
-): Omit<Database, 'warnings'> {
+): Omit<ScratchDatabase, 'warnings'> {
   const nameKeys = createKeyNamer()
   return {
     name: dialect.name,
@@ -135,10 +136,8 @@ function describeSchema(
     },
     createKeys: async (count) => {
       const keys = nameKeys(count)
-      const connection = await connect()
-      const outcome = await connection.run(`insert into ${tables.item} (k, v) values ${keys.map((key) => `('${key}', 0)`).join(', ')}`)
-      await connection.close()
-      if (outcome.kind === 'error') throw new Error(outcome.message)
+      const rows = keys.map((key) => `('${key}', 0)`).join(', ')
+      await withClient(0, connect, (client) => client.send(`insert into ${tables.item} (k, v) values ${rows}`))
       return keys
     },
   }
