@@ -144,11 +144,8 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
     connect({ max: 1 })
     await expect(checkRaces(twice(() => increment(sql)))).rejects.toThrow(/update counters set n = 1/)
     const bumpBoth = async () => void (await Promise.all([1, 2].map((id) => sql`update counters set n = n + 1 where id = ${id}`)))
-    expect(await checkRaces(twice(bumpBoth))).toMatchObject({
-      exhausted: true,
-      uncontrolled: [],
-      notes: expect.arrayContaining([expect.stringContaining('between the pipelined statements')]),
-    })
+    expect(await checkRaces(twice(bumpBoth))).toMatchObject({ exhausted: false, uncontrolled: ['the replies to pipelined SQL statements'] })
+    expect(await checkRaces({ ...twice(bumpBoth), separate: true })).toMatchObject({ exhausted: true, uncontrolled: [] })
   })
 
   it('waits for a lock that a client of pg holds', async () => {

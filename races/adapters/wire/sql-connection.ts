@@ -175,7 +175,9 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
       claim(owner)
       return scheduler.submit(owner, this, { ...statement, send }).finally(() => {
         this.#endedCount++
-        if (this.#waitingCount > 0) call.run.notes.add('Late replies were not tried between the pipelined statements of a SQL connection.')
+        // A late reply matters only to calls that share memory.
+        if (this.#waitingCount > 0 && !call.run.settings.areCallsSeparate)
+          call.run.uncontrolled.add('the replies to pipelined SQL statements')
       })
     }
     scheduler.observe(this, sql)
