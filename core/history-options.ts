@@ -19,7 +19,7 @@ export interface Reading {
   readonly neverWritten?: 'violation' | 'ignored'
   /** Overrides the specification's initial state. */
   readonly initial?: Value
-  /** What a deleted key of `key-value` reads as: null (the default), or the initial value. */
+  /** The value that a read of a deleted key of `key-value` returns: null (the default), or the initial value. */
   readonly deleted?: 'null' | 'initial'
 }
 

@@ -77,6 +77,19 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
     expect(listAnomalies(result, 'atomicity')).toContainEqual(expect.objectContaining({ breaksPromise: true }))
   })
 
+  it.each([
+    ['ignores', { kind: 'ok', value: [] }],
+    ['refuses', { kind: 'error', code: '40001', message: 'conflict', definite: true }],
+  ] as const)('confirms no guarantee of a server that %s every write', async (_, reply) => {
+    const database = await openPrivate(openPostgres)
+    const connect = async () => {
+      const connection = await database.connect()
+      return { ...connection, run: async (statement: string) => (/^(update|insert)/.test(statement) ? reply : connection.run(statement)) }
+    }
+    const result = await testGuarantees({ ...database, connect, crash: undefined }, 20)
+    expect(Object.values(listVerdicts(result))).not.toContain('holds')
+  })
+
   it('saves evidence, and leaves nothing on a server, also after an interruption', async () => {
     const { port } = await startPostgres(createSandbox(), programs())
     const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-database-test-'))

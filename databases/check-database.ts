@@ -46,7 +46,7 @@ export interface DatabaseCheckResult {
   readonly database: string
   readonly verdict: OracleVerdict
   readonly guarantees: readonly DatabaseGuarantee[]
-  /** What this run could not test, and why. */
+  /** The untested guarantees, each with its reason. */
   readonly untested: readonly string[]
   readonly warnings: readonly string[]
 }

@@ -1,5 +1,6 @@
 /** Checks the history of one workload, and explains its anomalies. */
 import { sortBy, uniqBy } from '../core/collections.ts'
+import { isList } from '../core/value.ts'
 import { showJudgement } from '../histories/drawing/show-history.ts'
 import type { OracleVerdict } from '../properties/decision.ts'
 import type { History, IsolationLevel, LevelName, Spec, Story, Value } from '../properties/index.ts'
@@ -54,12 +55,17 @@ export function checkTransactions(
     one.level === promised && one.verdict === 'violated' ? (storyOfLevel(one, judgement) ?? []) : [],
   )
   const stories = uniqBy([...broken, ...smallest.map((anomaly) => storyOf(anomaly, judgement.facts))], (story) => story.name)
+  const steps = history.flatMap(({ value }) => value as Value[][])
+  const isListAppend = steps.some(([f]) => f === 'append')
+  // Workloads on lists end with a read of all keys. If no read saw an element, the levels hold vacuously.
+  const isVacuous = isListAppend && !steps.some(([f, , list]) => f === 'r' && isList(list) && list.length > 0)
+  const conclude = (verdict: OracleVerdict): OracleVerdict => (isVacuous && verdict === 'holds' ? 'unknown' : verdict)
   return {
     name,
-    model: history.some(({ value }) => (value as Value[][]).some(([f]) => f === 'append')) ? 'list-append' : 'rw-register',
+    model: isListAppend ? 'list-append' : 'rw-register',
     history,
     completed: judgement.transactions.committed,
-    verdicts: Object.fromEntries(judgement.levels.map(({ level, verdict }) => [level, toOracleVerdict(verdict)])),
+    verdicts: Object.fromEntries(judgement.levels.map(({ level, verdict }) => [level, conclude(toOracleVerdict(verdict))])),
     anomalies: stories.map((story) => ({ name: story.name, breaksPromise: broken.includes(story), proof: formatProof(story, log) })),
   }
 }

@@ -25,7 +25,7 @@ export interface ExpandedScans {
   readonly table: TransactionTable
   /** The omissions of rows that their transaction had not read or written. A write that one of them misses is a phantom. */
   readonly unprotected: readonly number[]
-  /** Those of `unprotected` that cannot have seen the initial state, and so depend on some transaction's write. */
+  /** The subset of `unprotected` with a read dependency (wr), because the scan cannot have seen the initial version. */
   readonly dependent: ReadonlySet<number>
 }
 
