@@ -35,6 +35,7 @@ const folders = [
   'models',
   'tla',
   'traces',
+  'runtime',
   'races',
   'histories',
   'cluster',

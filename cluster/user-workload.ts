@@ -2,7 +2,7 @@
 import { badOption, thrownText } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { formatValue } from '../races/format-value.ts'
-import { nextTurn } from '../races/scheduler/real-time.ts'
+import { nextTurn } from '../runtime/real-time.ts'
 import { CallHistory } from './call-history.ts'
 import { DiskDevice } from './disk.ts'
 import type { OrderedChannel } from './engine/network.ts'

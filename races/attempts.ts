@@ -1,9 +1,9 @@
 /** Runs a call as its client would under faults: again after a crash or a lost reply, and twice if it is duplicated. */
 import type { Json } from '../core/json.ts'
+import type { Patches } from '../runtime/patches.ts'
 import { hasStatus, isRejection } from './oracle/refusal.ts'
 import { rawContext, runInContext } from './scheduler/context.ts'
 import { everything } from './scheduler/footprint.ts'
-import type { Patches } from './scheduler/patches.ts'
 import type { RunCall, StepSpec } from './scheduler/run.ts'
 
 export interface AttemptPlan {

@@ -2,10 +2,11 @@
  * Runs searches one at a time, since they patch the same clients. While code of an aborted search is still running, the clients also stay
  * patched between searches, so that its requests are refused.
  */
+
+import { realTimers } from '../runtime/real-time.ts'
 import { RaceExecutor } from './executor.ts'
 import type { AnyRaceOptions } from './options.ts'
 import { runOutside } from './scheduler/context.ts'
-import { realTimers } from './scheduler/real-time.ts'
 import { withSchedulerRuntime } from './scheduler/runtime.ts'
 
 /** Code that has not ended this long after an abort is assumed to wait forever. */

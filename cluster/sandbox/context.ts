@@ -2,8 +2,9 @@
  * Tracks the simulated node whose code is running. An event runs to completion, microtasks included, before the event loop gets a turn, so
  * one variable is enough, and no other code in the process sees it set.
  */
-import type { Patches } from '../../races/scheduler/patches.ts'
+
 import { setNodeClock } from '../../races/scheduler/virtual-clock.ts'
+import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 
 let current: Incarnation | undefined

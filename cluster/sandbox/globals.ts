@@ -4,7 +4,7 @@ import timers from 'node:timers'
 import timerPromises from 'node:timers/promises'
 import { format, types } from 'node:util'
 import { fillRecord } from '../../core/groups.ts'
-import type { Patches } from '../../races/scheduler/patches.ts'
+import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { simulateMethods } from './context.ts'
 

@@ -7,7 +7,7 @@
 import http from 'node:http'
 import { type AddressInfo, Server, Socket } from 'node:net'
 import { getOrMake } from '../../core/get-or-make.ts'
-import type { Patches } from '../../races/scheduler/patches.ts'
+import type { Patches } from '../../runtime/patches.ts'
 import type { OrderedChannel } from '../engine/network.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { createSocketError, type PortBinding, PortTable, sourceAddress } from './addresses.ts'

@@ -1,7 +1,7 @@
 /** Simulates `node:dgram`. The methods are replaced on the prototype, so it does not matter how a library imported the module. */
 import { type BindOptions, Socket } from 'node:dgram'
 import { fillRecord } from '../../core/groups.ts'
-import type { Patches } from '../../races/scheduler/patches.ts'
+import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { createSocketError, type PortBinding, PortTable, sourceAddress } from './addresses.ts'
 import { simulateMethods } from './context.ts'

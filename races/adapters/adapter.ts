@@ -1,6 +1,7 @@
 /** The interface between a race search and a client library. */
+
+import type { Patches } from '../../runtime/patches.ts'
 import type { SearchCancellation } from '../scheduler/cancellation.ts'
-import type { Patches } from '../scheduler/patches.ts'
 import type { Run, RunCall } from '../scheduler/run.ts'
 import type { ModuleEntry } from './project-modules.ts'
 

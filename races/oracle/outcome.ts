@@ -4,7 +4,7 @@ import { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
-import { realDateNow, realTimers } from '../scheduler/real-time.ts'
+import { realDateNow, realTimers } from '../../runtime/real-time.ts'
 import type { Run } from '../scheduler/run.ts'
 
 export interface RaceOutcome {

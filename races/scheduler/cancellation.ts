@@ -5,8 +5,9 @@
  * So two things happen within the abort event: the current run is fenced, and the requests of all other code start to wait. They continue
  * when the search has ended its statements and transactions.
  */
+
+import { startTimer } from '../../runtime/real-time.ts'
 import { runOutside } from './context.ts'
-import { startTimer } from './real-time.ts'
 
 const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 /** The real time for which an aborted search waits for a server. */

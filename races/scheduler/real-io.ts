@@ -4,9 +4,9 @@
  */
 import { createHook } from 'node:async_hooks'
 import { Socket } from 'node:net'
+import type { Patches } from '../../runtime/patches.ts'
 import { isInfrastructure, listCallerFiles } from './call-sites.ts'
 import { currentContext } from './context.ts'
-import type { Patches } from './patches.ts'
 import type { Run } from './run.ts'
 
 /** The members by which Node's request objects show that their callback is still to come. */

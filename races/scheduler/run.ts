@@ -6,9 +6,9 @@
  * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
+import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'
 import type { RaceFaultKind, RaceFaults } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
-import { elapsedMs, nextTurn, realDateNow, startTimer } from './real-time.ts'
 import type { DelegatingStrategy, IdRange, OutgoingEffect, RaceLogEntry, RaceStepKind, RunQuestion, StepChoice } from './types.ts'
 
 export interface RunSettings {

@@ -1,6 +1,7 @@
 /** Installs the patches that every run needs, and removes them when the last user has finished. */
+
+import { Patches } from '../../runtime/patches.ts'
 import { runInContext, runOutside, stopTrackingContexts } from './context.ts'
-import { Patches } from './patches.ts'
 import { watchRealIo } from './real-io.ts'
 import type { Run, RunCall } from './run.ts'
 import type { DelegatingStrategy } from './types.ts'

@@ -3,11 +3,11 @@ import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import timerPromises from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { Patches } from '../../runtime/patches.ts'
+import { startTimer } from '../../runtime/real-time.ts'
 import { isInfrastructure, isRetryBackoff, listCallerFiles } from './call-sites.ts'
 import { type CallContext, currentContext, rawContext, runInContext, runOutside } from './context.ts'
 import { everything } from './footprint.ts'
-import { Patches } from './patches.ts'
-import { startTimer } from './real-time.ts'
 import type { Run, RunCall } from './run.ts'
 
 /** Node replaces a delay outside this range with 1. */

@@ -1,7 +1,7 @@
 /** Notices the work of zlib streams, which compress bodies on other threads and often in the context of a connection. */
 import type { Transform } from 'node:stream'
 import zlib from 'node:zlib'
-import type { Patches } from '../../scheduler/patches.ts'
+import type { Patches } from '../../../runtime/patches.ts'
 
 /** A zlib stream keeps its input in its handle until all of it has been processed. */
 type ZlibStream = Transform & { readonly _handle?: { readonly buffer?: unknown } | null }

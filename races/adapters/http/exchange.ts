@@ -8,11 +8,11 @@
  * waits for the whole response.
  */
 import type { Socket } from 'node:net'
+import { Patches } from '../../../runtime/patches.ts'
 import type { CallContext } from '../../scheduler/context.ts'
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { countRefusal } from '../../scheduler/fence.ts'
 import { everything } from '../../scheduler/footprint.ts'
-import { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { PendingStep } from '../../scheduler/run.ts'
 import type { OutgoingEffect, RaceLogEntry, StepChoice } from '../../scheduler/types.ts'

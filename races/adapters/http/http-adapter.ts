@@ -1,6 +1,7 @@
 /** Schedules HTTP requests, and attributes the handlers of this process to the calls that send them. */
+
+import { realTimers } from '../../../runtime/real-time.ts'
 import { type CallContext, currentCall, currentContext, rawContext } from '../../scheduler/context.ts'
-import { realTimers } from '../../scheduler/real-time.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { watchHttpClients } from './clients.ts'

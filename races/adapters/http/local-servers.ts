@@ -3,8 +3,8 @@ import type { EventEmitter } from 'node:events'
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Server, Socket } from 'node:net'
 import { Server as TlsServer } from 'node:tls'
+import type { Patches } from '../../../runtime/patches.ts'
 import { type CallContext, runInContext } from '../../scheduler/context.ts'
-import type { Patches } from '../../scheduler/patches.ts'
 import { bindEvents } from './bind-events.ts'
 
 /** The key of every connection over a Unix socket, whose ends have no addresses. */

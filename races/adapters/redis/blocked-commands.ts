@@ -2,8 +2,9 @@
  * Holds blocking commands back, and tries them again whenever their keys may have changed. A command that blocked at the server would wake
  * at a moment that no run controls, and only another connection could end it.
  */
+
+import { elapsedMs, startTimer } from '../../../runtime/real-time.ts'
 import { runOutside } from '../../scheduler/context.ts'
-import { elapsedMs, startTimer } from '../../scheduler/real-time.ts'
 import type { LockMonitor, ServerOperation } from '../../scheduler/run.ts'
 import { findTimeout, keyBytes, type RedisRequest } from './commands.ts'
 import type { RawRedisConnection } from './database.ts'

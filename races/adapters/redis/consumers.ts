@@ -2,8 +2,9 @@
  * Performs the commands with which background consumers, such as queue workers, wait for jobs, take them and acknowledge them. These are
  * not steps: they follow the step that caused them, one at a time. A reply that carries a job is delivered when the run starts that job.
  */
+
+import { nextTurn } from '../../../runtime/real-time.ts'
 import { runOutside } from '../../scheduler/context.ts'
-import { nextTurn } from '../../scheduler/real-time.ts'
 import type { PendingStep, Run, RunCall } from '../../scheduler/run.ts'
 import type { BlockedCommand, BlockedCommands } from './blocked-commands.ts'
 import { formatRequest, type RedisRequest } from './commands.ts'

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { realDateNow } from '../../scheduler/real-time.ts'
+import { realDateNow } from '../../../runtime/real-time.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
 import { keyBytes } from './commands.ts'

@@ -1,8 +1,8 @@
 /** Makes runs wait for the short real timers with which database clients defer their work, as postgres.js 3 does before it connects. */
 import { createHook } from 'node:async_hooks'
+import type { Patches } from '../../../runtime/patches.ts'
 import { listCallerFiles } from '../../scheduler/call-sites.ts'
 import { currentCall } from '../../scheduler/context.ts'
-import type { Patches } from '../../scheduler/patches.ts'
 import type { AsyncRequest } from '../../scheduler/real-io.ts'
 
 /** Clients whose pools also connect outside any call. Others work too, but runs wait only for the connections that calls open. */

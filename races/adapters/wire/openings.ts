@@ -3,8 +3,8 @@
  * that do not are then reported as uncontrolled.
  */
 import type { Socket } from 'node:net'
+import { startTimer } from '../../../runtime/real-time.ts'
 import { type CallContext, runInContext, runOutside } from '../../scheduler/context.ts'
-import { startTimer } from '../../scheduler/real-time.ts'
 
 /** The real time for which a run waits for the first write to a socket. */
 const firstWriteTimeoutMs = { database: 10_000, unknown: 1000 }

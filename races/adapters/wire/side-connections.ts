@@ -3,8 +3,8 @@
  * one, the queries run on whichever of the application's connections is idle.
  */
 import { sortBy } from '../../../core/collections.ts'
+import { elapsedMs, startTimer } from '../../../runtime/real-time.ts'
 import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
-import { elapsedMs, startTimer } from '../../scheduler/real-time.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
 import type { SqlScheduler } from '../sql/sql-scheduler.ts'

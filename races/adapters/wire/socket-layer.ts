@@ -1,9 +1,9 @@
 /** Finds the connections of database clients among all sockets of the process, and hands each to its protocol. */
 import { Socket } from 'node:net'
+import type { Patches } from '../../../runtime/patches.ts'
 import { listCallerFiles } from '../../scheduler/call-sites.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { currentCall, currentContext } from '../../scheduler/context.ts'
-import type { Patches } from '../../scheduler/patches.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession, RaceAdapter } from '../adapter.ts'

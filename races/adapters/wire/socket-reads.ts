@@ -1,6 +1,6 @@
 /** Diverts the bytes that a socket receives, however its owner reads them. */
 import type { Socket } from 'node:net'
-import type { Patches } from '../../scheduler/patches.ts'
+import type { Patches } from '../../../runtime/patches.ts'
 
 type ReadCallback = (length: number, buffer: Uint8Array) => unknown
 

@@ -1,6 +1,6 @@
 /** The real timers and clocks, captured before any search replaces them. */
 import timers from 'node:timers'
-import { startRealTimer, yieldToEventLoop } from '../../core/timers.ts'
+import { startRealTimer, yieldToEventLoop } from '../core/timers.ts'
 
 export const realTimers: typeof timers = { ...timers }
 export const realDateNow: () => number = Date.now
