@@ -7,6 +7,7 @@ import { dirname, join, normalize } from 'node:path/posix'
 import { groupBy } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
+import { sourceFolders } from './core/package-folders.ts'
 import { findDeadLinks } from './docs/testing/links.ts'
 
 const libraries = [
@@ -19,6 +20,7 @@ const libraries = [
   'races',
   'histories',
   'cluster',
+  'servers',
   'traces',
   'maelstrom',
   'databases',
@@ -37,9 +39,10 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   races: ['runtime'],
   histories: ['io', 'properties', 'runtime', 'races'],
   cluster: ['properties', 'runtime', 'races', 'histories'],
-  traces: ['io', 'checker', 'properties', 'models', 'cluster'],
+  servers: ['io'],
+  traces: ['io', 'checker', 'properties', 'models', 'cluster', 'servers'],
   maelstrom: ['io', 'checker', 'properties', 'runtime', 'histories', 'cluster'],
-  databases: ['properties', 'histories', 'traces'],
+  databases: ['properties', 'histories', 'servers'],
   reports: ['checker', 'properties', 'traces', 'races', 'histories'],
   api: libraries,
   cli: [...libraries, 'api'],
@@ -77,12 +80,12 @@ interface Manifest {
 const manifest = JSON.parse(read('package.json')) as Manifest
 /**
  * Returns whether `file` may import the package `name` in a user's installation. Dependencies are allowed everywhere, and peer dependencies
- * only in their integration modules. Optional dependencies (database clients) are allowed only in the replayer and the job queue, which
- * load them on demand.
+ * only in their integration modules. Optional dependencies (database clients) are allowed only in `servers/`, the replayer and the job
+ * queue, which load them on demand.
  */
 const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
-  (name in manifest.optionalDependencies && /^(traces\/replay|cli\/jobs)\//.test(file)) ||
+  (name in manifest.optionalDependencies && /^(servers|traces\/replay|cli\/jobs)\//.test(file)) ||
   // The build bundles these and the report page's dependencies.
   ['zod', 'csv-parse', 'bson', 'get-tsconfig'].includes(name) ||
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
@@ -139,6 +142,14 @@ describe('imports', () => {
     ['cli/a.test.ts', "export const model = `import { raft } from 'counterpoint/models'`"],
   ])('are allowed when %s contains %s', (file, source) => {
     expect(misplacedImports(file, source)).toEqual([])
+  })
+})
+
+describe('the source folders', () => {
+  it('are the same in the layer table, the build and the package', () => {
+    const { include } = JSON.parse(read('tsconfig.build.json')) as { readonly include: readonly string[] }
+    expect(new Set(sourceFolders)).toEqual(new Set(Object.keys(layers)))
+    expect(new Set(sourceFolders)).toEqual(new Set(include))
   })
 })
 

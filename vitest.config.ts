@@ -34,6 +34,7 @@ const folders = [
   'properties',
   'models',
   'tla',
+  'servers',
   'traces',
   'runtime',
   'races',
@@ -45,6 +46,7 @@ const folders = [
   'api',
   'cli',
   'bench',
+  'build',
   'docs',
   'released',
 ]

@@ -13,7 +13,7 @@ import { pathToFileURL } from 'node:url'
 import xor from 'lodash/xor.js'
 import { findDeadLinks } from '../docs/testing/links.ts'
 import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
-import { addedProgram, addedRemedy } from '../traces/replay/servers/testing/added-servers.ts'
+import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const work = mkdtempSync(join(tmpdir(), 'counterpoint-tarball-'))

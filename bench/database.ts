@@ -1,9 +1,9 @@
 /** `npm run bench:database`: the duration of the database check on private servers. An argument sets the number of transactions. */
 import { parseArgs } from 'node:util'
 import { checkDatabase } from 'counterpoint/histories'
-import { mariadbPrograms, mysqlPrograms } from '../traces/replay/innodb/innodb-server.ts'
-import { postgresPrograms } from '../traces/replay/postgres/postgres-server.ts'
-import { redisProgram } from '../traces/replay/redis/redis-server.ts'
+import { mariadbPrograms, mysqlPrograms } from '../servers/innodb/innodb-server.ts'
+import { postgresPrograms } from '../servers/postgres/postgres-server.ts'
+import { redisProgram } from '../servers/redis/redis-server.ts'
 import { formatCount, printTable } from './table.ts'
 
 const { values, positionals } = parseArgs({ options: { smoke: { type: 'boolean', default: false } }, allowPositionals: true })

@@ -3,25 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-
-/** The top-level folders of the package's source, which `dist/` mirrors. */
-export const sourceFolders: readonly string[] = [
-  'core',
-  'io',
-  'checker',
-  'properties',
-  'models',
-  'tla',
-  'traces',
-  'histories',
-  'races',
-  'cluster',
-  'maelstrom',
-  'databases',
-  'reports',
-  'api',
-  'cli',
-]
+import { sourceFolders } from '../core/package-folders.ts'
 
 export function packageFolder(): string {
   let folder = dirname(fileURLToPath(import.meta.url))

@@ -2,14 +2,16 @@
  * Sets the exit status when the process ends outside a command: after an uncaught error, or when a user's file calls `process.exit` or
  * never finishes loading. Node's own statuses for these cases would be mistaken for verdicts.
  */
+
 import { relative, sep } from 'node:path'
 import { isUserError, UserError } from '../core/errors.ts'
+import { sourceFolders } from '../core/package-folders.ts'
 import { framesOf } from '../core/stack-frames.ts'
 import { exitStatus, type Io } from './io.ts'
 import { blameAddressSpace } from './jobs/address-space.ts'
 import { describeUncaught } from './loading/load-failure.ts'
 import { userFiles } from './loading/user-files.ts'
-import { packageFolder, sourceFolders } from './package.ts'
+import { packageFolder } from './package.ts'
 import { reportError } from './run.ts'
 
 /** Installs the process handlers. Returns a function that records the command's exit status, which a later `process.exit` cannot change. */

@@ -1,7 +1,7 @@
 /** Runs a workload on concurrent connections. */
 import type { Json } from '../core/json.ts'
-import type { OperationError } from '../traces/replay/adapter.ts'
-import { withTimeout } from '../traces/replay/servers/timeout.ts'
+import type { OperationError } from '../servers/operation-result.ts'
+import { withTimeout } from '../servers/timeout.ts'
 import type { DatabaseConnection, ScratchDatabase } from './database.ts'
 
 export const clientCount = 6

@@ -1,7 +1,7 @@
 /** The interface between the workloads and a server. */
 import type { IsolationLevel } from '../properties/index.ts'
-import type { OperationResult } from '../traces/replay/adapter.ts'
-import type { SqlTables } from '../traces/replay/sql/scratch-schema.ts'
+import type { OperationResult } from '../servers/operation-result.ts'
+import type { SqlTables } from '../servers/sql/scratch-schema.ts'
 
 export interface DatabaseConnection {
   /** Never rejects. */

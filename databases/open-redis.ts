@@ -1,5 +1,5 @@
 /** Opens a range of scratch keys on Redis or Valkey. */
-import { RedisClients } from '../traces/replay/redis/redis-clients.ts'
+import { RedisClients } from '../servers/redis/redis-clients.ts'
 import {
   keyPrefixOf,
   type RedisAddress,
@@ -8,9 +8,9 @@ import {
   redisFor,
   redisProgram,
   redisRemedy,
-} from '../traces/replay/redis/redis-server.ts'
-import { ServerSandbox } from '../traces/replay/servers/server-sandbox.ts'
-import { requireInstalled } from '../traces/replay/target.ts'
+} from '../servers/redis/redis-server.ts'
+import { requireInstalled } from '../servers/require-installed.ts'
+import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { createKeyNamer, type DatabaseConnection, type DatabaseSetup, type ScratchDatabase } from './database.ts'
 
 /** Redis promises durability only with these settings. */

@@ -4,7 +4,7 @@ import { clock } from '../core/clock.ts'
 import { seeded } from '../core/random.ts'
 import { type RecordingClient, recorder } from '../histories/recording/recorder.ts'
 import type { History } from '../properties/index.ts'
-import { targetTimeoutMs } from '../traces/replay/servers/timeout.ts'
+import { targetTimeoutMs } from '../servers/timeout.ts'
 import { clientCount, DatabaseClient, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
 import type { DatabaseConnection } from './database.ts'
 

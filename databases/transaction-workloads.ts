@@ -5,7 +5,7 @@
 import type { Json } from '../core/json.ts'
 import { type Random, seeded } from '../core/random.ts'
 import type { RecordedTransaction } from '../histories/recording/transaction-recorder.ts'
-import type { SqlTables } from '../traces/replay/sql/scratch-schema.ts'
+import type { SqlTables } from '../servers/sql/scratch-schema.ts'
 import { clientCount, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
 import type { TransactionEnding, TransactionLog } from './transaction-log.ts'
 

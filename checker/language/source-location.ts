@@ -1,15 +1,12 @@
 /** Finds the source location of an error in a user's file from its stack trace. */
+
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { locateFrameFolders } from '../../core/package-folders.ts'
 import { type Frame, framesOf } from '../../core/stack-frames.ts'
 
-/**
- * The folders whose frames are not model code. Monitors run in `properties`, typed-in predicates in the explorer, and implementation
- * adapters in `traces/fuzz`.
- */
-const internalFolders = ['checker/', 'core/', 'properties/', 'tla/', 'reports/explorer/', 'traces/fuzz/'].map((folder) =>
-  fileURLToPath(new URL(`../../${folder}`, import.meta.url)),
-)
+/** The folders whose frames are not model code. */
+const internalFolders = locateFrameFolders('checker').map((url) => fileURLToPath(url))
 
 const isOwn = ({ file }: Frame): boolean => internalFolders.some((folder) => file.startsWith(folder))
 const isModelCode = (frame: Frame): boolean => !isOwn(frame) && !/[\\/]node_modules[\\/]/.test(frame.file)

@@ -16,8 +16,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { findProgram } from '../../io/programs.ts'
-import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
-import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
+import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { binary, root } from '../testing/process.ts'
 
 /**

@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
-import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
+import { RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { type ProcessResult, root, start } from '../testing/process.ts'
 import { lockModel } from '../testing/user-model.ts'
 

@@ -8,7 +8,7 @@ import { delimiter, dirname, join, resolve } from 'node:path'
 import { runCli } from '../../cli/testing/io.ts'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import { models } from '../../models/index.ts'
-import { addedProgram } from '../../traces/replay/servers/testing/added-servers.ts'
+import { addedProgram } from '../../servers/testing/added-servers.ts'
 import { type KnownBugReplay, knownBugsPath, renderKnownBugs, replays } from './known-bugs-page.ts'
 
 for (const server of ['consul', 'garage'] as const) {

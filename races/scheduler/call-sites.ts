@@ -1,7 +1,9 @@
 /** Finds the code that called a patched function. */
+
 import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_hooks'
 import { relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { locateFrameFolders } from '../../core/package-folders.ts'
 import { rawContext } from './context.ts'
 
 /** Database clients, pools, queue workers and HTTP stacks. Their timers are not the application's, and outlive a run, so they stay real. */
@@ -31,7 +33,10 @@ export function isRetryBackoff(file: string): boolean {
   return /node_modules[\\/]mongodb[\\/]lib[\\/]sessions\.js$/.test(file)
 }
 
-const ownFolder = fileURLToPath(new URL('..', import.meta.url))
+/** The folders whose frames are not the application's. With source maps, the frames of the build point to the sources. */
+const ownFolders = locateFrameFolders('scheduler')
+  .map((url) => fileURLToPath(url))
+  .flatMap((folder) => [folder, folder.replace(/dist[\\/](\w+[\\/])$/, '$1')])
 
 /**
  * Tracks the application's source location. A query builder sends its statement several awaits after the application's call, when that
@@ -67,7 +72,6 @@ export class SourceLocator {
 
 function isApplicationFile(file: string): boolean {
   if (file.includes(`${sep}node_modules${sep}`)) return false
-  // With source maps, the frames of the build point to the sources.
-  const isOwn = [ownFolder, ownFolder.replace(/dist[\\/](races[\\/])$/, '$1')].some((folder) => file.startsWith(folder))
+  const isOwn = ownFolders.some((folder) => file.startsWith(folder))
   return !isOwn || /\.test\.|[\\/]testing[\\/]/.test(file)
 }

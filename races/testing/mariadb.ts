@@ -1,7 +1,7 @@
 /** A private MariaDB server for the tests of race searches. */
-import { connectTo, type InnodbPrograms, mariadbPrograms, mariadbRemedy, startInnodb } from '../../traces/replay/innodb/innodb-server.ts'
-import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
-import { requireInstalled } from '../../traces/replay/target.ts'
+import { connectTo, type InnodbPrograms, mariadbPrograms, mariadbRemedy, startInnodb } from '../../servers/innodb/innodb-server.ts'
+import { requireInstalled } from '../../servers/require-installed.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { guardTwin, type TestServer } from './twin.ts'
 
 const programs = mariadbPrograms()

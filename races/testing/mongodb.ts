@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { MongoClient } from 'mongodb'
 import { findProgram } from '../../io/programs.ts'
-import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
-import { addedRemedy } from '../../traces/replay/servers/testing/added-servers.ts'
-import { requireInstalled } from '../../traces/replay/target.ts'
+import { requireInstalled } from '../../servers/require-installed.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
+import { addedRemedy } from '../../servers/testing/added-servers.ts'
 import { guardTwin, type TestServer } from './twin.ts'
 
 const program = findProgram('mongod', ['/opt/counterpoint/mongodb/bin'])

@@ -1,9 +1,9 @@
 /** A private PostgreSQL server for the tests of race searches. */
 
 import pg from 'pg'
-import { postgresPrograms, postgresRemedy, startPostgres } from '../../traces/replay/postgres/postgres-server.ts'
-import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
-import { requireInstalled } from '../../traces/replay/target.ts'
+import { postgresPrograms, postgresRemedy, startPostgres } from '../../servers/postgres/postgres-server.ts'
+import { requireInstalled } from '../../servers/require-installed.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { guardTwin, type TestServer } from './twin.ts'
 
 const programs = postgresPrograms()

@@ -1,9 +1,9 @@
 /** A private Redis server for the tests of race searches. */
 
 import { Redis } from 'ioredis'
-import { RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
-import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
-import { requireInstalled } from '../../traces/replay/target.ts'
+import { RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
+import { requireInstalled } from '../../servers/require-installed.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { guardTwin, type TestServer } from './twin.ts'
 
 const program = redisProgram()

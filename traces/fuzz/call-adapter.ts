@@ -2,7 +2,8 @@
 import { type Json, UserError } from '../../checker/index.ts'
 import { type CanonicalKey, createCanonicalKey, isPlainContainer } from '../../core/canonical-key.ts'
 import { plain } from '../../core/json.ts'
-import type { Adapter, Capability, OperationResult, RealStep, StepResult } from '../replay/adapter.ts'
+import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
+import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
 
 export interface CalledSystem {
   readonly start: () => unknown

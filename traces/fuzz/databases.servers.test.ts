@@ -1,9 +1,9 @@
 /** Fuzzes real databases with the `transactions` model. The expected results follow from the replay tests. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { transactions } from '../../models/index.ts'
-import { postgresPrograms, postgresRemedy, startPostgres } from '../replay/postgres/postgres-server.ts'
-import { ServerSandbox } from '../replay/servers/server-sandbox.ts'
-import { requireInstalled } from '../replay/target.ts'
+import { postgresPrograms, postgresRemedy, startPostgres } from '../../servers/postgres/postgres-server.ts'
+import { requireInstalled } from '../../servers/require-installed.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { targetNamed } from '../replay/targets.ts'
 import { repeats } from '../replay/testing/repeats.ts'
 import { type FuzzOptions, type FuzzResult, fuzz } from './fuzz.ts'

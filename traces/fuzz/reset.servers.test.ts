@@ -1,7 +1,7 @@
 /** Checks that resetting a target leaks no state: each walk gives the same result in any order as on a freshly opened target. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { OperationResult } from '../replay/adapter.ts'
+import type { OperationResult } from '../../servers/operation-result.ts'
 import type { WalkResult } from './take-walk.ts'
 import { overrideAdapter, walksOn, walksOnAll, withAdapter } from './testing/walks.ts'
 import { WalkRunner } from './walked-target.ts'

@@ -1,5 +1,5 @@
 /** Schedules for the rest of a replay, after the real system has first differed from the model. */
-import type { OperationResult } from './adapter.ts'
+import type { OperationResult } from '../../servers/operation-result.ts'
 import { isAllowedCompletion, type ReplayContinuation, type ReplayedStep } from './scenario.ts'
 
 /** Attempts every step. Suitable if a step that cannot be taken fails at once and has no effect. */

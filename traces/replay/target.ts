@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto'
 import { UserError } from '../../checker/index.ts'
 import type { OptionNames } from '../../core/history-options.ts'
+import { type ServerResources, ServerSandbox } from '../../servers/server-sandbox.ts'
 import type { Replay } from '../document/replay.ts'
 import type { Adapter } from './adapter.ts'
 import type { Scenario } from './scenario.ts'
-import { ServerSandbox } from './servers/server-sandbox.ts'
 
 /** The settings with which a target is opened. */
 export interface TargetOptions {
@@ -94,16 +94,6 @@ export function rejectKeepOption(name: string, { url, keep }: TargetOptions): vo
 
 export type TargetSetup = Omit<OpenTarget, 'close'>
 
-/** The resources that `openInSandbox` provides for building an adapter. */
-export interface TargetResources {
-  /** Returns the sandbox for private servers, creating it on first use. */
-  readonly sandbox: () => ServerSandbox
-  /** A unique name for objects created on a server. */
-  readonly name: string
-  /** Registers a resource to close after the servers have stopped, and returns it. */
-  readonly closeLater: <T extends { close(): Promise<void> }>(what: T) => T
-}
-
 /**
  * Opens a target that may start private servers. Its sandbox and registered resources are closed when the target is closed, or if `make`
  * throws.
@@ -111,7 +101,7 @@ export interface TargetResources {
 export async function openInSandbox(
   name: string,
   { keep = false }: TargetOptions,
-  make: (making: TargetResources) => Promise<TargetSetup>,
+  make: (making: ServerResources) => Promise<TargetSetup>,
 ): Promise<OpenTarget> {
   const sandboxes: ServerSandbox[] = []
   const sandbox = (): ServerSandbox => {
@@ -147,14 +137,4 @@ export function levelFor<Level extends string>(model: string, levels: readonly [
   if (found === undefined)
     throw new UserError('bad-option', `--level ${level} does not apply to traces of ${model}; expected one of ${levels.join(', ')}`)
   return found
-}
-
-/**
- * Returns `programs` if they are installed.
- *
- * @throws UserError `bad-option` with installation instructions if `programs` is null
- */
-export function requireInstalled<T>(programs: T | null, remedy: string): T {
-  if (programs === null) throw new UserError('bad-option', `the server is not installed; ${remedy}`)
-  return programs
 }

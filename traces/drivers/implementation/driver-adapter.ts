@@ -1,7 +1,8 @@
 /** Executes planned steps on an implementation driver, and validates its replies. */
 import type { Json } from '../../../core/json.ts'
 import { suggest } from '../../../core/names.ts'
-import type { Adapter, Capability, OperationResult, RealStep, StepResult } from '../../replay/adapter.ts'
+import type { OperationResult, StepResult } from '../../../servers/operation-result.ts'
+import type { Adapter, Capability, RealStep } from '../../replay/adapter.ts'
 import { requireDriverKind } from '../driver-kind.ts'
 import type { DriverProcess } from '../driver-process.ts'
 import type { JsonObject } from '../protocol.ts'

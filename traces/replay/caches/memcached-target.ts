@@ -1,7 +1,9 @@
 /** The `memcached` target, which replays traces of the `cache-aside` model. */
-import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
+
+import { memcachedProgram, memcachedRemedy, startMemcached } from '../../../servers/memcached/memcached.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { cachePlan } from './cache-plan.ts'
-import { memcachedProgram, memcachedRemedy, startMemcached } from './memcached.ts'
 import { MemcachedCache } from './memcached-cache.ts'
 
 const [asInTheTrace, leases] = ['as in the trace', 'leases'] as const

@@ -5,9 +5,9 @@
  * Source: https://developer.hashicorp.com/consul/docs/automate/session
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ConsulServer } from '../../../servers/consul/consul-server.ts'
+import { withVersion } from '../../../servers/versions.ts'
 import { LockConfig, LockFailure, type LockOptions, type LockService, type StoredLock } from '../locks/lock-service.ts'
-import { withVersion } from '../versions.ts'
-import type { ConsulServer } from './consul-server.ts'
 
 export interface LockDelay {
   readonly seconds: number

@@ -1,10 +1,12 @@
 /** The `consul` target, which replays traces of the `chubby` model. */
+
+import { ConsulServer, consulProgram, consulRemedy } from '../../../servers/consul/consul-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
 import type { TraceDocument } from '../../document/format.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
-import { levelFor, openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
+import { levelFor, openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { ConsulLock, type LockDelay } from './consul-lock.ts'
-import { ConsulServer, consulProgram, consulRemedy } from './consul-server.ts'
 
 const levels = ['unfenced', 'lock delay', 'fenced'] as const
 

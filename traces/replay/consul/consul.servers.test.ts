@@ -2,11 +2,11 @@
 import { delimiter, dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { chubby } from '../../../models/index.ts'
+import { consulProgram } from '../../../servers/consul/consul-server.ts'
+import { addedProgram, addedRemedy } from '../../../servers/testing/added-servers.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
-import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
 import { repeats } from '../testing/repeats.ts'
 import { checkAndReplay } from '../testing/replay-command.ts'
-import { consulProgram } from './consul-server.ts'
 import { consulTarget } from './consul-target.ts'
 
 const program = consulProgram() ?? addedProgram('consul', 'consul')

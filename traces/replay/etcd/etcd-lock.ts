@@ -6,10 +6,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../../core/clock.ts'
+import { type EtcdClient, type EtcdEntry, EtcdError, etcdCodes } from '../../../servers/etcd/etcd-client.ts'
+import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../../../servers/timeout.ts'
+import { withVersion } from '../../../servers/versions.ts'
 import { LockConfig, type LockOptions, type LockService, type StoredLock, serverIndexFor } from '../locks/lock-service.ts'
-import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../servers/timeout.ts'
-import { withVersion } from '../versions.ts'
-import { type EtcdClient, type EtcdEntry, EtcdError, etcdCodes } from './etcd-client.ts'
 
 /** Longer than any run, so that leases expire only through an explicit step. */
 const leaseSeconds = 3600

@@ -1,10 +1,10 @@
 /** A register stored in an etcd key. Reads are either linearizable, or serializable and served locally by the contacted member. */
 import type { Json } from '../../../checker/index.ts'
+import { type EtcdClient, EtcdError } from '../../../servers/etcd/etcd-client.ts'
+import type { EtcdCluster } from '../../../servers/etcd/etcd-cluster.ts'
+import type { LinkProxies } from '../../../servers/mesh.ts'
+import { withVersion } from '../../../servers/versions.ts'
 import { decodeEntry, encodeEntry, RefusedError, type RegisterNodes } from '../registers/register-nodes.ts'
-import type { LinkProxies } from '../servers/mesh.ts'
-import { withVersion } from '../versions.ts'
-import { type EtcdClient, EtcdError } from './etcd-client.ts'
-import type { EtcdCluster } from './etcd-cluster.ts'
 
 export type EtcdReads = 'serializable' | 'linearizable'
 

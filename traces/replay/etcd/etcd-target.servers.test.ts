@@ -1,9 +1,9 @@
 /** Replays on a user's etcd with authentication. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
+import { EtcdClient } from '../../../servers/etcd/etcd-client.ts'
+import { EtcdCluster, etcdProgram, etcdRemedy } from '../../../servers/etcd/etcd-cluster.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { lockTrace, replayOnUrl } from '../testing/user-servers.ts'
-import { EtcdClient } from './etcd-client.ts'
-import { EtcdCluster, etcdProgram, etcdRemedy } from './etcd-cluster.ts'
 
 const program = etcdProgram()
 const locks = lockTrace()

@@ -1,11 +1,12 @@
 /** Reads and writes one key of a Garage cluster: an S3 object, for which the last writer wins, or a K2V item, which keeps siblings. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Adapter, type Capability, done, type OperationResult, type RealStep, type StepResult } from '../adapter.ts'
+import type { ConsistencyMode } from '../../../servers/garage/consistency-modes.ts'
+import type { GarageCluster } from '../../../servers/garage/garage-cluster.ts'
+import type { GarageApi } from '../../../servers/garage/garage-node.ts'
+import { done, type OperationResult, type StepResult } from '../../../servers/operation-result.ts'
+import { withVersion } from '../../../servers/versions.ts'
+import type { Adapter, Capability, RealStep } from '../adapter.ts'
 import { auditor } from '../quorum/check-siblings.ts'
-import { withVersion } from '../versions.ts'
-import type { ConsistencyMode } from './consistency-modes.ts'
-import type { GarageCluster } from './garage-cluster.ts'
-import type { GarageApi } from './garage-node.ts'
 import { auditQuorum, type GarageRequest, noQuorumCode } from './garage-plan.ts'
 
 export class GarageAdapter implements Adapter {

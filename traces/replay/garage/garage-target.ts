@@ -1,10 +1,12 @@
 /** The `garage` target, which replays traces of the `dynamo` model. */
+
+import { consistencyModes } from '../../../servers/garage/consistency-modes.ts'
+import { GarageCluster } from '../../../servers/garage/garage-cluster.ts'
+import { bucketName, type GarageApi, garageProgram, garageRemedy } from '../../../servers/garage/garage-node.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
 import type { TraceDocument } from '../../document/format.ts'
-import { levelFor, openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
-import { consistencyModes } from './consistency-modes.ts'
+import { levelFor, openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { GarageAdapter } from './garage-adapter.ts'
-import { GarageCluster } from './garage-cluster.ts'
-import { bucketName, type GarageApi, garageProgram, garageRemedy } from './garage-node.ts'
 import { garagePlan, modeOf } from './garage-plan.ts'
 
 const levels = ['as in the trace', ...consistencyModes, 'last writer wins'] as const

@@ -2,14 +2,14 @@
 import { delimiter, dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { dynamo } from '../../../models/index.ts'
+import { GarageCluster } from '../../../servers/garage/garage-cluster.ts'
+import { garageProgram } from '../../../servers/garage/garage-node.ts'
+import { addedProgram, addedRemedy } from '../../../servers/testing/added-servers.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
-import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
 import { openInSandbox } from '../target.ts'
 import { repeats } from '../testing/repeats.ts'
 import { checkAndReplay } from '../testing/replay-command.ts'
 import { GarageAdapter } from './garage-adapter.ts'
-import { GarageCluster } from './garage-cluster.ts'
-import { garageProgram } from './garage-node.ts'
 import { garageTarget } from './garage-target.ts'
 
 const program = garageProgram() ?? addedProgram('garage', 'garage')

@@ -1,12 +1,12 @@
 /** Replays on a user's MariaDB and MySQL, through both targets. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { connectTo, type InnodbPrograms, mariadbPrograms, mariadbRemedy, startInnodb } from '../../../servers/innodb/innodb-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
+import { addedRemedy } from '../../../servers/testing/added-servers.ts'
 import { replayOn } from '../replayer.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
-import { addedRemedy } from '../servers/testing/added-servers.ts'
 import { targetNamed } from '../targets.ts'
 import { replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
 import { testedMysql } from '../transactions/testing/databases.ts'
-import { connectTo, type InnodbPrograms, mariadbPrograms, mariadbRemedy, startInnodb } from './innodb-server.ts'
 
 const { lostUpdate: replayed, dirtyWrite, deadlock } = transactionTraces()
 

@@ -1,8 +1,8 @@
 /** Tests server detection against responses recorded from real servers. */
 
 import { describe, expect, it } from 'vitest'
-import type { SqlSessions } from '../sql/sql-sessions.ts'
-import { queryServerInfo, rollbackLevel } from './innodb-scratch-schema.ts'
+import { queryServerInfo, rollbackLevel } from '../../../servers/innodb/innodb-scratch-schema.ts'
+import type { SqlSessions } from '../../../servers/sql/sql-sessions.ts'
 import { effectiveLevel, headingOf } from './innodb-targets.ts'
 
 type Recorded = readonly [version: string, ...settings: readonly (readonly string[])[]]

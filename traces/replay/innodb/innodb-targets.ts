@@ -1,14 +1,5 @@
 /** The `mariadb` and `mysql` targets, which replay traces of the `transactions` model. */
 import { UserError } from '../../../checker/index.ts'
-import type { Replay } from '../../document/replay.ts'
-import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
-import { sqlLevels } from '../sql/scratch-schema.ts'
-import type { SqlSessions } from '../sql/sql-sessions.ts'
-import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { type OpenTarget, openInSandbox, requireInstalled, type Target, type TargetOptions } from '../target.ts'
-import { transactionsPlan } from '../transactions/plan.ts'
-import { workloadOf } from '../transactions/requests.ts'
-import { withVersion } from '../versions.ts'
 import {
   type InnodbServer,
   innodbScratchSchema,
@@ -16,7 +7,7 @@ import {
   rollbackLevel,
   snapshotLevels,
   startOptions,
-} from './innodb-scratch-schema.ts'
+} from '../../../servers/innodb/innodb-scratch-schema.ts'
 import {
   connect,
   connectTo,
@@ -26,9 +17,19 @@ import {
   mysqlPrograms,
   mysqlRemedy,
   startInnodb,
-} from './innodb-server.ts'
-import { innodbSessions } from './innodb-sessions.ts'
-import { parseInnodbUrl } from './innodb-url.ts'
+} from '../../../servers/innodb/innodb-server.ts'
+import { innodbSessions } from '../../../servers/innodb/innodb-sessions.ts'
+import { parseInnodbUrl } from '../../../servers/innodb/innodb-url.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { sqlLevels } from '../../../servers/sql/scratch-schema.ts'
+import type { SqlSessions } from '../../../servers/sql/sql-sessions.ts'
+import { privateTimeoutMs, targetTimeoutMs } from '../../../servers/timeout.ts'
+import { withVersion } from '../../../servers/versions.ts'
+import type { Replay } from '../../document/replay.ts'
+import { SqlTransactions } from '../sql/sql-transactions.ts'
+import { type OpenTarget, openInSandbox, type Target, type TargetOptions } from '../target.ts'
+import { transactionsPlan } from '../transactions/plan.ts'
+import { workloadOf } from '../transactions/requests.ts'
 
 const defaultLevel = 'repeatable read'
 const levels = [defaultLevel, ...sqlLevels.filter((level) => level !== defaultLevel)]

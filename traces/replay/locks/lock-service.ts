@@ -1,5 +1,5 @@
 /** The interface that each lock backend implements, and helpers shared between backends. */
-import type { OperationResult } from '../adapter.ts'
+import type { OperationResult } from '../../../servers/operation-result.ts'
 
 /** A leased lock together with the resource that it protects. */
 export interface LockService {

@@ -1,7 +1,9 @@
 /** The `postgres-recovery` target, which replays the early acknowledgement of the `recovery` model on a server that it crashes. */
-import { levelFor, openInSandbox, requireInstalled, requirePrivate, type Target } from '../target.ts'
+
+import { postgresPrograms, postgresRemedy, startPostgres } from '../../../servers/postgres/postgres-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { levelFor, openInSandbox, requirePrivate, type Target } from '../target.ts'
 import { PostgresRecovery, recoverySettings } from './postgres-recovery.ts'
-import { postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 import { recoveryPlan } from './recovery-plan.ts'
 
 const levels = ['synchronous_commit off', 'synchronous_commit on'] as const

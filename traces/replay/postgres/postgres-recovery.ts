@@ -4,10 +4,11 @@
  */
 import type { Client } from 'pg'
 import { ProcessReaper } from '../../../io/reaper.ts'
-import { type Adapter, type Capability, done, type OperationResult, type RealStep, type StepResult } from '../adapter.ts'
-import { waitForCluster } from '../servers/wait.ts'
-import { withVersion } from '../versions.ts'
-import { connectTo } from './postgres-server.ts'
+import { done, type OperationResult, type StepResult } from '../../../servers/operation-result.ts'
+import { connectTo } from '../../../servers/postgres/postgres-server.ts'
+import { withVersion } from '../../../servers/versions.ts'
+import { waitForCluster } from '../../../servers/wait.ts'
+import type { Adapter, Capability, RealStep } from '../adapter.ts'
 import type { RecoveryArgument, RecoveryOperation } from './recovery-plan.ts'
 
 /** Keeps the background writer and the checkpointer from writing pages, before which they would flush the WAL. */

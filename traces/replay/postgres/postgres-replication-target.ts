@@ -1,13 +1,14 @@
 /** The `postgres-replication` target, which replays traces of the `replication` model on a primary and its standbys. */
 import { UserError } from '../../../checker/index.ts'
+import { makeTemplate, postgresPrograms, postgresRemedy } from '../../../servers/postgres/postgres-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
 import type { Replay } from '../../document/replay.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'
 import { replicationPlan } from '../replication/replication-plan.ts'
 import type { Scenario } from '../scenario.ts'
-import { openInSandbox, requireInstalled, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, requirePrivate, type Target } from '../target.ts'
 import { PostgresReplication } from './postgres-replication.ts'
-import { makeTemplate, postgresPrograms, postgresRemedy } from './postgres-server.ts'
 
 export const postgresReplicationLevels: Readonly<Record<string, ReplicationLevel>> = {
   [asInTheTrace]: {},

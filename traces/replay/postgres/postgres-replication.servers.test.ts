@@ -1,17 +1,17 @@
 /** Replays replication traces on a PostgreSQL primary and its standbys, with and without the settings that prevent them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { makeTemplate, type PostgresPrograms, postgresPrograms, postgresRemedy } from '../../../servers/postgres/postgres-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
+import { addedRemedy, newerPostgres } from '../../../servers/testing/added-servers.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'
 import { type LongForkOptions, longForkScenario } from '../replication/testing/long-fork.ts'
 import { traceNamed } from '../replication/testing/traces.ts'
 import type { Scenario } from '../scenario.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
-import { addedRemedy, newerPostgres } from '../servers/testing/added-servers.ts'
 import { repeats } from '../testing/repeats.ts'
 import { PostgresReplication } from './postgres-replication.ts'
 import { postgresReplicationLevels, postgresReplicationTarget as target } from './postgres-replication-target.ts'
-import { makeTemplate, type PostgresPrograms, postgresPrograms, postgresRemedy } from './postgres-server.ts'
 
 const formatVerdict = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
 

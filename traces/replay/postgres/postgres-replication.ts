@@ -3,7 +3,12 @@
  * the model applies replicated writes in a separate step, WAL replay is paused between steps.
  */
 import type { Client } from 'pg'
-import type { CompletedOperation, OperationResult } from '../adapter.ts'
+import type { CompletedOperation, OperationResult } from '../../../servers/operation-result.ts'
+import { connectTo, type PostgresPrograms, startPostgres } from '../../../servers/postgres/postgres-server.ts'
+import { PostgresSessions } from '../../../servers/postgres/postgres-sessions.ts'
+import type { DatabaseServer, ServerSandbox } from '../../../servers/server-sandbox.ts'
+import { withVersion } from '../../../servers/versions.ts'
+import { waitOrThrow } from '../../../servers/wait.ts'
 import {
   emptyLogValue,
   type ReplicatedServer,
@@ -12,11 +17,6 @@ import {
   serverName,
 } from '../replication/replicated-server.ts'
 import { tooFewReplicasCode } from '../replication/replication-plan.ts'
-import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
-import { waitOrThrow } from '../servers/wait.ts'
-import { withVersion } from '../versions.ts'
-import { connectTo, type PostgresPrograms, startPostgres } from './postgres-server.ts'
-import { PostgresSessions } from './postgres-sessions.ts'
 
 export class PostgresReplication implements ReplicationSystem {
   readonly canDemote = false

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import type { Client } from 'pg'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { findProgram, findUnprivilegedUser } from '../../../io/programs.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
+import { postgresScratchSchema } from '../../../servers/postgres/postgres-scratch-schema.ts'
+import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from '../../../servers/postgres/postgres-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { requireInstalled } from '../target.ts'
 import { replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
-import { postgresScratchSchema } from './postgres-scratch-schema.ts'
-import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 
 const programs = postgresPrograms()
 const pgbouncer = findProgram('pgbouncer', ['/usr/sbin'])

@@ -1,12 +1,14 @@
 /** The `postgres` target, which replays traces of the `transactions` model. */
-import { sqlLevels } from '../sql/scratch-schema.ts'
+
+import { postgresScratchSchema } from '../../../servers/postgres/postgres-scratch-schema.ts'
+import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from '../../../servers/postgres/postgres-server.ts'
+import { parsePostgresUrl } from '../../../servers/postgres/postgres-url.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { sqlLevels } from '../../../servers/sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { openInSandbox, requireInstalled, type Target } from '../target.ts'
+import { openInSandbox, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { workloadOf } from '../transactions/requests.ts'
-import { postgresScratchSchema } from './postgres-scratch-schema.ts'
-import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
-import { parsePostgresUrl } from './postgres-url.ts'
 
 const defaultLevel = 'read committed'
 

@@ -2,7 +2,7 @@
  * The library `@coaty/consensus.raft`, a port of etcd's Raft. A node is a passive state machine: its caller provides time, storage and
  * the network, and must persist each `Ready` batch before it sends that batch's messages.
  */
-import { withVersion } from '../versions.ts'
+import { withVersion } from '../../../servers/versions.ts'
 import { type CoatyModules, type CoatyStorage, loadCoatyModules, type RaftMessage, type RawNode } from './coaty-modules.ts'
 import {
   addressOf,

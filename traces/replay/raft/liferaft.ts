@@ -3,7 +3,7 @@
  * abstract-leveldown store, here an in-memory one that outlives the node. The library does not persist its term or its vote.
  */
 import { createRequire } from 'node:module'
-import { withVersion } from '../versions.ts'
+import { withVersion } from '../../../servers/versions.ts'
 import {
   addressOf,
   type EntryCommand,

@@ -1,8 +1,10 @@
 /** The `redis-cluster` target, which replays traces of slot migration. */
-import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
+
+import { RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { clusterSettings, RedisCluster } from './redis-cluster.ts'
 import { redisClusterPlan } from './redis-cluster-plan.ts'
-import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 export const redisClusterTarget: Target = {
   name: 'redis-cluster',

@@ -1,13 +1,13 @@
 /** Replays the slot migration counterexamples on a Redis Cluster. */
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { redisCluster } from '../../../models/index.ts'
+import { RedisConnection, RedisServer, redisProgram } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { traceOf } from '../registers/testing/cluster-traces.ts'
 import { replayOn } from '../replayer.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { clusterSettings, RedisCluster } from './redis-cluster.ts'
 import { admin } from './redis-cluster-plan.ts'
 import { redisClusterTarget } from './redis-cluster-target.ts'
-import { RedisConnection, RedisServer, redisProgram } from './redis-server.ts'
 
 const missing = redisClusterTarget.missing()
 

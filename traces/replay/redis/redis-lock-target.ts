@@ -1,10 +1,10 @@
 /** The `redis-lock` target, which replays traces of the `chubby` model. */
 import { UserError } from '../../../checker/index.ts'
+import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
 import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
 import { RedisLock } from './redis-lock.ts'
-import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 
 const [single, fenced, redlock] = ['SET NX PX', 'SET NX PX with fencing token', 'Redlock'] as const
 

@@ -2,16 +2,16 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check } from '../../../checker/index.ts'
 import { chubby } from '../../../models/index.ts'
+import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { type LockOperation, lockPlan } from '../locks/lock-plan.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { repeats } from '../testing/repeats.ts'
 import { RedisLock } from './redis-lock.ts'
-import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 const program = redisProgram()
 

@@ -4,10 +4,10 @@
  * token, and the resource rejects tokens older than the newest it has seen.
  */
 import type { Json } from '../../../checker/index.ts'
-import type { OperationResult } from '../adapter.ts'
+import type { OperationResult } from '../../../servers/operation-result.ts'
+import { RedisClients } from '../../../servers/redis/redis-clients.ts'
+import type { RedisAddress } from '../../../servers/redis/redis-server.ts'
 import { LockConfig, LockFailure, type LockOptions, type LockService, type StoredLock } from '../locks/lock-service.ts'
-import { RedisClients } from './redis-clients.ts'
-import type { RedisAddress } from './redis-server.ts'
 
 /** Longer than any run, so that leases expire only through an explicit step. */
 export const leaseMs = 3_600_000

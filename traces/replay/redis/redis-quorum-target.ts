@@ -1,11 +1,12 @@
 import { positions, type Ring } from '../../../models/dynamo/ring.ts'
+import { RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
 import type { Replay } from '../../document/replay.ts'
 import { quorumPlan } from '../quorum/quorum-plan.ts'
 import type { QuorumOptions } from '../quorum/quorum-request.ts'
 import type { ReplayableBug } from '../quorum/replayable.ts'
-import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { RedisQuorum, type RedisQuorumOptions } from './redis-quorum.ts'
-import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 const withoutBugs = 'without bugs'
 

@@ -5,14 +5,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, program, type State, simulation, type TraceStep } from '../../../checker/index.ts'
 import { dynamo } from '../../../models/index.ts'
+import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { type Replay, replay } from '../../document/replay.ts'
 import { quorumPlan } from '../quorum/quorum-plan.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { repeats } from '../testing/repeats.ts'
 import { RedisQuorum } from './redis-quorum.ts'
 import { durableSettings, quorumOptions, redisQuorumTarget } from './redis-quorum-target.ts'
-import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 type Constants = Readonly<Record<string, number | boolean | string>>
 

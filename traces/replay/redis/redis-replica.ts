@@ -1,6 +1,7 @@
 /** A quorum replica backed by one Redis server. It stores a timestamped value, plus hints for other servers under separate keys. */
+
+import type { RedisConnection } from '../../../servers/redis/redis-server.ts'
 import { newestOf, type QuorumOptions, type QuorumReplica, type QuorumVersion, visibleValue } from '../quorum/quorum-request.ts'
-import type { RedisConnection } from './redis-server.ts'
 
 export interface RedisReplicaOptions extends Pick<QuorumOptions, 'conflicts'> {
   /** The name of the Redis key, which is also the prefix of hint keys. */

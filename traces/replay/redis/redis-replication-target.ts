@@ -1,11 +1,12 @@
 /** The `redis-replication` target, which replays traces of the `replication` model on a primary and its replicas. */
 import { UserError } from '../../../checker/index.ts'
+import { redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'
 import { replicationPlan } from '../replication/replication-plan.ts'
-import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { RedisReplication } from './redis-replication.ts'
-import { redisProgram, redisRemedy } from './redis-server.ts'
 
 const levels: Readonly<Record<string, ReplicationLevel>> = {
   [asInTheTrace]: {},

@@ -3,12 +3,12 @@
  * without a timeout, which returns when enough replicas have acknowledged or a step unblocks it.
  */
 import type { Json } from '../../../checker/index.ts'
-import type { CompletedOperation, OperationResult } from '../adapter.ts'
+import type { CompletedOperation, OperationResult } from '../../../servers/operation-result.ts'
+import { RedisConnection, RedisServer } from '../../../servers/redis/redis-server.ts'
+import type { ServerSandbox } from '../../../servers/server-sandbox.ts'
+import { waitOrThrow } from '../../../servers/wait.ts'
 import { emptyLogValue, type ReplicatedServer, type ReplicationSettings, type ReplicationSystem } from '../replication/replicated-server.ts'
 import { tooFewReplicasCode } from '../replication/replication-plan.ts'
-import type { ServerSandbox } from '../servers/server-sandbox.ts'
-import { waitOrThrow } from '../servers/wait.ts'
-import { RedisConnection, RedisServer } from './redis-server.ts'
 
 const key = 'log'
 const nonceKey = 'nonce'

@@ -1,8 +1,9 @@
 /** The `redis-stream` target, which replays traces of the `sqs` and `consumer-offsets` models. */
+
+import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
 import { consumerPlan } from '../queues/consumer-plan.ts'
 import { sqsPlan } from '../queues/sqs-plan.ts'
 import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
-import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisStream, streamLevels } from './redis-stream.ts'
 
 export const redisStreamTarget: Target = {

@@ -1,11 +1,11 @@
 /** Replays traces with slow workers, crashes and resent messages on a Redis stream. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { consumerOffsets, sqs } from '../../../models/index.ts'
+import { RedisConnection, RedisServer, redisProgram } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
 import { traceOf } from '../registers/testing/cluster-traces.ts'
 import { replayOn } from '../replayer.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
-import { RedisConnection, RedisServer, redisProgram } from './redis-server.ts'
 import { streamLevels } from './redis-stream.ts'
 import { redisStreamTarget } from './redis-stream-target.ts'
 

@@ -1,12 +1,12 @@
 /** Replays on a user's Redis in restrictive configurations. Database 0 holds a key of the user's that must survive. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sqs } from '../../../models/index.ts'
+import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
 import { ReusableTarget } from '../reusable-target.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { targetNamed } from '../targets.ts'
 import { lockTrace, lostUpdateTrace, replayOnUrl } from '../testing/user-servers.ts'
-import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 const program = redisProgram()
 const locks = lockTrace()

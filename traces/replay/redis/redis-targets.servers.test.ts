@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, type Model } from '../../../checker/index.ts'
 import { chubby, chubbyCell, dynamo, transactions } from '../../../models/index.ts'
+import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { type Replay, replay } from '../../document/replay.ts'
 import { replayOn } from '../replayer.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
 import type { TargetOptions } from '../target.ts'
 import { targetNamed } from '../targets.ts'
-import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 const program = redisProgram()
 

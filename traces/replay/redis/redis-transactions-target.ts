@@ -1,11 +1,11 @@
 /** The `redis-transactions` target, which replays traces of the `transactions` model. */
 import { UserError } from '../../../checker/index.ts'
+import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { Scenario } from '../scenario.ts'
 import { openInSandbox, rejectKeepOption, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { workloadOf } from '../transactions/requests.ts'
-import { describeKeys, keyPrefixOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisTransactions, transactionLevels } from './redis-transactions.ts'
 
 export const redisTransactionsTarget: Target = {

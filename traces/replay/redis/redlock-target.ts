@@ -1,6 +1,7 @@
+import { RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
 import { electionPlan } from '../locks/election-plan.ts'
-import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
-import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
+import { openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { Redlock } from './redlock.ts'
 
 const checkedLevel = 'lock checked before each request'

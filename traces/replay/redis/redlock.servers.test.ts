@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, type Instance, isUserError } from '../../../checker/index.ts'
 import { chubbyCell } from '../../../models/index.ts'
+import { RedisServer, redisProgram, redisRemedy } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { replay } from '../../document/replay.ts'
 import { electionPlan } from '../locks/election-plan.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
-import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { repeats } from '../testing/repeats.ts'
-import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 import { Redlock } from './redlock.ts'
 
 const program = redisProgram()

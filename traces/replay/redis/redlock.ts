@@ -7,12 +7,13 @@
  */
 import type { Json } from '../../../checker/index.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { type Adapter, type Capability, done, type OperationResult, type RealStep, type StepResult } from '../adapter.ts'
+import { done, type OperationResult, type StepResult } from '../../../servers/operation-result.ts'
+import { RedisClients } from '../../../servers/redis/redis-clients.ts'
+import type { RedisServer } from '../../../servers/redis/redis-server.ts'
+import type { Adapter, Capability, RealStep } from '../adapter.ts'
 import { serverName } from '../locks/election-plan.ts'
 import type { ReadResult } from '../registers/register-adapter.ts'
-import { RedisClients } from './redis-clients.ts'
 import { extendScript, leaseMs } from './redis-lock.ts'
-import type { RedisServer } from './redis-server.ts'
 
 export interface RedlockOptions {
   readonly level: string

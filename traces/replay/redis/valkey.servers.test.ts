@@ -2,10 +2,10 @@
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { chubby, chubbyCell, dynamo, transactions } from '../../../models/index.ts'
+import { addedProgram, addedRemedy } from '../../../servers/testing/added-servers.ts'
 import { traceOf } from '../registers/testing/cluster-traces.ts'
 import { replayOn } from '../replayer.ts'
 import { traceNamed } from '../replication/testing/traces.ts'
-import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
 import { targetNamed } from '../targets.ts'
 
 const valkey = addedProgram('valkey', 'valkey-server')

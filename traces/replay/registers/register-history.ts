@@ -1,6 +1,6 @@
 /** Builds the client history of register operations. */
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
-import type { OperationResult } from '../adapter.ts'
+import type { OperationResult } from '../../../servers/operation-result.ts'
 import type { ReplayedStep } from '../scenario.ts'
 import type { ReadResult, Retry } from './register-adapter.ts'
 

@@ -1,6 +1,6 @@
 /** The interface between `RegisterAdapter` and a real cluster that replicates a register. */
 import type { Json } from '../../../checker/index.ts'
-import type { LinkProxies } from '../servers/mesh.ts'
+import type { LinkProxies } from '../../../servers/mesh.ts'
 
 export interface RegisterNodes {
   /** The display name with version and level, such as `etcd 3.4.23, serializable reads`. */

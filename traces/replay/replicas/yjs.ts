@@ -3,7 +3,7 @@
  * replica or, as is commonly but incorrectly done, a single shared entry.
  */
 import { createRequire } from 'node:module'
-import { withVersion } from '../versions.ts'
+import { withVersion } from '../../../servers/versions.ts'
 import type { Replica, ReplicatedData } from './replicated-data.ts'
 
 /** Loads yjs on demand, because it is an optional dependency. */

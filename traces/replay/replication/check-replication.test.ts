@@ -1,6 +1,7 @@
 /** Tests the replication checks on handwritten histories. */
 import { describe, expect, it } from 'vitest'
-import type { OperationResult, RealStep } from '../adapter.ts'
+import type { OperationResult } from '../../../servers/operation-result.ts'
+import type { RealStep } from '../adapter.ts'
 import type { ReplayedStep } from '../scenario.ts'
 import { checkReplication, replicationHistory } from './check-replication.ts'
 import { emptyLogValue } from './replicated-server.ts'

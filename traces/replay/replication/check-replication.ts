@@ -1,6 +1,6 @@
 /** Checks replication guarantees against the client history and the servers' final logs. */
 import { durable, type HistoryEvent, type LevelName, register, type Value, verify } from '../../../properties/index.ts'
-import type { OperationResult } from '../adapter.ts'
+import type { OperationResult } from '../../../servers/operation-result.ts'
 import { shortenClientNames } from '../client-names.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
 import { emptyLogValue, serverName } from './replicated-server.ts'

@@ -1,5 +1,5 @@
 /** The interface between `ReplicationGroup` and real primaries and replicas. Positions are log offsets in the system's own unit. */
-import type { CompletedOperation, OperationResult } from '../adapter.ts'
+import type { CompletedOperation, OperationResult } from '../../../servers/operation-result.ts'
 
 /** The replication mode and client behaviour for a run. */
 export interface ReplicationSettings {

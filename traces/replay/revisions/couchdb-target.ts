@@ -1,6 +1,8 @@
 /** The `couchdb` target, which replays traces of the `revision-tree` model. */
-import { openInSandbox, rejectKeepOption, requireInstalled, requirePrivate, type Target } from '../target.ts'
-import { CouchServer, couchdbProgram, couchdbRemedy } from './couchdb.ts'
+
+import { CouchServer, couchdbProgram, couchdbRemedy } from '../../../servers/couchdb/couchdb.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { openInSandbox, rejectKeepOption, requirePrivate, type Target } from '../target.ts'
 import { CouchReplicas, couchdbLevels } from './couchdb-replicas.ts'
 import { revisionsPlan } from './revisions-plan.ts'
 

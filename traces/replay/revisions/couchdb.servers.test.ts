@@ -2,11 +2,11 @@
 import { delimiter, dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { revisionTree } from '../../../models/index.ts'
+import { couchdbProgram } from '../../../servers/couchdb/couchdb.ts'
+import { addedProgram, addedRemedy } from '../../../servers/testing/added-servers.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
 import { traceOf } from '../registers/testing/cluster-traces.ts'
 import { replayOn } from '../replayer.ts'
-import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
-import { couchdbProgram } from './couchdb.ts'
 import { couchdbLevels } from './couchdb-replicas.ts'
 import { couchdbTarget } from './couchdb-target.ts'
 

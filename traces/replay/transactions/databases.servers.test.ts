@@ -3,10 +3,10 @@
  * published table.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { snapshotLevels } from '../innodb/innodb-scratch-schema.ts'
+import { snapshotLevels } from '../../../servers/innodb/innodb-scratch-schema.ts'
+import { sqlLevels } from '../../../servers/sql/scratch-schema.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
-import { sqlLevels } from '../sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { repeats } from '../testing/repeats.ts'
 import { mariadb, mysql, postgresDatabases, type RunningDatabase, type TestDatabase, titleOf } from './testing/databases.ts'

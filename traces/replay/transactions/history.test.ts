@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { done, type OperationResult } from '../adapter.ts'
+import { done, type OperationResult } from '../../../servers/operation-result.ts'
 import type { ReplayedStep } from '../scenario.ts'
 import { transactionHistory } from './history.ts'
 import { requestStep, type SqlRequest } from './requests.ts'

@@ -1,8 +1,8 @@
 /** Tests deadlocks and lock timeouts on real databases. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { sqlLevels } from '../../../servers/sql/scratch-schema.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { PlannedStep, ReplayedStep, Scenario } from '../scenario.ts'
-import { sqlLevels } from '../sql/scratch-schema.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { repeats } from '../testing/repeats.ts'
 import { innodbWithRollback, mariadb, mysql, postgresDatabases, type RunningDatabase, titleOf } from './testing/databases.ts'

@@ -2,10 +2,11 @@
  * A lock in ZooKeeper: an ephemeral node that is deleted when its owner's session ends. Its creation zxid is the fencing token. The
  * protected resource is a separate client that stores the last accepted token in another node.
  */
+
+import { withVersion } from '../../../servers/versions.ts'
+import { ZookeeperConnection, ZookeeperError } from '../../../servers/zookeeper/zookeeper-connection.ts'
+import { queryServerState } from '../../../servers/zookeeper/zookeeper-ensemble.ts'
 import { LockConfig, type LockOptions, type LockService, type StoredLock, serverIndexFor } from '../locks/lock-service.ts'
-import { withVersion } from '../versions.ts'
-import { ZookeeperConnection, ZookeeperError } from './zookeeper-connection.ts'
-import { queryServerState } from './zookeeper-ensemble.ts'
 
 export class ZookeeperLock implements LockService {
   readonly #ports: readonly number[]

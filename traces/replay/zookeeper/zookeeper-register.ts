@@ -2,12 +2,12 @@
  * A register stored in a znode. Each server answers reads from its local state, which may be stale unless the client calls `sync` first.
  */
 import type { Json } from '../../../checker/index.ts'
+import type { LinkProxies } from '../../../servers/mesh.ts'
+import { withVersion } from '../../../servers/versions.ts'
+import { waitForCluster } from '../../../servers/wait.ts'
+import { ZookeeperConnection, ZookeeperError } from '../../../servers/zookeeper/zookeeper-connection.ts'
+import { queryServerState, type ZookeeperEnsemble } from '../../../servers/zookeeper/zookeeper-ensemble.ts'
 import { decodeEntry, encodeEntry, RefusedError, type RegisterNodes } from '../registers/register-nodes.ts'
-import type { LinkProxies } from '../servers/mesh.ts'
-import { waitForCluster } from '../servers/wait.ts'
-import { withVersion } from '../versions.ts'
-import { ZookeeperConnection, ZookeeperError } from './zookeeper-connection.ts'
-import { queryServerState, type ZookeeperEnsemble } from './zookeeper-ensemble.ts'
 
 export type ZookeeperReads = 'as the server has it' | 'after sync'
 

@@ -1,13 +1,14 @@
 /** The `zookeeper` target, which replays register traces (`raft-clients`) and lock traces (`chubby`) on a private ensemble. */
 import { UserError } from '../../../checker/index.ts'
+import { requireInstalled } from '../../../servers/require-installed.ts'
+import { ZookeeperEnsemble, zookeeperPrograms, zookeeperRemedy } from '../../../servers/zookeeper/zookeeper-ensemble.ts'
 import type { Replay } from '../../document/replay.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { clientName, registerPlan } from '../registers/register-plan.ts'
 import type { Scenario } from '../scenario.ts'
-import { levelFor, type OpenTarget, openInSandbox, requireInstalled, requirePrivate, type Target, type TargetOptions } from '../target.ts'
-import { ZookeeperEnsemble, zookeeperPrograms, zookeeperRemedy } from './zookeeper-ensemble.ts'
+import { levelFor, type OpenTarget, openInSandbox, requirePrivate, type Target, type TargetOptions } from '../target.ts'
 import { ZookeeperLock } from './zookeeper-lock.ts'
 import { ZookeeperRegister } from './zookeeper-register.ts'
 

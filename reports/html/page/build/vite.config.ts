@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { defineConfig } from 'vite'
-import { addNotices } from '../../../../.ci/notices.ts'
+import { addNotices } from '../../../../build/notices.ts'
 
 export default defineConfig({
   root: dirname(import.meta.dirname),

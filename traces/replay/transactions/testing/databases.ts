@@ -1,5 +1,5 @@
 /** The databases that transaction tests run on, each as a private server. */
-import { innodbScratchSchema, rollbackLevel, startOptions } from '../../innodb/innodb-scratch-schema.ts'
+import { innodbScratchSchema, rollbackLevel, startOptions } from '../../../../servers/innodb/innodb-scratch-schema.ts'
 import {
   connectTo as connectToInnodb,
   type InnodbPrograms,
@@ -8,20 +8,20 @@ import {
   mysqlAt,
   mysqlPrograms,
   startInnodb,
-} from '../../innodb/innodb-server.ts'
-import { innodbSessions } from '../../innodb/innodb-sessions.ts'
-import { postgresScratchSchema } from '../../postgres/postgres-scratch-schema.ts'
+} from '../../../../servers/innodb/innodb-server.ts'
+import { innodbSessions } from '../../../../servers/innodb/innodb-sessions.ts'
+import { postgresScratchSchema } from '../../../../servers/postgres/postgres-scratch-schema.ts'
 import {
   connectTo as connectToPostgres,
   installedPostgres,
   type PostgresPrograms,
   postgresRemedy,
   startPostgres,
-} from '../../postgres/postgres-server.ts'
-import { ServerSandbox } from '../../servers/server-sandbox.ts'
-import { addedProgram, addedRemedy, newerPostgres } from '../../servers/testing/added-servers.ts'
-import { privateTimeoutMs } from '../../servers/timeout.ts'
-import type { ScratchSchema } from '../../sql/scratch-schema.ts'
+} from '../../../../servers/postgres/postgres-server.ts'
+import { ServerSandbox } from '../../../../servers/server-sandbox.ts'
+import type { ScratchSchema } from '../../../../servers/sql/scratch-schema.ts'
+import { addedProgram, addedRemedy, newerPostgres } from '../../../../servers/testing/added-servers.ts'
+import { privateTimeoutMs } from '../../../../servers/timeout.ts'
 
 export interface TestDatabase {
   readonly name: string

@@ -1,0 +1,217 @@
+/**
+ * Replaces the compiler's output in dist/ with the published form of the package:
+ *
+ * - dist/: ES modules, merged into chunks so that a command loads few files.
+ * - dist/cjs/: the library as CommonJS, for Jest and other loaders that cannot `require` an ES module. Node itself always loads the ES
+ *   modules, through the `module-sync` condition, so a process has one copy of every class.
+ * - dist/THIRD-PARTY-NOTICES.txt: the licences of all bundled code.
+ * - The declarations that the entry points refer to. They exist once, in dist/cjs/, so that both module systems see the same types.
+ *
+ * Usage: npm run build:package
+ */
+
+import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
+import { type Plugin, type PluginContext, rolldown } from 'rolldown'
+import { getOrMake } from '../core/get-or-make.ts'
+import { frameFolders } from '../core/package-folders.ts'
+import { addNotices, formatNoticeComment, formatNotices, locatePackage, packageListFile } from './notices.ts'
+
+interface Manifest {
+  readonly exports: Readonly<Record<string, string | { readonly default: string; readonly require?: unknown }>>
+  readonly dependencies: Readonly<Record<string, string>>
+  readonly peerDependencies: Readonly<Record<string, string>>
+}
+
+/** File contents by path, relative to dist/. */
+type OutputFiles = Map<string, string>
+
+const root = resolve(import.meta.dirname, '..')
+const dist = join(root, 'dist')
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
+const targets = Object.values(manifest.exports).filter((target) => typeof target !== 'string')
+const toModuleName = (target: { readonly default: string }): string => target.default.replace(/^\.\/dist\/|\.js$/g, '')
+const esmEntries = targets.map(toModuleName)
+const cjsEntries = targets.filter((target) => target.require !== undefined).map(toModuleName)
+/** The modules that are loaded by path: the binary, the module hooks and the worker thread. */
+const programs = ['cli/main', 'cli/loading/model-hooks', 'cli/jobs/thread']
+const page = 'reports/html/page'
+/** The libraries that are bundled with their dependencies instead of installed. We use a small part of zod, which takes 8 MB. */
+const inlined = ['zod', 'get-tsconfig']
+const zodFolder = join('node_modules', 'zod', sep)
+/** The libraries that a module in `folder` requires on demand. Each package holds several builds, of which we need one, which has no imports. */
+const vendored = [
+  { name: 'csv-parse', specifier: 'csv-parse/sync', build: 'dist/cjs/sync.cjs', folder: 'histories/formats' },
+  { name: 'bson', specifier: 'bson', build: 'lib/bson.cjs', folder: 'races/adapters/mongodb' },
+]
+
+if (!existsSync(join(dist, 'cli/main.js.map'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
+
+/** The folders of the packages whose code is in the output. The WebAssembly modules contain parts of their compiler's standard library. */
+const bundledPackages: string[] = [
+  ...['assemblyscript', ...vendored.map(({ name }) => name)].map(locatePackage),
+  ...JSON.parse(readFileSync(join(dist, page, packageListFile), 'utf8')),
+]
+
+const files: OutputFiles = new Map([
+  ...(await bundle('esm', [...esmEntries, ...programs], '')),
+  ...(await bundle('cjs', cjsEntries, 'cjs/')),
+  ...collectDeclarations(),
+  ...vendored.map(({ name, build, folder }) => {
+    const source = locatePackage(name)
+    return [`${folder}/${name}.cjs`, formatNoticeComment([source]) + readFileSync(join(source, build), 'utf8')] as const
+  }),
+  ['cjs/package.json', '{ "type": "commonjs" }\n'],
+  ...['page.js', 'page.css'].map((name) => [`${page}/${name}`, readFileSync(join(dist, page, name), 'utf8')] as const),
+])
+files.set('THIRD-PARTY-NOTICES.txt', `This package contains the following third-party software.\n\n${formatNotices(bundledPackages)}`)
+rmSync(dist, { recursive: true })
+for (const [path, text] of files) {
+  mkdirSync(dirname(join(dist, path)), { recursive: true })
+  writeFileSync(join(dist, path), text)
+}
+cpSync(join(dist, page), join(dist, 'cjs', page), { recursive: true })
+cpSync(join(root, 'maelstrom/virtual-clock.cjs'), join(dist, 'cjs/maelstrom/virtual-clock.cjs'))
+chmodSync(join(dist, 'cli/main.js'), 0o755)
+
+async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix: string): Promise<OutputFiles> {
+  let chunkOf = new Map<string, string>()
+  const build = await rolldown({
+    input: Object.fromEntries(entries.map((name) => [name, join(dist, `${name}.js`)])),
+    platform: 'node',
+    tsconfig: false,
+    preserveEntrySignatures: 'allow-extension',
+    external: (id, importer) => isBuiltin(id) || (!/^[.\0]/.test(id) && !isAbsolute(id) && isOwn(importer ?? '') && !inlined.includes(id)),
+    // The explorer shows the source text of the bundled models.
+    optimization: { inlineConst: false },
+    plugins: [
+      preserveModuleUrls(),
+      addNotices(),
+      {
+        name: 'locate-vendored',
+        // Both module systems use the one copy outside dist/cjs/.
+        renderChunk: (code) =>
+          vendored.reduce(
+            (text, { name, specifier, folder }) =>
+              text.replace(`("${specifier}")`, `("./${posix.relative(prefix + folder, folder) || '.'}/${name}.cjs")`),
+            code,
+          ),
+      },
+      {
+        name: 'plan-chunks',
+        // Importing an entry point must have the same effects as it has without bundling.
+        transform: (_code, id) => (isOwn(id) ? { moduleSideEffects: true } : null),
+        buildEnd(): void {
+          chunkOf = planChunks(this)
+        },
+      },
+    ],
+  })
+  const { output } = await build.generate({
+    format,
+    minify: false,
+    comments: { jsdoc: false },
+    // Jest supports `import()` only with an experimental flag.
+    dynamicImportInCjs: false,
+    minifyInternalExports: false,
+    codeSplitting: {
+      includeDependenciesRecursively: false,
+      groups: [{ debugName: 'planned', name: (id) => (isOwn(id) ? chunkOf.get(id) : id.includes(zodFolder) ? 'zod' : null) }],
+    },
+    // A chunk without modules of ours holds a library or only re-exports.
+    chunkFileNames: ({ moduleIds }) => `${moduleIds.filter(isOwn).map(areaOf)[0] ?? 'core'}/[name].chunk.js`,
+  })
+  await build.close()
+  for (const file of output)
+    if (file.type === 'asset' && file.fileName === packageListFile) bundledPackages.push(...JSON.parse(String(file.source)))
+  return new Map(output.flatMap((file) => (file.type === 'chunk' ? [[prefix + file.fileName, file.code] as const] : [])))
+}
+
+/**
+ * Returns the chunk of every module that is not a root, that is, an entry point or the target of an `import()`.
+ *
+ * Modules share a chunk if the same roots load them, so nothing is loaded needlessly, and if they are in the same area, because stack
+ * frames are attributed by folder. The areas of one layer may import each other, so a chunk's modules must also have the same number of
+ * such crossings below them. Together with the layer table, this keeps the imports between chunks free of cycles.
+ */
+function planChunks(context: PluginContext): Map<string, string> {
+  const ids = [...context.getModuleIds()].filter(isOwn).sort()
+  const importsOf = (id: string): string[] => context.getModuleInfo(id)?.importedIds.filter(isOwn) ?? []
+  const roots = ids.filter((id) => context.getModuleInfo(id)?.isEntry || context.getModuleInfo(id)?.dynamicImporters.length)
+  const loaders = new Map<string, number[]>()
+  for (const [index, start] of roots.entries()) {
+    const reached = new Set([start])
+    // Iterating a set also visits the elements that are added meanwhile.
+    for (const id of reached) for (const next of importsOf(id)) reached.add(next)
+    for (const id of reached) getOrMake(loaders, id, () => []).push(index)
+  }
+  const crossings = new Map<string, number>()
+  const countCrossings = (id: string): number =>
+    getOrMake(crossings, id, () => {
+      const inLayer = importsOf(id).filter((next) => layerOf(next) === layerOf(id))
+      return Math.max(0, ...inLayer.map((next) => countCrossings(next) + Number(areaOf(next) !== areaOf(id))))
+    })
+  const names = new Map<string, string>()
+  const nameChunk = (id: string): string =>
+    getOrMake(names, `${areaOf(id)} ${countCrossings(id)} ${loaders.get(id)}`, () => `shared-${names.size}`)
+  return new Map(ids.filter((id) => !roots.includes(id)).map((id) => [id, nameChunk(id)]))
+}
+
+function layerOf(id: string): string {
+  return toDistPath(id).replace(/\/.*/, '')
+}
+
+/** Returns the folder that a module's code must stay in: the one that its stack frames are attributed by, or else its layer. */
+function areaOf(id: string): string {
+  const folders = Object.values(frameFolders).flat()
+  return folders.find((folder) => toDistPath(id).startsWith(`${folder}/`)) ?? layerOf(id)
+}
+
+/** Keeps the value of `import.meta.url` in a module that moves to a chunk, because modules locate files relative to it. */
+function preserveModuleUrls(): Plugin {
+  return {
+    name: 'preserve-module-urls',
+    transform: (code, id) => (isOwn(id) ? code.replaceAll('import.meta.url', `__moduleUrl(${JSON.stringify(toDistPath(id))})`) : null),
+    renderChunk: (code, { fileName }, { format }) => {
+      const base = format === 'cjs' ? 'require("node:url").pathToFileURL(__filename)' : 'import.meta.url'
+      const locate = (path: string): string => `new URL("./${posix.relative(posix.dirname(fileName), path)}", ${base}).href`
+      return code.replace(/__moduleUrl\("(.*?)"\)/g, (_, path: string) => locate(path))
+    },
+  }
+}
+
+function collectDeclarations(): OutputFiles {
+  const specifiers = /(?<=^(?!\s*\/?\*).* from ['"]|^import ['"]|\bimport\(['"])[^'"]+/gm
+  const read = (name: string): string => readFileSync(join(dist, `${name}.d.ts`), 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, '')
+  const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier).replace(/\.[jt]s$/, '')
+  const locateShared = (from: string, name: string): string => `${posix.relative(posix.dirname(from), `cjs/${name}`)}.js`
+  const declarations: OutputFiles = new Map()
+  const reached = new Set(esmEntries)
+  for (const name of reached) {
+    const text = read(name)
+    const imports = text.match(specifiers) ?? []
+    for (const specifier of imports) {
+      if (specifier.startsWith('.')) reached.add(resolveImport(name, specifier))
+      else if (!specifier.startsWith('node:') && !(specifier in { ...manifest.dependencies, ...manifest.peerDependencies }))
+        throw new Error(`${name}.ts: its declarations import ${specifier}, which users do not have; mark those that use it @internal`)
+    }
+    const isEntry = esmEntries.includes(name)
+    if (!isEntry || cjsEntries.includes(name)) declarations.set(`cjs/${name}.d.ts`, text)
+    if (!isEntry) continue
+    // A peer has separate types for each module system, so an entry point that imports one needs a copy of its own.
+    const redirect = (specifier: string): string =>
+      specifier.startsWith('.') ? locateShared(name, resolveImport(name, specifier)) : specifier
+    const importsPeer = imports.some((specifier) => specifier in manifest.peerDependencies)
+    declarations.set(`${name}.d.ts`, importsPeer ? text.replace(specifiers, redirect) : `export * from '${locateShared(name, name)}'\n`)
+  }
+  return declarations
+}
+
+function isOwn(id: string): boolean {
+  return id.startsWith(dist + sep)
+}
+
+function toDistPath(id: string): string {
+  return relative(dist, id).replaceAll(sep, '/')
+}

@@ -1,0 +1,129 @@
+/** Finds and starts a private MariaDB or MySQL server. */
+
+import { existsSync, realpathSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import type { Connection, ConnectionOptions } from 'mysql2/promise'
+import { shellQuote } from '../../core/text/shell-quote.ts'
+import { findProgram, findUnprivilegedUser } from '../../io/programs.ts'
+import type { DatabaseServer, ServerSandbox } from '../server-sandbox.ts'
+import { privateTimeoutMs, ResponseTimeoutError } from '../timeout.ts'
+
+export interface InnodbPrograms {
+  readonly server: string
+  /** The program that initializes the data directory. */
+  readonly install: string
+  readonly installOptions: readonly string[]
+}
+
+/** Returns the MariaDB executables, or null if they are not installed. */
+export function mariadbPrograms(): InnodbPrograms | null {
+  const [install, server] = [findProgram('mariadb-install-db'), findProgram('mariadbd', ['/usr/sbin'])]
+  const installOptions = ['--auth-root-authentication-method=normal', '--skip-test-db']
+  return install !== null && server !== null ? { server, install, installOptions } : null
+}
+
+/** Returns the MySQL executables, or null if they are not installed. */
+export function mysqlPrograms(): InnodbPrograms | null {
+  // MariaDB also ships a `mysqld`, in the same directory as `mariadbd`.
+  const isMysql = (file: string): boolean => !existsSync(join(dirname(realpathSync(file)), 'mariadbd'))
+  const server = findProgram('mysqld', ['/usr/sbin'], isMysql)
+  return server === null ? null : mysqlAt(server)
+}
+
+export function mysqlAt(server: string): InnodbPrograms {
+  return { server, install: server, installOptions: ['--initialize-insecure', ...settings] }
+}
+
+export const mariadbRemedy = "install Debian's package mariadb-server"
+export const mysqlRemedy = "add mysqld to the PATH, for example from conda-forge's package mysql-server"
+
+/**
+ * Initializes a data directory and starts a server on a free port.
+ *
+ * @throws ServerError if the server does not start
+ */
+export async function startInnodb(
+  sandbox: ServerSandbox,
+  { server: program, install, installOptions }: InnodbPrograms,
+  options: readonly string[] = [],
+): Promise<DatabaseServer> {
+  const owner = findUnprivilegedUser('mysql')
+  const port = await sandbox.freePort()
+  const name = `innodb-${port}`
+  const folder = sandbox.makeFolder(name, owner)
+  // The server's user may lack write access to the default temporary directory.
+  const data = ['--no-defaults', `--datadir=${join(folder, 'data')}`, `--tmpdir=${folder}`]
+  const init = join(folder, 'init.sql')
+  writeFileSync(init, createRootUserSql)
+  const instanceOptions = [
+    `--port=${port}`,
+    `--socket=${join(folder, 'socket')}`,
+    `--pid-file=${join(folder, 'pid')}`,
+    `--init-file=${init}`,
+    // Packaged builds default to a directory that exists only after a system-wide installation.
+    `--secure-file-priv=${folder}`,
+  ]
+  const server = await sandbox.start({
+    name,
+    // Run both commands as one sandboxed process, because initialization is slow and must be killed if the run ends first.
+    command: '/bin/sh',
+    args: [
+      '-c',
+      `{ [ -d data ] || ${[install, ...data, ...installOptions].map(shellQuote).join(' ')}; } && exec ${[program, ...data, ...settings, ...instanceOptions, ...options].map(shellQuote).join(' ')}`,
+    ],
+    folder,
+    owner,
+    isReady: async () => {
+      const connection = await connectTo({ port })
+      await connection.end()
+      return true
+    },
+  })
+  return { port, server }
+}
+
+/** MySQL has no default account for TCP connections. */
+const createRootUserSql = 'create user if not exists root@127.0.0.1;\ngrant all on *.* to root@127.0.0.1 with grant option;\n'
+
+/**
+ * Settings for a small, loopback-only server. Product-specific options have the `--loose` prefix so that the other product ignores them.
+ */
+const settings: readonly string[] = [
+  '--bind-address=127.0.0.1',
+  '--loose-mysqlx=OFF',
+  '--loose-auto-generate-certs=OFF',
+  '--loose-caching-sha2-password-auto-generate-rsa-keys=OFF',
+  '--skip-name-resolve',
+  '--skip-log-bin',
+  // Levels that need this setting enable it per session. The rest get MariaDB's behaviour from before 11.6.
+  '--loose-innodb-snapshot-isolation=OFF',
+  '--max-connections=32',
+  '--table-open-cache=64',
+  '--table-definition-cache=400',
+  '--innodb-buffer-pool-size=16M',
+  '--loose-innodb-log-file-size=8M',
+  '--loose-innodb-redo-log-capacity=32M',
+  '--innodb-flush-log-at-trx-commit=2',
+]
+
+/** Connects to a private server as root. */
+export function connectTo({ port }: { readonly port: number }): Promise<Connection> {
+  return connect({ host: '127.0.0.1', port, user: 'root', connectTimeout: privateTimeoutMs })
+}
+
+/**
+ * Opens a mysql2 connection that returns rows as arrays and accepts multiple statements.
+ *
+ * @throws ResponseTimeoutError on timeout, otherwise the driver's error
+ */
+export async function connect(options: ConnectionOptions): Promise<Connection> {
+  const mysql = await import('mysql2/promise')
+  const connection = await mysql
+    .createConnection({ ...options, rowsAsArray: true, multipleStatements: true })
+    .catch((error: NodeJS.ErrnoException) => {
+      throw error.code === 'ETIMEDOUT' ? new ResponseTimeoutError(options.connectTimeout ?? 0) : error
+    })
+  // A lost connection is reported by the next query instead.
+  connection.on('error', () => {})
+  return connection
+}

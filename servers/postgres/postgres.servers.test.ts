@@ -1,0 +1,55 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { StepResult } from '../operation-result.ts'
+import { type DatabaseServer, ServerSandbox } from '../server-sandbox.ts'
+import type { SqlSessions } from '../sql/sql-sessions.ts'
+import { connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
+import { PostgresSessions } from './postgres-sessions.ts'
+
+const programs = postgresPrograms()
+
+describe.skipIf(programs === null)(`sessions of PostgreSQL${programs === null ? ` (skipped: ${postgresRemedy})` : ''}`, () => {
+  let sandbox: ServerSandbox
+  let server: DatabaseServer
+  let sessions: SqlSessions
+
+  beforeAll(async () => {
+    sandbox = new ServerSandbox('postgres-test')
+    server = await startPostgres(sandbox, programs as NonNullable<typeof programs>)
+    sessions = await PostgresSessions.start(() => connectTo(server.port))
+    await sessions.run('setup', "create table t (k text primary key, v int); insert into t values ('x', 0), ('y', 0)")
+  })
+
+  afterAll(async () => {
+    await sessions.close()
+    await sandbox.close()
+  })
+
+  const run = (actor: string, statement: string): Promise<StepResult> => sessions.run(actor, statement)
+
+  it('report the rows or the error code of a statement', async () => {
+    expect(await run('A', 'select 1, 2')).toEqual({ outcome: { kind: 'ok', value: [[1, 2]] }, completed: [] })
+    expect((await run('A', 'select from')).outcome).toMatchObject({ kind: 'error', code: '42601', definite: true })
+  })
+
+  it('report the blocking actor, and the completion after it commits', async () => {
+    await run('A', 'begin')
+    await run('B', 'begin')
+    await run('A', "update t set v = 1 where k = 'x'")
+    expect((await run('B', "update t set v = 2 where k = 'x'")).outcome).toEqual({ kind: 'blocked', on: 'A (transactionid)' })
+    const { outcome, completed } = await run('A', 'commit')
+    expect(outcome.kind).toBe('ok')
+    expect(completed).toEqual([{ actor: 'B', outcome: { kind: 'ok', value: [] } }])
+    await run('B', 'rollback')
+  })
+
+  it('report a deadlock error for exactly one transaction', async () => {
+    for (const actor of ['A', 'B']) await run(actor, 'begin')
+    await run('A', "update t set v = 1 where k = 'x'")
+    await run('B', "update t set v = 1 where k = 'y'")
+    expect((await run('A', "update t set v = 1 where k = 'y'")).outcome.kind).toBe('blocked')
+    const { outcome, completed } = await run('B', "update t set v = 1 where k = 'x'")
+    const codes = [outcome, ...completed.map((one) => one.outcome)].map((one) => (one.kind === 'error' ? one.code : one.kind))
+    expect(codes.sort()).toEqual(['40P01', 'ok'])
+    for (const actor of ['A', 'B']) await run(actor, 'rollback')
+  })
+})
