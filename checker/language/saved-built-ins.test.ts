@@ -1,12 +1,14 @@
 import { EventEmitter } from 'node:events'
+import { Session } from 'node:inspector'
 import { performance } from 'node:perf_hooks'
 import { inspect, isDeepStrictEqual, types } from 'node:util'
 import lodash from 'lodash'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { bag, cell, cells, check, defineModel, fifo, monitor, network, program, refinement, set, simulation } from '../index.ts'
 import { compileModel } from '../testing/text-model.ts'
+import { mistakeWrappers } from './mistakes.ts'
 import { loadWithWrappers } from './model-scope.ts'
-import { findSavedBuiltIns } from './saved-built-ins.ts'
+import { findSavedBuiltIns, type SavedBuiltIns } from './saved-built-ins.ts'
 
 describe('a built-in function that was saved before the check', () => {
   it('clones cells and the members of families', () => {
@@ -187,5 +189,44 @@ describe('a built-in function that was saved before the check', () => {
     ['a refinement', () => refinement],
   ])('is not assumed for a model that uses %s', (_, test) => {
     expect(findSavedBuiltIns(program(defineSet(test)))).toEqual({ isNative: false, isCloning: false })
+  })
+
+  it('is found in a member that a program has added to a built-in', () => {
+    Reflect.set(Math, 'savedTest', savedIsSet)
+    onTestFinished(() => void Reflect.deleteProperty(Math, 'savedTest'))
+    expect(check(defineSet((value) => Reflect.get(Math, 'savedTest')(value))).verdict).toBe('violated')
+  })
+
+  /** Searches a model as a check does, and counts the objects that the inspector reads. */
+  function measureSearch(test: Test): SavedBuiltIns & { readonly reads: number } {
+    const post = vi.spyOn(Session.prototype, 'post')
+    try {
+      const found = mistakeWrappers.run(() => findSavedBuiltIns(program(defineSet(test))))
+      return { ...found, reads: post.mock.calls.filter(([method]) => String(method) === 'Runtime.getProperties').length }
+    } finally {
+      post.mockRestore()
+    }
+  }
+
+  it.each<[string, unknown]>([
+    ['an array', [0, 1]],
+    ['Math', Math],
+    ['a date', new Date(0)],
+    ['a map', new Map([[0, 1]])],
+    ['a class that Node implements in JavaScript', Request],
+    ['a wrapper that was saved while the model loaded', mistakeWrappers.run(() => Math.random)],
+    ['coverage counters', { b: Array.from({ length: 5000 }, () => [0, 0]) }],
+    ["words that name a test runner's globals", () => 'describe it, then test it'],
+  ])('is ruled out in a few reads if the model uses %s', (_, constant) => {
+    for (const [name, value] of Object.entries({ describe, it, test: it })) vi.stubGlobal(name, value)
+    onTestFinished(() => void vi.unstubAllGlobals())
+    const { reads, ...found } = measureSearch(() => constant)
+    expect(found).toEqual({ isNative: false, isCloning: false })
+    expect(reads).toBeLessThan(20)
+  })
+
+  it('is assumed if the model reaches too many functions', () => {
+    const library = Array.from({ length: 10_000 }, (_, index) => () => index)
+    expect(measureSearch(() => library)).toEqual({ isNative: true, isCloning: true, reads: 2001 })
   })
 })

@@ -1,6 +1,6 @@
 /**
  * Finds out whether a model can reach a built-in function that does not support proxies, and that was saved before it was wrapped. Such a
- * function calls no trap, so a call cannot notice it. The search has no limit, and errs on the side of finding one, which only costs time.
+ * function calls no trap, so a call cannot notice it. The search errs on the side of finding one, which only costs time.
  */
 import { types } from 'node:util'
 import { isPlainContainer } from '../../core/canonical-key.ts'
@@ -10,6 +10,7 @@ import { type CallHost, callModel, calls } from './call.ts'
 import { choose } from './choices.ts'
 import { disk } from './disk.ts'
 import { type HiddenReferences, isModule, listWords, readMember, withHiddenReferences } from './hidden-references.ts'
+import { mistakeWrappers } from './mistakes.ts'
 import type { Model } from './model.ts'
 import { monitor } from './monitors.ts'
 import { proxyWrappers } from './native-functions.ts'
@@ -23,10 +24,13 @@ export type SavedBuiltIns = Required<Pick<CallHost<unknown>, 'isNative' | 'isClo
 const none: SavedBuiltIns = { isNative: false, isCloning: false }
 const all: SavedBuiltIns = { isNative: true, isCloning: true }
 
+/** The number of inspector reads after which the search gives up. A model that uses all of our monitors needs about 1,200. */
+const readsMax = 2000
+
 const savedBySpec: WeakMap<object, SavedBuiltIns> = new WeakMap()
 const trustedSpecs: WeakSet<object> = new WeakSet()
 
-/** Searches once per check or simulation of a model. Without an inspector, assumes the worst. */
+/** Searches once per check or simulation of a model. Without an inspector, or after `readsMax` reads, assumes the worst. */
 export function findSavedBuiltIns({ model: { spec }, tlc }: Program): SavedBuiltIns {
   if (tlc !== null || trustedSpecs.has(spec)) return none
   return getOrMake(savedBySpec, spec, () => proxyWrappers.run(() => withHiddenReferences((read) => searchFrom(spec, read))) ?? all)
@@ -49,10 +53,30 @@ type Reader = (subject: object) => HiddenReferences
 function listHarmless(): unknown[] {
   const language = [...Object.values(slots), choose, disk, monitor, network, program, callModel, calls, findSavedBuiltIns]
   const environment = [globalThis, process, console, Set.prototype, lodashModule, ...Object.values(lodashModule)]
-  return [...language, ...environment, proxyWrappers, ...proxyWrappers.installed]
+  return [...language, ...environment, ...listHarmlessGlobals(), proxyWrappers, ...proxyWrappers.installed]
 }
 
-function searchFrom(root: object, read: Reader): SavedBuiltIns {
+/** The globals that declare tests and mocks. Assertions are not among them, because a model may pass its state to one. */
+const runnerGlobal = /^([fx]?(describe|it|test)|suite|context|(before|after)(All|Each)?|jest|vi|vitest)$/
+
+/**
+ * Lists the platform's classes and the test runner's functions. Any word in a function's source may name a global, so the search
+ * would otherwise follow a message type `'Request'` into Node, or a parameter `test` into the runner.
+ */
+function listHarmlessGlobals(): unknown[] {
+  const hasRunner = 'describe' in globalThis && 'it' in globalThis
+  return Object.entries(Object.getOwnPropertyDescriptors(globalThis)).flatMap(([name, { value, enumerable }]) => {
+    const isPlatformClass = !enumerable && typeof value === 'function' && /^[A-Z]/.test(name)
+    return isPlatformClass || (hasRunner && runnerGlobal.test(name)) ? [value] : []
+  })
+}
+
+function searchFrom(root: object, inspect: Reader): SavedBuiltIns {
+  let reads = 0
+  const read: Reader = (subject) => {
+    reads++
+    return inspect(subject)
+  }
   const skipped = new Set(listHarmless())
   // Like `isSet`, these tell a set from its proxy, by an error that the model may catch.
   const setMethods = new Set(listOwnMembers(Set.prototype).filter((member) => typeof member === 'function' && member !== Set))
@@ -61,6 +85,7 @@ function searchFrom(root: object, read: Reader): SavedBuiltIns {
   const weakMaps: WeakMap<object, unknown>[] = []
   let isNative = false
   for (const value of reached) {
+    if (reads > readsMax) return all
     const name = proxyWrappers.findName(value)
     if (name !== undefined && name !== 'isSet') return all
     isNative ||= name === 'isSet' || setMethods.has(value)
@@ -79,7 +104,8 @@ function searchFrom(root: object, read: Reader): SavedBuiltIns {
       members = listUsedValues(value, read)
     }
     const attached = weakMaps.map((map) => WeakMap.prototype.get.call(map, value))
-    for (const member of [...members, ...attached]) if (Object(member) === member) reached.add(member as object)
+    // The wrapper of a built-in such as `Math.random` would lead the search through the whole checker.
+    for (const member of [...members, ...attached]) if (Object(member) === member) reached.add(mistakeWrappers.unwrap(member as object))
   }
   return { isNative, isCloning: false }
 }

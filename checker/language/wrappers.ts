@@ -11,6 +11,8 @@ export class Wrappers {
   readonly #list: () => readonly WrappedFunction[]
   /** By original. Reusing a wrapper preserves its identity, and the optimized code that calls it. */
   readonly #cache: WeakMap<BuiltIn, BuiltIn> = new WeakMap()
+  /** By wrapper. */
+  readonly #originals: WeakMap<object, BuiltIn> = new WeakMap()
   #installed: (readonly [owner: object, name: string, original: BuiltIn])[] = []
   #users = 0
 
@@ -25,6 +27,7 @@ export class Wrappers {
       const original = Reflect.get(owner, name) as BuiltIn | undefined
       if (typeof original !== 'function') continue
       const wrapper = getOrMake(this.#cache, original, () => wrap(original))
+      this.#originals.set(wrapper, original)
       if (Reflect.set(owner, name, wrapper)) this.#installed.push([owner, name, original])
     }
   }
@@ -45,6 +48,11 @@ export class Wrappers {
   /** Returns the name of a function if it is the original of an installed wrapper. */
   findName(value: unknown): string | undefined {
     return this.#installed.find(([, , original]) => original === value)?.[1]
+  }
+
+  /** Returns the original of a wrapper, whether or not it is installed, and any other value unchanged. */
+  unwrap(value: object): object {
+    return this.#originals.get(value) ?? value
   }
 
   run<T>(compute: () => T): T {
