@@ -63,7 +63,7 @@ it('every model is registered, loadable by name and documented', async () => {
   expect(modelNames, 'models/by-name.ts').toEqual(models.map(({ name }) => name))
   for (const model of models) expect(await modelNamed(model.name), `models/by-name.ts, ${model.name}`).toBe(model)
   const described = models.filter(({ name }) => existsSync(new URL(`docs/models/${name}.md`, import.meta.url)))
-  expectIn('docs/models (npm run docs:models)', models, described)
+  expectIn('docs/models (npm run docs -- models)', models, described)
 })
 
 it('every concurrency control is registered, tested and documented', () => {
@@ -76,7 +76,7 @@ it('every concurrency control is registered, tested and documented', () => {
   const rows = Object.values(tables).flatMap((table) => Object.values(table.rows))
   expectIn('models/transactions/instances.ts', promising, controlsOf(instances))
   expectIn('models/transactions/tables.ts', controlNames, controlsOf(rows))
-  expectIn('docs/models/transactions.md (npm run docs:models)', controlNames, read('docs/models/transactions.md').match(/[\w-]+/g) ?? [])
+  expectIn('docs/models/transactions.md (npm run docs -- models)', controlNames, read('docs/models/transactions.md').match(/[\w-]+/g) ?? [])
 })
 
 it('every replay target is registered and documented', () => {

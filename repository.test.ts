@@ -2,11 +2,13 @@
  * Checks repository-wide rules: import layering, no unfinished work or machine-specific paths, unambiguous type names, valid links, and
  * complete package exports.
  */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path/posix'
 import { groupBy } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
+import { taskGroups } from './build/tasks.ts'
 import { sourceFolders } from './core/package-folders.ts'
 import { findDeadLinks } from './docs/testing/links.ts'
 
@@ -213,6 +215,13 @@ describe('package.json', () => {
       [...read(file).matchAll(/\bnpm (?:run(?: -s)? )?(test|start|(?<=run(?: -s)? )[\w:-]+)/g)].map(([, script]) => script ?? ''),
     )
     expect(told.filter((script) => !(script in manifest.scripts))).toEqual([])
+  })
+
+  it('defines every task that the source and documentation mention', () => {
+    const mentions = files.flatMap((file) => [...read(file).matchAll(/\bnpm run (bench|docs)(:| -- )([a-z][\w-]*)/g)])
+    const unknown = mentions.filter(([, group = '', separator, name = '']) => separator === ':' || !taskGroups[group]?.tasks[name])
+    expect(mentions).not.toEqual([])
+    expect(unknown.map(([mention]) => mention)).toEqual([])
   })
 
   const targets = Object.values(manifest.exports).flatMap((target) => (typeof target === 'string' ? [] : [target.types, target.default]))

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:cluster`: how soon the default options find each planted bug, the speed of a pass beside that of a bare event loop with as
- * many messages, and the growth of the heap. With `--drivers FOLDER`, it instead runs the default `check raft --driver` on every
+ * `npm run bench -- cluster`: how soon the default options find each planted bug, the speed of a pass beside that of a bare event loop
+ * with as many messages, and the growth of the heap. With `--drivers FOLDER`, it instead runs the default `check raft --driver` on every
  * executable in the folder.
  */
 import { readdirSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** `npm run bench:database`: the duration of the database check on private servers. An argument sets the number of transactions. */
+/** `npm run bench -- database`: the duration of the database check on private servers. An argument sets the number of transactions. */
 import { parseArgs } from 'node:util'
 import { checkDatabase } from 'counterpoint/histories'
 import { mariadbPrograms, mysqlPrograms } from '../servers/innodb/innodb-server.ts'

@@ -1,4 +1,4 @@
-/** `npm run bench:drivers`: breadth-first search on real nodes of etcd/raft, beside the same search on the bundled Raft model. */
+/** `npm run bench -- drivers`: breadth-first search on real nodes of etcd/raft, beside the same search on the bundled Raft model. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:estimates`: measures how often the estimated range in the progress line contains the final state count, over the larger
- * instances of all models.
+ * `npm run bench -- estimates`: measures how often the estimated range in the progress line contains the final state count, over the
+ * larger instances of all models.
  */
 
 import { explore } from '../checker/index.ts'

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:histories`: checks histories with timeouts, at two sizes, alternating with another checker.
+ * `npm run bench -- histories`: checks histories with timeouts, at two sizes, alternating with another checker.
  *
  * `HISTORY_PEER` is the path of that checker. It is run as `HISTORY_PEER FAMILY FILE SECONDS` on the output of `timeout-histories.ts`, and
  * must print its `PeerFigures` as JSON. `--smoke` uses tiny sizes, and an argument selects one family. `--custom FILE` runs the

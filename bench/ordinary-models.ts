@@ -1,4 +1,4 @@
-/** `npm run bench:ordinary`: compares the engine with the naive search on models with plain state. `--smoke` uses tiny sizes. */
+/** `npm run bench -- ordinary`: compares the engine with the naive search on models with plain state. `--smoke` uses tiny sizes. */
 import { runChild } from './child.ts'
 import type { Measurement } from './measurement.ts'
 import { median } from './statistics.ts'

@@ -1,4 +1,4 @@
-/** `npm run bench:races`: the time to find each example race, and the speed of a search beside that of the same calls run serially. */
+/** `npm run bench -- races`: the time to find each example race, and the speed of a search beside that of the same calls run serially. */
 import { parseArgs } from 'node:util'
 import { checkRaces, RaceError } from 'counterpoint/races'
 import pg from 'pg'

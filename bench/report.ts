@@ -1,6 +1,6 @@
 /**
- * `npm run bench:report`: measures the frame times of a large HTML report (5,000 steps, 20,000 operations, 2,000 transactions) during
- * slider, keyboard and scroll input. Run `npm run build:page` first.
+ * `npm run bench -- report`: measures the frame times of a large HTML report (5,000 steps, 20,000 operations, 2,000 transactions) during
+ * slider, keyboard and scroll input.
  *
  * `--smoke` uses tiny sizes. `--out FILE` sets the path of the JSON results.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:walks`: measures how many uniform and PCT walks it takes to find each known bug, as the median over 20 seeds.
+ * `npm run bench -- walks`: measures how many uniform and PCT walks it takes to find each known bug, as the median over 20 seeds.
  *
  * Arguments such as `raft` or `raft/commit-on-half` select bugs; the other rows of the page stay unchanged. `--bug-depth N` fixes the PCT
  * depth. `--smoke` uses tiny limits and does not write the page.

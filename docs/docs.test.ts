@@ -59,7 +59,7 @@ const witnesses = pages.flatMap((page) =>
   })),
 )
 
-/** Set by `npm run docs:transcripts`, which updates the transcripts in the pages instead of comparing them. */
+/** Set by `npm run docs -- transcripts`, which updates the transcripts in the pages instead of comparing them. */
 const isWriting = process.env['TRANSCRIPTS'] === 'write'
 
 /**

@@ -1,4 +1,4 @@
-/** `npm run docs:commands`: regenerates the reference of the command line. */
+/** `npm run docs -- commands`: regenerates the reference of the command line. */
 import { resolve } from 'node:path'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import { commandsPath, renderCommands } from './commands-page.ts'

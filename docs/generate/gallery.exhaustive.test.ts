@@ -15,7 +15,7 @@ const missingFor = ({ target }: Picture): string | null => (target === null ? nu
 
 describe('the gallery', () => {
   it('matches the generated page', () => {
-    expect(readFileSync(join(docs, 'gallery.md'), 'utf8'), 'npm run docs:gallery regenerates it').toBe(galleryPage())
+    expect(readFileSync(join(docs, 'gallery.md'), 'utf8'), 'npm run docs -- gallery regenerates it').toBe(galleryPage())
   })
 
   it('contains exactly the listed pictures, with the right dimensions and within the size limits', () => {

@@ -1,5 +1,5 @@
 /**
- * `npm run docs:gallery`: runs the commands of the named pictures (all by default), takes screenshots of the reports in a browser, and
+ * `npm run docs -- gallery`: runs the commands of the named pictures (all by default), takes screenshots of the reports in a browser, and
  * writes docs/gallery.md. Requires the Debian packages chromium and pngquant.
  */
 import { execFileSync } from 'node:child_process'

@@ -1,5 +1,5 @@
 /**
- * `npm run docs:known-bugs`: replays the known bugs on every driver and target that has a case for them, and regenerates their page. It
+ * `npm run docs -- known-bugs`: replays the known bugs on every driver and target that has a case for them, and regenerates their page. It
  * writes nothing if a system is not installed or a result differs from its case.
  */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'

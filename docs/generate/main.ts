@@ -1,4 +1,4 @@
-/** `npm run docs:models`: regenerates the pages of the named models (all by default) and the index. */
+/** `npm run docs -- models`: regenerates the pages of the named models (all by default) and the index. */
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { writeFileAtomically } from '../../io/whole-file.ts'

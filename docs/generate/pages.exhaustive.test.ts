@@ -8,7 +8,7 @@ import { indexPage, modelPage, pageName, pagesFolder } from './page.ts'
 
 const folder = resolve(import.meta.dirname, '../..', pagesFolder)
 const readPage = (name: string): string => (existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8') : '')
-const remedy = 'npm run docs:models regenerates the pages'
+const remedy = 'npm run docs -- models regenerates the pages'
 
 describe('the page of', () => {
   it.each(models)('$name matches the generated text and is at most 135 lines, excluding tables', (model) => {
@@ -29,7 +29,7 @@ describe('the model pages', () => {
     const listed = [...readPage('../../bench/walks.md').matchAll(/^\| \[([^\]]+)\]\(.*?\) \| \[([^\]]+)\]/gm)].map(
       ([, model, bug]) => `${model}, ${bug}`,
     )
-    expect(listed, 'npm run bench:walks -- MODEL measures them').toEqual(
+    expect(listed, 'npm run bench -- walks MODEL measures them').toEqual(
       models.flatMap(({ name, bugs }) => Object.keys(bugs).map((bug) => `${name}, ${bug}`)),
     )
   })
@@ -46,7 +46,7 @@ describe('the model pages', () => {
       Object.entries(constants)
         .map(([name, value]) => `\`${name}=${value}\``)
         .join(', ') || '-'
-    expect(listed, 'npm run bench:smallest -- MODEL searches for them').toEqual(
+    expect(listed, 'npm run bench -- smallest MODEL searches for them').toEqual(
       models.flatMap(({ name, bugs }) => Object.entries(bugs).map(([bug, its]) => [name, bug, brought(its)])),
     )
     for (const row of rows)

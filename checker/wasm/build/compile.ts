@@ -1,4 +1,9 @@
-/** Compiles `../assembly` to WebAssembly and writes the modules to `../bytes.ts`, unless that file is up to date. */
+/**
+ * Compiles `../assembly` to WebAssembly and writes the modules to `../bytes.ts`, unless that file is up to date. The file is committed,
+ * because compiling it takes longer than the rest of the build.
+ *
+ * Usage: tsx checker/wasm/build/compile.ts [OUTPUT]. CI writes to a new file, and compares that with the committed one.
+ */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -6,7 +11,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const sourceFolder = fileURLToPath(new URL('../assembly', import.meta.url))
-const output = fileURLToPath(new URL('../bytes.ts', import.meta.url))
+const output = process.argv[2] ?? fileURLToPath(new URL('../bytes.ts', import.meta.url))
 
 /** Each module is specialized for one state width, in 32-bit words. */
 const stateWidths = [2, 3, 4]

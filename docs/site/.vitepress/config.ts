@@ -1,4 +1,4 @@
-/** The manual as a static site, which `npm run docs:site` builds in docs/site/dist/html. */
+/** The manual as a static site, which `npm run docs -- site` builds in docs/site/dist/html. */
 import { fileURLToPath } from 'node:url'
 import { slug } from 'github-slugger'
 import { defineConfig, type MarkdownRenderer } from 'vitepress'

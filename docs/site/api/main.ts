@@ -20,7 +20,7 @@ const actual = new Map(readdirSync(folder).map((name) => [name, readFileSync(joi
 for (const name of new Set([...expected.keys(), ...actual.keys()])) {
   const text = expected.get(name)
   if (text === actual.get(name)) continue
-  if (values.check) problems.push(`docs/api/${name} is stale; run npm run docs:api`)
+  if (values.check) problems.push(`docs/api/${name} is stale; run npm run docs -- api`)
   else if (text === undefined) rmSync(join(folder, name))
   else writeFileSync(join(folder, name), text)
 }

@@ -1,2 +1,5 @@
-/** The `repeats` option for tests on real systems: the number of extra runs after the first, from REPLAY_RUNS. */
+/**
+ * The `repeats` option for tests on real systems: the number of extra runs after the first.
+ * `REPLAY_RUNS=10 npx vitest run traces/replay/` runs each such test ten times.
+ */
 export const repeats: number = Math.max(1, Number(process.env['REPLAY_RUNS'] ?? '1')) - 1

@@ -1,0 +1,42 @@
+/** The tasks of `npm run bench -- NAME` and `npm run docs -- NAME`. */
+
+export interface TaskGroup {
+  /** The shell command of each task, by name. The arguments after the name are appended to it. */
+  readonly tasks: Readonly<Record<string, string>>
+  /** The task that runs if none is named. */
+  readonly defaultTask?: string
+}
+
+/** The groups of tasks, by npm script. */
+export const taskGroups: Readonly<Record<string, TaskGroup>> = {
+  bench: {
+    defaultTask: 'engine',
+    tasks: {
+      cluster: 'npm run build && tsx --expose-gc bench/cluster.ts',
+      database: 'npm run build && tsx bench/database.ts',
+      drivers: 'npm run build && tsx bench/drivers.ts',
+      engine: 'npm run build && tsx bench/main.ts',
+      estimates: 'tsx bench/estimates.ts',
+      histories: 'npm run build && tsx bench/histories-peer.ts',
+      ordinary: 'npm run build && tsx bench/ordinary-models.ts',
+      races: 'npm run build && tsx bench/races.ts',
+      report: 'npm run build:page && tsx bench/report.ts',
+      smallest: 'tsx bench/smallest.ts',
+      tables: 'npm run build && tsx bench/tables.ts',
+      tla: 'npm run build && tsx bench/tla.ts',
+      walks: 'tsx bench/walks.ts',
+      workers: 'npm run build && tsx bench/workers.ts',
+    },
+  },
+  docs: {
+    tasks: {
+      api: 'npm install --prefix docs/site && tsx docs/site/api/main.ts',
+      commands: 'tsx docs/generate/commands.ts',
+      gallery: 'npm run build:page && tsx docs/generate/gallery.ts',
+      'known-bugs': 'tsx docs/generate/known-bugs.ts',
+      models: 'tsx docs/generate/main.ts',
+      site: 'npm install --prefix docs/site && npm run --prefix docs/site build',
+      transcripts: 'TRANSCRIPTS=write vitest run docs/docs.',
+    },
+  },
+}
