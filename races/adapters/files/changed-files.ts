@@ -38,9 +38,9 @@ export class ChangedFiles {
     if (this.#stableNames === undefined) this.#directories.set(directory, directory.split(sep))
   }
 
-  /** Call it before a file or a directory is renamed. */
-  trackContents(call: RunCall, from: string, to: string): void {
-    for (const name of listContents(from)) for (const directory of [from, to]) this.track(call, join(directory, name), false)
+  /** Call it before the contents of `source` appear in, or disappear from, the `changed` directories. */
+  trackContents(call: RunCall, source: string, changed: readonly string[]): void {
+    for (const name of listContents(source)) for (const directory of changed) this.track(call, join(directory, name), false)
   }
 
   /** Call it before a file may change. */

@@ -178,3 +178,79 @@ describe('files', () => {
     expect((await raceOf(checkRaces({ ...options, setup, replay: 'aaabbbbbaa' }))).replay).toBe('aaabbbbbaa')
   })
 })
+
+describe('the steps of a file function, on every version of Node', () => {
+  const saved = { read: promisify(fs.readFile), write: promisify(fs.writeFile), append: promisify(fs.appendFile) }
+  const recursive = { recursive: true }
+  const withTree = (first: (file: string) => unknown, second = first) => {
+    const options = inDirectory(first, second)
+    const setup = () => {
+      const file = options.setup()
+      fs.mkdirSync(`${file}-tree/inner`, recursive)
+      for (const path of [`${file}-tree/inner/leaf`, `${file}-other`]) writeFileSync(path, 'old')
+      return file
+    }
+    return { ...options, setup }
+  }
+
+  it.each<[string, (file: string) => Promise<unknown>, (file: string, text: string) => Promise<void>, string]>([
+    ['promises', readFile, writeFile, 'aaaaaaabbbbbbbbbaa~'],
+    ['saved callback functions', saved.read, saved.write, 'aaaaabbbbbbbaa~'],
+    ['appends', saved.read, saved.append, 'aaaaabbbbbbbaa~'],
+    [
+      'flags and a signal',
+      (file) => saved.read(`${file}-new`, { flag: 'a+' }),
+      (file, text) => saved.write(`${file}-new`, text, { flag: 'r+', signal: new AbortController().signal }),
+      'aaaaabbbbbbbaa~',
+    ],
+  ])('give one replay string for a lost update with %s', async (_, read, write, replay) => {
+    const grow = async (file: string) => write(file, `${await read(file)}x`)
+    expect((await raceOf(checkRaces(inDirectory(grow)))).replay).toBe(replay)
+  })
+
+  it.each([
+    ['a promise', writeFile, 12],
+    ['a callback', saved.write, 34],
+  ])('let only one call create an empty lock file with %s', async (_, write, schedules) => {
+    const lock = (file: string) => write(`${file}.lock`, '', { flag: 'wx' }).catch((error) => error.code)
+    expect(await checkRaces(inDirectory(lock))).toMatchObject({ ...exhaustive, schedules })
+    const check = (_: string, results: object) => void expect(Object.values(results).sort()).toEqual(['EEXIST', undefined])
+    await checkRaces({ ...inDirectory(lock), check })
+  })
+
+  it.each<[string, (file: string) => unknown, string]>([
+    ['rm', (file) => fs.promises.rm(`${file}-tree`, recursive), `aaaaab${'a'.repeat(22)}~`],
+    ['cp', (file) => fs.promises.cp(`${file}-tree`, `${file}-copy`, recursive), `aaaaab${'a'.repeat(32)}~`],
+    ['rmSync', (file) => rmSync(`${file}-tree`, recursive), 'aaaaba~'],
+    ['cpSync of a directory', (file) => fs.cpSync(`${file}-tree`, `${file}-copy`, recursive), 'aaaaba~'],
+    ['cpSync over a file', (file) => fs.cpSync(`${file}-tree/inner/leaf`, `${file}-other`), 'aaaaba~'],
+  ])('show what %s changes after an outdated check', async (_, act, replay) => {
+    const actIfOld = async (file: string) => {
+      if ((await readFile(file, 'utf8')) !== 'new') await act(file)
+    }
+    const renew = (file: string) => {
+      fs.mkdirSync(`${file}-tree/inner`, recursive)
+      for (const path of [file, `${file}-tree/inner/leaf`]) writeFileSync(path, 'new')
+    }
+    expect((await raceOf(checkRaces(withTree(actIfOld, renew)))).replay).toBe(replay)
+  })
+
+  it('let a recursive listing miss a file that moves', async () => {
+    const list = (file: string) => fs.promises.readdir(`${file}-tree`, recursive)
+    const move = (file: string) => rename(`${file}-tree/inner/leaf`, `${file}-tree/leaf`)
+    expect((await raceOf(checkRaces(withTree(list, move)))).replay).toBe('aaabbbaa~')
+  })
+
+  it('keep the links, modes and times of a copied directory', async () => {
+    const copy = async (file: string) => {
+      fs.symlinkSync('inner/leaf', `${file}-tree/link`)
+      fs.chmodSync(`${file}-tree/link`, 0o600)
+      fs.utimesSync(`${file}-tree/link`, 5, 5)
+      await fs.promises.cp(`${file}-tree`, `${file}-copy`, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true })
+      const { mode, mtimeMs } = await stat(`${file}-copy/link`)
+      return [fs.readlinkSync(`${file}-copy/link`), mode & 0o777, mtimeMs]
+    }
+    const check = (_: string, results: object) => void expect(results).toEqual({ copy: ['inner/leaf', 0o600, 5000] })
+    await checkRaces({ ...withTree(copy), calls: { copy }, check, schedules: 1 })
+  })
+})

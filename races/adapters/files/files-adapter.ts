@@ -14,15 +14,17 @@ import { controlledRequests } from '../../scheduler/real-io.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { ChangedFiles, isLog } from './changed-files.ts'
+import { type JobClasses, splitFileJobs } from './file-jobs.ts'
 import { FileTimes } from './file-times.ts'
 
 type SystemCall = (...args: unknown[]) => unknown
 
 /** An asynchronous call has a request object or `kUsePromises` among its arguments. */
-type FileBinding = Record<string, SystemCall | undefined> & {
-  readonly FSReqCallback: new () => { oncomplete: SystemCall; context?: object }
-  readonly kUsePromises: symbol
-}
+type FileBinding = Record<string, SystemCall | undefined> &
+  JobClasses & {
+    readonly FSReqCallback: new () => { oncomplete: SystemCall; context?: object }
+    readonly kUsePromises: symbol
+  }
 
 interface OpenFile {
   readonly path: string
@@ -42,6 +44,7 @@ const callsByEffect = {
     'unlink',
     'mkdir',
     'rmdir',
+    'rmSync',
     'utimes',
     'futimes',
     'chmod',
@@ -49,13 +52,15 @@ const callsByEffect = {
     'lchown',
     'lutimes',
   ],
-  changesSecond: ['copyFile', 'link', 'symlink'],
+  changesSecond: ['copyFile', 'cpSyncOverrideFile', 'cpSyncCopyDir', 'link', 'symlink'],
   changesBoth: ['rename'],
   /** No other call can observe these, or they only prepare the next step. */
   commutes: ['close', 'fstat', 'fsync', 'fdatasync', 'fchmod', 'fchown', 'mkdtemp', 'statfs'],
 } as const
 type FileEffect = keyof typeof callsByEffect
 
+/** The calls that affect everything in a directory. */
+const treeCalls: ReadonlySet<string> = new Set(['rename', 'rmSync', 'cpSyncCopyDir'])
 const writeFlags = constants.O_WRONLY | constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC
 /** Modules are read only in the run that first imports them, so they cannot be steps. */
 const modulePath = /[\\/]node_modules[\\/]|\.([cm]?[jt]sx?|map)$/
@@ -89,16 +94,18 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
         // A synchronous cleanup would not run after a crash either.
         if (call.hasCrashed) throw new InjectedFault('crash')
         call.run.hasLowLevelSteps = true
-        if (name === 'rename') changes.trackContents(call, path, other[0] as string)
+        if (treeCalls.has(name)) changes.trackContents(call, path, changed)
       }
       // The `open` of a descriptor has said how the file changes, unless that was before the calls.
       if (call !== undefined) for (const one of changed) changes.track(call, one, file !== undefined || (flags & constants.O_APPEND) !== 0)
       const target = typeof first === 'number' ? first : changed.at(-1)
-      const mtime = name.endsWith('utimes')
-        ? 'set'
-        : /^(write|ftruncate|copyFile)/.test(name) || flags & constants.O_TRUNC
-          ? 'modified'
-          : 'kept'
+      const preservesTimes = name === 'cpSyncOverrideFile' && args[3] === true
+      const mtime =
+        name.endsWith('utimes') || preservesTimes
+          ? 'set'
+          : /^(write|ftruncate|copyFile|cpSync)/.test(name) || flags & constants.O_TRUNC
+            ? 'modified'
+            : 'kept'
       const finishChange =
         call && changed.length > 0
           ? times.prepareChange(call.run, target as string | number, mtime, !/^(link|rename)$/.test(name))
@@ -146,6 +153,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
         return void (result as Promise<unknown>).then((value) => (value === undefined ? complete(null) : complete(null, value)), complete)
       })
     }
+  if (binding !== undefined) splitFileJobs(patches, binding)
 
   return {
     restore: async () => {
