@@ -3,6 +3,7 @@
  * an address belongs to the node that has bound it.
  */
 import type { AddressInfo } from 'node:net'
+import { getSystemErrorMap } from 'node:util'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 
@@ -10,6 +11,8 @@ export interface PortBinding<Socket> {
   readonly node: Incarnation
   readonly host: string
   readonly port: number
+  /** Whether other sockets of the node may bind the same address, if they allow that too. */
+  readonly isShared: boolean
   /** `null` once it is closed. The binding remains, so that messages to a node that is down are still routed to it. */
   socket: Socket | null
 }
@@ -18,7 +21,7 @@ const anyHost = '0.0.0.0'
 const loopback = '127.0.0.1'
 const firstEphemeralPort = 49_152
 
-function normalizeHost(host: string): string {
+export function normalizeHost(host: string): string {
   return host === '' || host === '::' ? anyHost : host === 'localhost' || host === '::1' ? loopback : host
 }
 
@@ -32,41 +35,84 @@ export function sourceAddress({ node, host, port }: PortBinding<unknown>, target
   return { address, family: 'IPv4', port }
 }
 
-export function createSocketError(syscall: string, code: string, address = ''): Error {
-  return Object.assign(new Error(`${syscall} ${code} ${address}`.trimEnd()), { code, syscall })
+/** Returns the address that a socket reports for the peer that it has connected to. */
+export function targetAddress(port: number, target: string): AddressInfo {
+  const host = normalizeHost(target)
+  return { address: host === anyHost ? loopback : host, family: 'IPv4', port }
+}
+
+/** Returns whether an address is a broadcast or multicast address. */
+export function isGroupAddress(host: string): boolean {
+  return /^2(2[4-9]|3\d)\.|\.255$|^ff..:/.test(host)
+}
+
+/** @throws RangeError `ERR_SOCKET_BAD_PORT`, as Node does */
+export function parsePort(given: unknown, lowest: 0 | 1): number {
+  const port = typeof given === 'number' || (typeof given === 'string' && given.trim() !== '') ? Number(given) : Number.NaN
+  if (Number.isInteger(port) && port >= lowest && port < 65_536) return port
+  throw createUsageError('ERR_SOCKET_BAD_PORT', `Port should be >= ${lowest} and < 65536. Received ${String(given)}.`, RangeError)
+}
+
+/** Creates the error with which Node rejects a wrong call. */
+export function createUsageError(code: string, message: string, Type: new (message: string) => Error = Error): Error {
+  return Object.assign(new Type(message), { code })
+}
+
+const systemErrors = new Map([...getSystemErrorMap()].map(([errno, [code, description]]) => [code, { errno, description }]))
+
+/** Creates the error of a failed system call. A Unix socket has an address but no port. */
+export function createSocketError(syscall: string, code: string, address?: string, port?: number): Error {
+  const { errno, description } = systemErrors.get(code) ?? {}
+  const problem = syscall === 'listen' ? `${code}: ${description}` : code
+  const message = `${syscall} ${problem} ${address ?? ''}${port ? `:${port}` : ''}`.trimEnd()
+  return Object.assign(new Error(message), { errno, code, syscall }, address && { address }, port && { port })
 }
 
 /** The bound ports of one transport protocol. */
 export class PortTable<Socket> {
-  /** By run and port, the latest binding of each node. */
-  readonly #runs: WeakMap<ClusterSimulator, Map<number, Map<number, PortBinding<Socket>>>> = new WeakMap()
+  /** By run, port and node, the latest binding and those that were open when it was made. */
+  readonly #runs: WeakMap<ClusterSimulator, Map<number, Map<number, PortBinding<Socket>[]>>> = new WeakMap()
 
-  /** Binds a port, or an unused one for 0. Returns `null` if the node has already bound it. */
-  bind(node: Incarnation, socket: Socket | null, requestedPort = 0, host = ''): PortBinding<Socket> | null {
-    const ports = getOrMake(this.#runs, node.simulator, () => new Map<number, Map<number, PortBinding<Socket>>>())
+  /** Binds a port, or an unused one for 0. Returns `null` if the node has already bound the address. */
+  bind(node: Incarnation, socket: Socket | null, requestedPort = 0, requestedHost = '', isShared = false): PortBinding<Socket> | null {
+    const ports = getOrMake(this.#runs, node.simulator, () => new Map<number, Map<number, PortBinding<Socket>[]>>())
     let port = requestedPort || firstEphemeralPort + ports.size
     while (!requestedPort && ports.has(port)) port++
-    if (this.find(node, port) !== null) return null
-    const binding = { node, host: normalizeHost(host), port, socket }
-    getOrMake(ports, port, () => new Map()).set(node.id, binding)
+    const host = normalizeHost(requestedHost)
+    const open = this.#listOpen(node, port)
+    const overlapping = open.filter((other) => other.host === host || [other.host, host].includes(anyHost))
+    if (overlapping.some((other) => !(isShared && other.isShared))) return null
+    const binding = { node, host, port, isShared, socket }
+    getOrMake(ports, port, () => new Map()).set(node.id, [...open, binding])
     return binding
   }
 
-  /** Returns the node's open socket on a port. */
-  find(node: Incarnation, port: number): Socket | null {
-    const binding = this.#runs.get(node.simulator)?.get(port)?.get(node.id)
-    return binding?.node === node ? binding.socket : null
+  /** Returns the node's open sockets that receive what `route` has sent to it. As in Linux, the last one bound wins a shared address. */
+  find(node: Incarnation, port: number, target: string): Socket[] {
+    const host = normalizeHost(target)
+    const open = this.#listOpen(node, port)
+    if (isGroupAddress(host)) return open.map(({ socket }) => socket as Socket)
+    const reachesAnyHost = host === anyHost || host === ownAddress(node)
+    const binding = open.findLast((one) => one.host === host) ?? open.findLast((one) => reachesAnyHost || one.host === anyHost)
+    return binding === undefined ? [] : [binding.socket as Socket]
   }
 
   /** Returns the IDs of the nodes that an address reaches: at most one, unless it is a broadcast or multicast address. */
   route(sender: Incarnation, port: number, target: string): number[] {
     const host = normalizeHost(target)
-    const bindings = [...(this.#runs.get(sender.simulator)?.get(port)?.values() ?? [])]
-    if (/^2(2[4-9]|3\d)\.|\.255$|^ff..:/.test(host)) return bindings.map(({ node }) => node.id)
-    const exact = bindings.filter((binding) => binding.host === host)
-    const named = /^10\.0\.0\.(\d+)$/.exec(host)
-    if (exact.length === 0 && named !== null) return bindings.flatMap(({ node }) => (ownAddress(node) === host ? [node.id] : []))
-    const ids = (exact.length > 0 ? exact : bindings.filter((binding) => [binding.host, host].includes(anyHost))).map(({ node }) => node.id)
+    const bindings = [...(this.#runs.get(sender.simulator)?.get(port)?.values() ?? [])].flat()
+    const listNodes = (matches: (binding: PortBinding<Socket>) => boolean): number[] => [
+      ...new Set(bindings.filter(matches).map(({ node }) => node.id)),
+    ]
+    if (isGroupAddress(host)) return listNodes(() => true)
+    const exact = listNodes((binding) => binding.host === host)
+    if (exact.length === 0 && /^10\.0\.0\.\d+$/.test(host)) return listNodes(({ node }) => ownAddress(node) === host)
+    const ids = exact.length > 0 ? exact : listNodes((binding) => [binding.host, host].includes(anyHost))
     return ids.length <= 1 ? ids : ids.filter((id) => id === sender.id && host === loopback)
+  }
+
+  #listOpen(node: Incarnation, port: number): PortBinding<Socket>[] {
+    const bindings = this.#runs.get(node.simulator)?.get(port)?.get(node.id) ?? []
+    return bindings.filter((binding) => binding.node === node && binding.socket !== null)
   }
 }

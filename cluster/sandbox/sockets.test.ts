@@ -81,6 +81,17 @@ it('routes datagrams by host, and broadcasts to every node', async () => {
   expect([...received].sort()).toEqual([0, 1, 2].map((id) => `${id} gets all from 10.0.0.2`).concat('2 gets one from 10.0.0.1'))
 })
 
+it('broadcasts once to each socket that shares a port', async () => {
+  const received: string[] = []
+  const start = () => {
+    received.length = 0
+    for (const name of ['first', 'second']) dgram.createSocket({ type: 'udp4', reuseAddr: true }, () => received.push(name)).bind(7000)
+    dgram.createSocket('udp4').send('all', 7000, '255.255.255.255')
+  }
+  await checkBriefly({ start, nodes: 1, runs: 1, faults: [] })
+  expect(received).toEqual(['first', 'second'])
+})
+
 /** Every node streams the digits in order to the next one, and starts again on a new connection if that breaks. */
 function streamDigits(reconnects: boolean): ClusterOptions<string[]> {
   return {

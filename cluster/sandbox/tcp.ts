@@ -1,57 +1,76 @@
 /**
- * Simulates `node:net`, and with it `node:http`. Libraries get real `Socket` and `Server` objects, without handles.
+ * Simulates `node:net`, and with it `node:http`. Libraries get real `Socket` and `Server` objects, without native handles.
  *
  * A connection is a reliable byte stream until it breaks. A partition or a delay holds its data back, and a drop resets it. After a crash,
  * the peer sees the stream end or a reset. Writes may arrive merged or split, as they do in TCP.
  */
+import { AsyncResource } from 'node:async_hooks'
 import http from 'node:http'
 import { type AddressInfo, Server, Socket } from 'node:net'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { OrderedChannel } from '../engine/network.ts'
 import type { Incarnation } from '../engine/simulator.ts'
-import { createSocketError, type PortBinding, PortTable, sourceAddress } from './addresses.ts'
+import {
+  createSocketError,
+  createUsageError,
+  normalizeHost,
+  type PortBinding,
+  PortTable,
+  parsePort,
+  sourceAddress,
+  targetAddress,
+} from './addresses.ts'
 import { simulateMethods } from './context.ts'
 import { listenOnce } from './udp.ts'
 
 /** Larger writes arrive in pieces. This is the usual maximum segment size on Ethernet. */
 const segmentBytes = 1460
-const ports = new PortTable<Server>()
-const bindings = new WeakMap<Server, PortBinding<Server>>()
+/** Node shortens a longer idle timeout to this. */
+const maxTimeoutMs = 2 ** 31 - 1
+const ports = new PortTable<Listener>()
 const idleTimers = new WeakMap<Socket, NodeJS.Timeout>()
 const agents = new WeakMap<Incarnation, http.Agent>()
 
 type WriteCallback = (error?: Error | null) => void
 
+/** A server with the members on which Node's own `close`, `address` and `getConnections` work, and the options of its constructor. */
+interface ServerInternals extends Server {
+  _handle: object | null
+  _pipeName: string | undefined
+  _connections: number
+  _emitCloseIfDrained(): void
+  readonly allowHalfOpen: boolean
+  readonly pauseOnConnect: boolean
+  readonly highWaterMark: number
+}
+
+interface Listener {
+  readonly server: ServerInternals
+  /** The asynchronous context of the call of `listen`. */
+  readonly scope: AsyncResource
+}
+
+/** The arguments of `listen` or `connect`. */
+interface Endpoint {
+  readonly port: number
+  readonly host: string
+  /** The path of a Unix socket, which is routed as a host with one port. */
+  readonly path?: string | undefined
+  readonly localAddress?: string
+  readonly localPort?: number
+  readonly signal?: AbortSignal
+}
+
+/** The addresses of one end of a connection. Those of a Unix socket are empty. */
+interface AddressPair {
+  readonly local: Partial<AddressInfo>
+  readonly remote: Partial<AddressInfo>
+}
+
 export function simulateTcp(patches: Patches): void {
-  simulateMethods(patches, Server.prototype, {
-    listen,
-    address() {
-      const binding = bindings.get(this)
-      return binding?.socket ? { address: binding.host, family: 'IPv4', port: binding.port } : null
-    },
-    close(_, ...args: unknown[]) {
-      listenOnce(this, 'close', args)
-      const binding = bindings.get(this)
-      if (binding !== undefined) binding.socket = null
-      process.nextTick(() => this.emit('close'))
-      return this
-    },
-  })
-  simulateMethods(patches, Socket.prototype, {
-    connect,
-    setTimeout(_, timeout: number, ...args: unknown[]) {
-      clearTimeout(idleTimers.get(this))
-      if (timeout > 0 && !this.destroyed) {
-        listenOnce(this, 'timeout', args)
-        idleTimers.set(
-          this,
-          setTimeout(() => this.emit('timeout'), timeout),
-        )
-      }
-      return Object.assign(this, { timeout })
-    },
-  })
+  simulateMethods(patches, Server.prototype as ServerInternals, { listen })
+  simulateMethods(patches, Socket.prototype, { connect, setTimeout: setIdleTimeout })
   // The global agent would share its pooled connections between nodes and runs.
   simulateMethods(patches, http.globalAgent, {
     addRequest(node, request: object, ...args: unknown[]) {
@@ -61,24 +80,59 @@ export function simulateTcp(patches: Patches): void {
   })
 }
 
-/** Reads the arguments of `listen` or `connect`. The path of a Unix socket is treated as a host with one port. */
-function parseEndpoint([first, second]: readonly unknown[]): { readonly port: number; readonly host: string } {
-  const isPath = typeof first === 'string' && Number.isNaN(Number(first))
-  const options = typeof first === 'object' && first !== null ? first : isPath ? { path: first } : { port: first, host: second }
-  const { port, host, path } = options as { readonly port?: unknown; readonly host?: unknown; readonly path?: string }
-  return path ? { port: 1, host: path } : { port: Number(port ?? 0), host: typeof host === 'string' ? host : '' }
+function setIdleTimeout(this: Socket, _: Incarnation, timeout: number, callback?: () => void): Socket {
+  if (this.destroyed) return this
+  if (typeof timeout !== 'number') throw createUsageError('ERR_INVALID_ARG_TYPE', 'The "msecs" argument must be of type number.', TypeError)
+  if (timeout < 0 || !Number.isFinite(timeout))
+    throw createUsageError('ERR_OUT_OF_RANGE', 'The value of "msecs" is out of range.', RangeError)
+  clearTimeout(idleTimers.get(this))
+  if (timeout > 0) {
+    const timer = setTimeout(() => this.destroyed || this.emit('timeout'), Math.min(timeout, maxTimeoutMs))
+    idleTimers.set(this, timer)
+    if (callback !== undefined) this.once('timeout', callback)
+  } else if (callback !== undefined) this.off('timeout', callback)
+  return Object.assign(this, { timeout })
 }
 
-function listen(this: Server, node: Incarnation, ...args: unknown[]): Server {
+function parseEndpoint([first, second]: readonly unknown[]): Endpoint {
+  const isPath = typeof first === 'string' && Number.isNaN(Number(first))
+  const options = typeof first === 'object' && first !== null ? first : isPath ? { path: first } : { port: first, host: second }
+  const { port, host, path } = options as Partial<Endpoint>
+  if (path) return { ...options, port: 1, host: path, path }
+  return { ...options, port: parsePort(port ?? 0, 0), host: typeof host === 'string' ? host : '', path: undefined }
+}
+
+function listen(this: ServerInternals, node: Incarnation, ...args: unknown[]): Server {
+  if (this.listening) throw createUsageError('ERR_SERVER_ALREADY_LISTEN', 'Listen method has been called more than once without closing.')
   listenOnce(this, 'listening', args)
-  const { port, host } = parseEndpoint(args)
-  const binding = ports.bind(node, this, port, host)
-  if (binding === null) process.nextTick(() => this.emit('error', createSocketError('listen', 'EADDRINUSE', `${host}:${port}`)))
-  else {
-    bindings.set(this, binding)
-    Object.defineProperty(this, 'listening', { get: () => binding.socket !== null, configurable: true })
-    process.nextTick(() => this.emit('listening'))
+  const { port, host, path, signal } = parseEndpoint(args)
+  const binding = ports.bind(node, { server: this, scope: new AsyncResource('SimulatedServer') }, port, host)
+  if (binding === null) {
+    const error = createSocketError('listen', 'EADDRINUSE', normalizeHost(host), path ? undefined : port)
+    process.nextTick(() => this.emit('error', error))
+    return this
   }
+  const abort = (): unknown => this.close()
+  const handle = {
+    getsockname: path
+      ? undefined
+      : (result: object) => void Object.assign(result, { address: binding.host, family: 'IPv4', port: binding.port }),
+    close: () => {
+      binding.socket = null
+      signal?.removeEventListener('abort', abort)
+    },
+    ref: () => {},
+    unref: () => {},
+  }
+  this._handle = handle
+  this._pipeName = path
+  // A server that was created outside `start` listens again in the next incarnation.
+  node.onStop(() => {
+    if (this._handle === handle) Object.assign(this, { _handle: null, _connections: 0 })
+  })
+  if (signal?.aborted) process.nextTick(abort)
+  else signal?.addEventListener('abort', abort)
+  process.nextTick(() => binding.socket !== null && this.emit('listening'))
   return this
 }
 
@@ -86,68 +140,112 @@ function connect(this: Socket, node: Incarnation, ...given: unknown[]): Socket {
   // `net.connect` passes its normalized arguments as one array.
   const args = given.flat()
   listenOnce(this, 'connect', args)
-  const { port, host } = parseEndpoint(args)
-  const target = { address: host || '127.0.0.1', family: 'IPv4', port }
-  const source = sourceAddress(ports.bind(node, null) as PortBinding<Server>, target.address)
+  const endpoint = parseEndpoint(args)
+  const { port, path, localAddress, localPort } = endpoint
+  const host = endpoint.host || 'localhost'
+  const binding = ports.bind(node, null, 0, localAddress ?? '') as PortBinding<Listener>
+  const local: AddressPair['local'] = path ? {} : { ...sourceAddress(binding, host), port: localPort || binding.port }
+  const remote: AddressPair['remote'] = path ? {} : targetAddress(port, host)
   // Like the real method, this revives a closed socket.
-  if (this.destroyed) Reflect.apply(Reflect.get(this, '_undestroy'), this, [])
-  const client = new ConnectionEnd(Object.assign(this, { connecting: true, write: Socket.prototype.write }), node, source, target)
-  const refuse = (): void => client.abort('connect', 'ECONNREFUSED')
-  const accept = (receiver: Incarnation): void => {
-    const server = ports.find(receiver, port)
-    if (server === null) {
-      refuse()
-      return
-    }
-    const socket = Object.assign(new Socket({ allowHalfOpen: Reflect.get(server, 'allowHalfOpen') }), { server })
-    new ConnectionEnd(socket, receiver, target, source).accept(client)
-    server.emit('connection', socket)
+  if (this.destroyed) callSocketMethod(this, '_undestroy')
+  const client = new ConnectionEnd(Object.assign(this, { connecting: true, write: Socket.prototype.write }), node, { local, remote })
+  const refuse = (): void => client.abort('connect', 'ECONNREFUSED', path ?? remote.address, remote.port)
+  const deliver = (receiver: Incarnation): void => {
+    const [listener] = ports.find(receiver, port, host)
+    if (listener === undefined) refuse()
+    else acceptConnection(listener, receiver, client, { local: remote, remote: local })
   }
   node.schedule(0, `connects to port ${port}`, () => {
-    const [to] = ports.route(node, port, target.address)
-    if (to === undefined) refuse()
-    else node.simulator.transmit({ from: node.id, to, content: 'SYN', channel: client.channel, deliver: accept, lose: refuse })
+    if (client.isClosed) return
+    const [to] = ports.route(node, port, host)
+    if (to !== undefined) node.simulator.transmit({ from: node.id, to, content: 'SYN', channel: client.channel, deliver, lose: refuse })
+    else if (path) client.abort('connect', 'ENOENT', path)
+    else refuse()
   })
   return this
+}
+
+/** As in Node, the server's events have the context of `listen`, but those of the accepted socket have none. */
+function acceptConnection({ server, scope }: Listener, node: Incarnation, client: ConnectionEnd, addresses: AddressPair): void {
+  const options = { allowHalfOpen: server.allowHalfOpen, highWaterMark: server.highWaterMark }
+  const socket = Object.assign(new Socket(options), { server })
+  const end = new ConnectionEnd(socket, node, addresses)
+  end.accept(client)
+  if (server._connections >= (server.maxConnections ?? Number.POSITIVE_INFINITY)) {
+    const { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily } = socket
+    scope.runInAsyncScope(() => server.emit('drop', { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily }))
+    socket.destroy()
+    return
+  }
+  server._connections++
+  end.onDestroy = () => {
+    server._connections--
+    server._emitCloseIfDrained()
+  }
+  if (server.pauseOnConnect) socket.pause()
+  scope.runInAsyncScope(() => server.emit('connection', socket))
+}
+
+/** Calls Node's own version of an internal method. */
+function callSocketMethod(socket: Socket, name: '_undestroy' | '_writeGeneric' | '_final', ...args: unknown[]): void {
+  Reflect.apply(Reflect.get(Socket.prototype, name), socket, args)
 }
 
 /** One end of a connection. It implements the stream methods of its socket. */
 class ConnectionEnd {
   readonly channel: OrderedChannel = { lastArrivalMs: 0, retransmits: true }
+  onDestroy: (() => void) | undefined
   readonly #socket: Socket
   readonly #node: Incarnation
-  readonly #remote: AddressInfo
+  /** The asynchronous context of the socket's events. */
+  readonly #scope: AsyncResource = new AsyncResource('SimulatedSocket')
   #peer: ConnectionEnd | null = null
-  /** The write or shutdown that waits for the handshake. A stream has at most one in progress. */
-  #waiting: (() => void) | null = null
   /** The data of the last segment, which later writes of the same event may join. */
   #segment: { readonly event: number; readonly chunks: Buffer[] } | null = null
   #isClosed = false
   #hasSentFin = false
+  #hasReceivedFin = false
+  /** Whether a reset has followed the end of the stream. Node no longer reads by then, so only a write can notice it. */
+  #isPipeBroken = false
+  #bytesRead = 0
+  #bytesSent = 0
 
-  constructor(socket: Socket, node: Incarnation, local: AddressInfo, remote: AddressInfo) {
+  constructor(socket: Socket, node: Incarnation, { local, remote }: AddressPair) {
     this.#socket = socket
     this.#node = node
-    this.#remote = remote
+    // A destroyed socket knows its peer only if it was asked while it was open.
+    let knownRemote: AddressPair['remote'] = {}
     Object.assign(socket, {
       _read: () => {},
       _writev: null,
-      _write: (chunk: string, encoding: BufferEncoding, done: WriteCallback) =>
-        this.#whenConnected(() => this.#write(Buffer.from(chunk, encoding)), done),
-      _final: (done: WriteCallback) => this.#whenConnected(() => this.#sendFin(), done),
+      _write: this.#write.bind(this, false),
+      _writeGeneric: this.#write.bind(this),
+      _final: (done: WriteCallback) => this.#shutDown(done),
       _destroy: (error: Error | null, done: WriteCallback) => this.#destroy(error, done),
-      _getsockname: () => local,
-      _getpeername: () => remote,
+      _getsockname: () => (socket.destroyed ? {} : local),
+      _getpeername: () => {
+        if (!socket.pending) knownRemote = remote
+        return knownRemote
+      },
       ref: () => socket,
       unref: () => socket,
-      resetAndDestroy: () => socket.destroy(),
+      resetAndDestroy: () => this.#resetAndDestroy(),
     })
-    Object.defineProperty(socket, 'pending', { get: () => this.#peer === null, configurable: true })
+    Object.defineProperties(socket, {
+      pending: { get: () => socket.connecting || socket.destroyed, configurable: true },
+      bytesRead: { get: () => this.#bytesRead, configurable: true },
+      // Node adds the buffered data to this for `bytesWritten`.
+      _bytesDispatched: { get: () => this.#bytesSent, configurable: true },
+    })
     node.onStop(() => {
       if (!this.#isClosed && node.random.chance(0.5)) this.#sendReset()
       else this.#sendFin()
       this.#isClosed = true
     })
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
   /** Completes the handshake as the server. */
@@ -156,30 +254,46 @@ class ConnectionEnd {
     this.#transmit('SYN-ACK', () => {
       client.#peer = this
       Object.assign(client.#socket, { connecting: false })
-      client.#waiting?.()
+      idleTimers.get(client.#socket)?.refresh()
       client.#socket.emit('connect')
       client.#socket.emit('ready')
     })
   }
 
   /** Breaks this end at once, so that no later data arrives, and tells its node in an event of its own. */
-  abort(syscall: string, code: string): void {
+  abort(syscall: string, code: string, address?: string, port?: number): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    const { address, port } = this.#remote
-    this.#node.schedule(1, `socket fails with ${code}`, () => this.#socket.destroy(createSocketError(syscall, code, `${address}:${port}`)))
+    this.#schedule(1, `socket fails with ${code}`, () => this.#socket.destroy(createSocketError(syscall, code, address, port)))
   }
 
-  #whenConnected(act: () => void, done: WriteCallback): void {
-    this.#waiting = () => {
-      this.#waiting = null
-      if (!this.#isClosed && this.#node.beginEffect()) act()
+  #schedule(delayMs: number, text: string, event: () => void): void {
+    this.#node.schedule(delayMs, text, () => this.#scope.runInAsyncScope(event))
+  }
+
+  /** During the handshake, Node's version of this method and of `#shutDown` waits, and then calls ours again. */
+  #write(isVector: false, chunk: string, encoding: BufferEncoding, done: WriteCallback): void {
+    if (this.#socket.connecting) callSocketMethod(this.#socket, '_writeGeneric', isVector, chunk, encoding, done)
+    else if (this.#socket.destroyed) done(createUsageError('ERR_SOCKET_CLOSED', 'Socket is closed'))
+    else if (this.#isPipeBroken) done(createSocketError('write', 'EPIPE'))
+    else {
+      const bytes = Buffer.from(chunk, encoding)
+      Object.assign(this.#socket, { _pendingData: null })
+      this.#bytesSent += bytes.length
+      if (!this.#isClosed && this.#node.beginEffect()) this.#sendData(bytes)
       done()
     }
-    if (this.#peer !== null) this.#waiting()
   }
 
-  #write(bytes: Buffer): void {
+  #shutDown(done: WriteCallback): void {
+    if (this.#socket.connecting) callSocketMethod(this.#socket, '_final', done)
+    else {
+      if (!this.#isClosed && this.#node.beginEffect()) this.#sendFin()
+      done()
+    }
+  }
+
+  #sendData(bytes: Buffer): void {
     idleTimers.get(this.#socket)?.refresh()
     const event = this.#node.simulator.eventCount
     if (this.#segment?.event === event && this.#node.random.chance(0.5)) {
@@ -193,7 +307,9 @@ class ConnectionEnd {
       this.#segment = { event, chunks }
       this.#transmit(chunks[0], (peer) => {
         idleTimers.get(peer.#socket)?.refresh()
-        peer.#socket.push(Buffer.concat(chunks))
+        const data = Buffer.concat(chunks)
+        peer.#bytesRead += data.length
+        peer.#socket.push(data)
       })
     }
   }
@@ -202,13 +318,24 @@ class ConnectionEnd {
     if (this.#hasSentFin || this.#isClosed) return
     this.#hasSentFin = true
     this.#transmit('FIN', (peer) => {
+      peer.#hasReceivedFin = true
       peer.#socket.push(null)
       peer.#socket.read(0)
     })
   }
 
   #sendReset(): void {
-    this.#transmit('RST', (peer) => peer.abort('read', 'ECONNRESET'))
+    this.#transmit('RST', (peer) => {
+      if (peer.#hasReceivedFin) peer.#isPipeBroken = peer.#isClosed = true
+      else peer.abort('read', 'ECONNRESET')
+    })
+  }
+
+  #resetAndDestroy(): Socket {
+    if (this.#socket.connecting) return this.#socket.once('connect', () => this.#resetAndDestroy())
+    if (!this.#isClosed) this.#sendReset()
+    this.#isClosed = true
+    return this.#socket.destroy()
   }
 
   #destroy(error: Error | null, done: WriteCallback): void {
@@ -217,7 +344,8 @@ class ConnectionEnd {
     this.#isClosed = true
     Object.assign(this.#socket, { connecting: false })
     done(error)
-    this.#node.schedule(0, 'socket closes', () => this.#socket.emit('close', Boolean(error)))
+    this.onDestroy?.()
+    this.#schedule(0, 'socket closes', () => this.#socket.emit('close', Boolean(error)))
   }
 
   #transmit(content: unknown, receive: (peer: ConnectionEnd) => void): void {
@@ -227,7 +355,7 @@ class ConnectionEnd {
       for (const end of [this, peer]) end.abort('read', 'ECONNRESET')
     }
     const deliver = (): void => {
-      if (!peer.#isClosed) receive(peer)
+      if (!peer.#isClosed) peer.#scope.runInAsyncScope(receive, undefined, peer)
       else if (content !== 'FIN' && content !== 'RST') {
         // The reset follows whatever the peer sent before it closed.
         peer.#peer = this
