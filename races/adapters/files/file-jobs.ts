@@ -104,7 +104,7 @@ function replaceClass(patches: Patches, binding: JobClasses, name: keyof JobClas
 
 /** Returns what a job returns for a large file: no content, but a descriptor and a size. Node then reads the file itself. */
 async function openForReading(path: PathLike, flag: OpenMode | undefined): Promise<unknown[]> {
-  const descriptor = await openDescriptor(path, flag)
+  const descriptor = await openDescriptor(path, flag ?? 'r')
   const status = fstatSync(descriptor)
   return [undefined, descriptor, status.isFile() ? status.size : 0]
 }
