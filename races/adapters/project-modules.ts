@@ -1,6 +1,6 @@
 /** Finds the project's own copies of client libraries. Patching Counterpoint's copy would control nothing. */
 import { createRequire } from 'node:module'
-import { dirname, join, sep } from 'node:path'
+import { join, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 export type ModuleEntry = string | { readonly import: string }
@@ -46,8 +46,8 @@ export class ProjectModules {
         if (typeof entry === 'object')
           this.ready = Promise.all([this.ready, import(pathToFileURL(join(folder, entry.import)).href).then(patch as () => void, () => {})])
         else {
-          const load = (): unknown =>
-            entry === undefined ? createRequire(join(dirname(folder), 'index.js'))(name) : require(join(folder, entry))
+          // Under Yarn's Plug'n'Play, only a file inside a package may resolve names.
+          const load = (): unknown => (entry === undefined ? createRequire(join(folder, 'index.js'))(name) : require(join(folder, entry)))
           for (const exports of tryCall(load)) patch(exports as never)
         }
       }
