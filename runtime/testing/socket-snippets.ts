@@ -217,7 +217,9 @@ export const socketSnippets: Record<string, () => Promise<unknown>> = {
     client.write('?')
     const stores = ['connect', 'data', 'end', 'close'].map((event) => readStoreAt(storage, client, event))
     const reply = once(client, 'data').then(String)
-    return Promise.all([readStoreAt(storage, server, 'connection'), reply, ...stores]).finally(() => closeAll(server))
+    const observed = await Promise.all([readStoreAt(storage, server, 'connection'), reply, ...stores])
+    await closeAll(server)
+    return observed
   },
 
   async 'HTTP requests share a connection, but not their AsyncLocalStorage'() {
@@ -271,7 +273,9 @@ export const socketSnippets: Record<string, () => Promise<unknown>> = {
     const create = (reuseAddr: boolean): dgram.Socket => dgram.createSocket({ type: 'udp4', reuseAddr })
     const [first, second, exclusive] = [create(true), create(true), create(false)]
     const port = await bind(second, await bind(first))
-    return describeNextError(exclusive.bind(port, host), port).finally(() => closeAll(first, second, exclusive))
+    const observed = await describeNextError(exclusive.bind(port, host), port)
+    await closeAll(first, second, exclusive)
+    return observed
   },
 
   async 'a connected UDP socket receives only from its peer'() {
