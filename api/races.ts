@@ -16,7 +16,7 @@ import { dirname } from 'node:path'
 import { searchForRaces } from '../races/check-races.ts'
 import type { AnyRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
 import type { RaceReport } from '../races/report.ts'
-import { listCallerFiles } from '../races/scheduler/call-sites.ts'
+import { listCallerFiles } from '../runtime/caller-files.ts'
 
 export { controlled } from '../races/adapters/controlled.ts'
 export type { RaceCalls, RaceOptions, RaceResults, RaceSearchResult } from '../races/options.ts'

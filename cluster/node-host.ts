@@ -16,7 +16,7 @@ export interface NodeHost {
   start(context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside): unknown
   /** The default of the option `inspect`. */
   inspect?(node: unknown): unknown
-  /** Returns complete sentences about the host's options that had no effect. */
+  /** Returns complete sentences about the host's options that had no effect, and about what it could not simulate. */
   listWarnings?(): string[]
   endRun?(): Promise<void>
   close?(): Promise<void>

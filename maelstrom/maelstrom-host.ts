@@ -52,6 +52,7 @@ export class MaelstromHost implements NodeHost {
   readonly #setup: MaelstromHostOptions['setup']
   readonly #reaper: ProcessReaper
   readonly #folders: FreshFolders
+  readonly #warnings: Set<string> = new Set()
   #run: RunResources
 
   constructor(options: MaelstromHostOptions) {
@@ -77,6 +78,10 @@ export class MaelstromHost implements NodeHost {
     return { id: node.id, request: (body) => hosted.request(body) }
   }
 
+  listWarnings(): string[] {
+    return [...this.#warnings]
+  }
+
   async endRun(): Promise<void> {
     await Promise.all(this.#run.processes.map((process) => process.kill()))
     this.#folders.remove(this.#run.program)
@@ -88,7 +93,8 @@ export class MaelstromHost implements NodeHost {
   }
 
   #createRun(): RunResources {
-    return { program: this.#folders.make(), services: startServices(), reaper: this.#reaper, processes: [], requests: [] }
+    const program = { ...this.#folders.make(), warnings: this.#warnings }
+    return { program, services: startServices(), reaper: this.#reaper, processes: [], requests: [] }
   }
 }
 

@@ -90,7 +90,7 @@ export interface MaelstromResult {
   readonly seconds: number
   /** For a pass: the faults of all schedules that affected a message. */
   readonly faults?: Faults
-  /** Warnings about options that had no effect, and about messages that no fault could reach. */
+  /** Warnings about options that had no effect, messages that no fault could reach, and work that escaped the virtual clock. */
   readonly warnings: readonly string[]
 }
 
@@ -304,6 +304,7 @@ class ScheduleRunner {
   readonly #folders: FreshFolders
   /** The faults of all runs that affected a message. */
   readonly #faults = { drops: 0, duplicates: 0, partitions: 0 }
+  readonly #nodeWarnings: Set<string> = new Set()
   readonly #messageTypes: MessageTypes = { schedule: new Set(), recovery: new Set() }
   #prestarted: StartedNodes | null = null
 
@@ -428,6 +429,7 @@ class ScheduleRunner {
       warnings: [
         ...warnOfUnusedFaults(this.#options, this.nodes, verdict === 'violated' ? null : this.#faults),
         ...(verdict === 'holds' && (drops || duplicates || partitions) ? warnOfLateMessages(this.#messageTypes) : []),
+        ...this.#nodeWarnings,
       ],
       ...(verdict === 'holds' && { faults: { ...this.#faults } }),
     }
@@ -462,7 +464,7 @@ class ScheduleRunner {
     this.#prestarted = null
     if (spare?.seed === seed) return spare
     if (spare !== null) void Promise.all(spare.nodes.map((node) => node.kill()))
-    const program = { ...this.#folders.make(), chance: this.#version < 3 ? 'in-order' : 'by-time' } as const
+    const program = { ...this.#folders.make(), warnings: this.#nodeWarnings, chance: this.#version < 3 ? 'in-order' : 'by-time' } as const
     const nodes = nodeNames(this.nodes, this.#version).map((name, i) => new NodeProcess(name, program, seed * 1009 + i, this.#guard))
     return { seed, nodes, program }
   }

@@ -6,6 +6,7 @@ import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import type { ProcessReaper } from '../io/reaper.ts'
 import { NodeFault } from './message.ts'
+import { type PreloadCommand, type PreloadReply, type PreloadSettings, replyPrefix, settingsVariable } from './preload/protocol.ts'
 
 /** The command and environment with which to start a node. */
 export interface NodeProgram {
@@ -28,6 +29,8 @@ export interface NodeProgram {
   readonly chance?: 'in-order' | 'by-time'
   /** With the virtual clock: the time of the run at which the process starts, so that `Date` does not go back in a restart. */
   readonly startMs?: number
+  /** Receives sentences about work of the program that escapes the virtual clock. */
+  readonly warnings?: Set<string>
 }
 
 /** The state of a node that has become idle. */
@@ -173,7 +176,7 @@ export class NodeProcess implements SimulatedNode {
         else resolve(rest)
       })
       const control = this.#child.stdio[3] as Writable | undefined
-      control?.write(`${JSON.stringify({ id, read: this.#bytesWritten, advance })}\n`)
+      control?.write(`${JSON.stringify({ id, read: this.#bytesWritten, advance } satisfies PreloadCommand)}\n`)
     })
   }
 
@@ -204,14 +207,18 @@ export class NodeProcess implements SimulatedNode {
     const lines = `${this.#partial}${text}`.split('\n')
     this.#partial = lines.pop() ?? ''
     for (const line of lines) {
-      if (line.startsWith(controlPrefix)) this.#onIdleReport(line.slice(controlPrefix.length))
+      if (line.startsWith(replyPrefix)) this.#onIdleReport(line.slice(replyPrefix.length))
       else if (line.trim() !== '') this.#lines.push(line)
     }
     this.#notifyListeners()
   }
 
   #onIdleReport(text: string): void {
-    const { id, hasRead, next } = JSON.parse(text) as { id: number; hasRead: boolean; next: number | null }
+    const { id, hasRead, next, unknownIo } = JSON.parse(text) as PreloadReply
+    for (const what of unknownIo)
+      this.#program.warnings?.add(
+        `A node used ${what}, for which the virtual clock cannot wait, so its replies may be late and runs may not repeat.`,
+      )
     const notify = this.#waiting.get(id)
     this.#waiting.delete(id)
     const unread = `${this.id} does not read process.stdin, which the virtual clock needs; try --clock real`
@@ -223,18 +230,15 @@ export class NodeProcess implements SimulatedNode {
   }
 }
 
-/** The prefix of the virtual clock's control lines on stdout. No JSON text starts with it. */
-const controlPrefix = '\u0001counterpoint '
-
 function virtualEnvironment(seed: number, { chance = 'by-time', startMs = 0 }: NodeProgram): Readonly<Record<string, string>> {
   const options = [process.env['NODE_OPTIONS'], `--require=${JSON.stringify(preloadPath())}`]
   return {
-    COUNTERPOINT_NODE: JSON.stringify({ seed, chance, startMs, mark: controlPrefix }),
+    [settingsVariable]: JSON.stringify({ seed, chance, startMs } satisfies PreloadSettings),
     NODE_OPTIONS: options.filter(Boolean).join(' '),
   }
 }
 
-/** Returns the path of virtual-clock.cjs, which ships with the sources rather than in the build output. */
+/** Returns the path of the bundle of preload/main.ts, which ships beside the build output. */
 function preloadPath(): string {
   const beside = fileURLToPath(new URL('./virtual-clock.cjs', import.meta.url))
   return existsSync(beside) ? beside : fileURLToPath(new URL('../../maelstrom/virtual-clock.cjs', import.meta.url))

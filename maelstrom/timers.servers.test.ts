@@ -1,8 +1,10 @@
 /** A node that answers at once and gossips from a timer meets a fault only if faults outlast the calls. */
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { checkCluster } from '../api/cluster.ts'
 import { runMaelstrom } from './maelstrom.ts'
+import { Programs } from './testing/node-programs.ts'
 
 const program = { bin: 'batched-broadcast.mjs', folder: join(import.meta.dirname, 'testing') }
 
@@ -41,4 +43,17 @@ it('checkCluster finds that retries survive network faults, but not crashes', as
     })
   expect(await checkNodes(['drop', 'partition'])).toMatchObject({ runs: 4, warnings: [] })
   await expect(checkNodes(['crash'])).rejects.toThrow(/^complete is violated.*It takes 1 call and 1 fault.*console: \+ "stores \d+"/s)
+})
+
+it('runMaelstrom names the work of a native addon, for which the virtual clock cannot wait', async () => {
+  const programs = new Programs()
+  onTestFinished(() => programs.remove())
+  const bin = programs.node(`
+    import { parseAstAsync } from ${JSON.stringify(createRequire(import.meta.url).resolve('rolldown/parseAst'))}
+    node.on('echo', ({ echo }) => {
+      parseAstAsync('0')
+      return { type: 'echo_ok', echo }
+    })`)
+  const { warnings } = await runMaelstrom({ bin, folder: programs.folder, workload: 'echo', schedules: 1 })
+  expect(warnings).toEqual([expect.stringContaining('asynchronous resource of a native addon')])
 })

@@ -158,6 +158,8 @@ export class RaceExecutor {
     const epilogue = new Run(run.settings)
     epilogue.end()
     runs.push(run, epilogue)
+    const runAfterCalls = <T>(body: () => Promise<T>): Promise<T> =>
+      run.continueClock(epilogue, () => runInContext({ call: epilogue.background }, body))
     const tokens = startsTogether ? ['+'] : []
     const recording = recordChoices(strategy, tokens)
     const limited: SchedulingStrategy = {
@@ -183,11 +185,11 @@ export class RaceExecutor {
         }
         signal.throwIfAborted()
         if (this.#restartErrors.length > 0) throw this.#restartErrors[0]
-        const evaluation = runInContext({ call: epilogue.background }, () => this.#evaluate(run, app, firstMs))
+        const evaluation = runAfterCalls(() => this.#evaluate(run, app, firstMs))
         if (settings.limitsObserve && !(await settlesWithin(evaluation, idleTimeoutMs))) throw new Error('observe waits for the calls')
         return { run, replay: tokens.join('') + (run.hasLowLevelSteps ? '~' : ''), ...(await evaluation) }
       } finally {
-        await runInContext({ call: epilogue.background }, async () => teardown?.(app))
+        await runAfterCalls(async () => teardown?.(app))
       }
     } finally {
       run.end()

@@ -4,13 +4,14 @@ import { startRealTimer, yieldToEventLoop } from '../core/timers.ts'
 
 export const realTimers: typeof timers = { ...timers }
 export const realDateNow: () => number = Date.now
+const { uptime } = process
 
 /** False if a test installed fake timers before this module was loaded. The slower timers of `core/timers.ts` then replace them. */
 const areTimersNative = String(realTimers.setImmediate).includes('new Immediate') && String(realTimers.setTimeout).includes('new Timeout')
 
 /** Returns the milliseconds since an arbitrary moment. Fake timers replace `process.hrtime`, but not `process.uptime`. */
 export function elapsedMs(): number {
-  return 1000 * process.uptime()
+  return 1000 * uptime()
 }
 
 /** Resolves after all pending microtasks and I/O callbacks. */

@@ -8,7 +8,8 @@
 import { sortBy } from '../../core/collections.ts'
 import { Heap } from '../../core/heap.ts'
 import { formatCount } from '../../core/text/quantities.ts'
-import type { NodeClock } from '../../races/scheduler/virtual-clock.ts'
+import type { VirtualClock } from '../../runtime/clocks.ts'
+import type { RandomSource } from '../../runtime/randomness.ts'
 import { describeFault, formatMs, type LoggedMessage, type LoggedStep } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
 import { type CallOrFault, type ClusterPlan, endOf, type PlannedCall, type PlannedFault } from './plan.ts'
@@ -76,7 +77,7 @@ const patience = { minMs: 60_000, timers: 40 } as const
 const stormEventsPerMs = 100
 
 /** One life of a node, from a start to the next crash. */
-export class Incarnation implements NodeClock {
+export class Incarnation implements VirtualClock, RandomSource {
   readonly simulator: ClusterSimulator
   readonly id: number
   /** The number of earlier lives. */
@@ -104,6 +105,23 @@ export class Incarnation implements NodeClock {
     return this.simulator.nowMs
   }
 
+  /** Like the real `Math.random`, this has 53 random bits. */
+  drawNumber(): number {
+    return this.random.next() + this.random.below(2 ** 21) / 2 ** 53
+  }
+
+  drawEntropy(): number {
+    return this.entropy.next()
+  }
+
+  /** Replay strings depend on one draw for each digit. */
+  drawUuid(): string {
+    return 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replace(/[xy]/g, (digit) =>
+      (digit === 'x' ? this.entropy.below(16) : 8 + this.entropy.below(4)).toString(16),
+    )
+  }
+
+  /** Returns a function that cancels the timer. */
   startTimer(delayMs: number, fire: () => void): () => void {
     this.simulator.observeTimer(delayMs)
     return this.schedule(delayMs, this.simulator.log === null ? '' : `timeout of ${formatMs(delayMs)}`, fire)

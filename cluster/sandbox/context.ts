@@ -3,8 +3,7 @@
  * one variable is enough, and no other code in the process sees it set.
  */
 
-import { setNodeClock } from '../../races/scheduler/virtual-clock.ts'
-import type { Patches } from '../../runtime/patches.ts'
+import { type DivertedMethods, divertMethods, type Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 
 let current: Incarnation | undefined
@@ -15,7 +14,6 @@ export function currentNode(): Incarnation | undefined {
 
 export function setCurrentNode(node: Incarnation | undefined): void {
   current = node
-  setNodeClock(node)
 }
 
 /** Calls a synchronous function with the clocks and randomness of a node. */
@@ -29,17 +27,7 @@ export function runAsNode<T>(node: Incarnation, body: () => T): T {
   }
 }
 
-/** Replacements for methods of `T`. Each receives the running node before the method's arguments. */
-type SimulatedMethods<T> = Readonly<Record<string, (this: T, node: Incarnation, ...args: never[]) => unknown>>
-
 /** Replaces methods for the code of simulated nodes. Any other code still reaches the originals. */
-export function simulateMethods<T extends object>(patches: Patches, target: T, methods: SimulatedMethods<T>): void {
-  for (const [name, simulated] of Object.entries(methods))
-    patches.replace(target as Record<string, (...args: never[]) => unknown>, name, (original) => {
-      function dispatch(this: T, ...args: never[]): unknown {
-        return current === undefined ? original.apply(this, args) : simulated.call(this, current, ...args)
-      }
-      // Keep members such as `process.hrtime.bigint`.
-      return Object.assign(dispatch, original)
-    })
+export function simulateMethods<T extends object>(patches: Patches, target: T, methods: DivertedMethods<T, Incarnation>): void {
+  divertMethods(patches, currentNode, target, methods)
 }

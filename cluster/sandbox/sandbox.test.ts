@@ -11,28 +11,6 @@ const throwError = () => {
   throw new Error('boom')
 }
 
-it('advances every clock by the virtual time of every kind of timer', async () => {
-  const readClocks = () => [
-    Date.now(),
-    Date.parse(new Date().toISOString()),
-    performance.now(),
-    1000 * process.uptime(),
-    Number(process.hrtime.bigint()) / 1e6,
-  ]
-  let elapsed: number[] = []
-  const start = async () => {
-    const before = readClocks()
-    await timers.setTimeout(1000)
-    await timers.scheduler.wait(1000)
-    await timers.setInterval(1000)[Symbol.asyncIterator]().next()
-    await new Promise((resolve) => AbortSignal.timeout(1000).addEventListener('abort', resolve))
-    await new Promise(setImmediate)
-    elapsed = readClocks().map((ms, i) => ms - (before[i] as number))
-  }
-  await checkBriefly({ start, faults: [], runs: 1 })
-  expect(elapsed).toEqual([4000, 4000, 4000, 4000, 4000])
-})
-
 it.each([
   ['Math.random', () => Math.random()],
   ['randomUUID', () => crypto.randomUUID() + globalThis.crypto.randomUUID()],
@@ -119,6 +97,9 @@ it('simulates the functions that were saved in load', async () => {
 it('restores everything after a pass and after a failure', async () => {
   const targets = [
     Date,
+    Date.prototype,
+    Map.prototype,
+    performance,
     Math,
     console,
     crypto,

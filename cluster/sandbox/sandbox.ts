@@ -8,14 +8,15 @@ import { TLSSocket } from 'node:tls'
 import { runInThisContext } from 'node:vm'
 import { UserError } from '../../core/errors.ts'
 import { fillRecord } from '../../core/groups.ts'
-import { type AsyncRequest, findTimerCreator, unobservableIo } from '../../races/scheduler/real-io.ts'
-import { installVirtualClock } from '../../races/scheduler/virtual-clock.ts'
+import { installClocks } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
-import { realTimers } from '../../runtime/real-time.ts'
+import { installRandomness } from '../../runtime/randomness.ts'
+import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { currentNode, setCurrentNode, simulateMethods } from './context.ts'
-import { simulateProcess, simulateProcessClocks, simulateRandomness } from './globals.ts'
+import { simulateProcess } from './process.ts'
 import { simulateTcp } from './tcp.ts'
+import { simulateTimers } from './timers.ts'
 import { simulateUdp } from './udp.ts'
 
 /** Jest gives tests a copy of `process`, which receives no events. */
@@ -25,10 +26,8 @@ const { nextTick } = realProcess
 /** The property of a promise that names the node that created it. */
 const creator = Symbol('creator')
 
-interface AsyncResource extends AsyncRequest {
+interface AsyncResource {
   [creator]?: Incarnation
-  /** The callback of a zlib handle. */
-  readonly cb?: unknown
   close(): void
 }
 
@@ -78,9 +77,11 @@ export class Sandbox {
   readonly #deferred: (() => void)[] = []
 
   constructor(patches: Patches) {
-    installVirtualClock(patches, false)
+    installClocks(patches, currentNode)
+    installRandomness(patches, currentNode)
+    watchRealIo(patches, () => this.#findObserver())
     patches.onRestore(syncBuiltinESMExports)
-    for (const simulate of [simulateRandomness, simulateProcessClocks, simulateProcess, simulateUdp, simulateTcp]) simulate(patches)
+    for (const simulate of [simulateTimers, simulateProcess, simulateUdp, simulateTcp]) simulate(patches)
     this.#watchResources(patches)
     this.#watchFunctions(patches)
     catchNodeErrors(patches)
@@ -124,37 +125,44 @@ export class Sandbox {
       if (node === undefined) return
       if (type === 'PROMISE') resource[creator] = node
       else if (type === 'TickObject') this.#ticks++
-      else if (type === 'Timeout' || type === 'Immediate') this.#watchTimer(node, type, resource, findTimerCreator(init))
-      else this.#watchRequest(node, type, resource)
+      // The handle of a `dgram.Socket` has no descriptor until it is bound, but must still be closed.
+      else if (type === 'UDPWRAP') this.#deferred.push(() => resource.close())
     }
     const hook = createHook({ init }).enable()
     patches.onRestore(() => hook.disable())
   }
 
-  #watchTimer(node: Incarnation, type: string, timer: AsyncResource, file = 'node:'): void {
+  #findObserver(): RealIoObserver | undefined {
+    const node = currentNode()
+    if (node === undefined) return undefined
+    const refuse = (what: string): void => {
+      this.#escape ??= describeEscape(node, what)
+    }
+    return {
+      onTimer: (timer) => this.#refuseTimer(node, timer),
+      onRequest: ({ what, isPending }) => {
+        const error = describeEscape(node, what)
+        this.#deferred.push(() => {
+          if (isPending()) this.#escape ??= error
+        })
+      },
+      onUnobservable: refuse,
+      onUnknown: refuse,
+    }
+  }
+
+  #refuseTimer(node: Incarnation, timer: RealTimer): void {
+    const file = timer.findCreator()
     if (file.startsWith('node:')) {
       // Node's own housekeeping, such as the interval of an HTTP server.
-      if (timer._repeat) this.#deferred.push(() => timer.close())
+      if (timer.repeats) this.#deferred.push(timer.cancel)
       return
     }
-    this.#deferred.push(() => (type === 'Timeout' ? timer.close() : realTimers.clearImmediate(timer as unknown as NodeJS.Immediate)))
+    this.#deferred.push(timer.cancel)
     this.#escape ??= new UserError(
       'impure',
       `checkCluster: ${nameOf(node)} started a real timer, because ${file} saved a timer function before the check; import that module in the option load`,
     )
-  }
-
-  #watchRequest(node: Incarnation, type: string, request: AsyncResource): void {
-    // The handle of a `dgram.Socket` has no descriptor until it is bound, but must still be closed.
-    if (type === 'UDPWRAP') this.#deferred.push(() => request.close())
-    else if (Object.hasOwn(unobservableIo, type)) this.#escape ??= describeEscape(node, unobservableIo[type] as string)
-    else if (/^FSREQ|^ZLIB|^(?!HTTP).*REQUEST$/.test(type)) {
-      const error = describeEscape(node, type.startsWith('FSREQ') ? 'a file system call' : 'an asynchronous crypto or zlib call')
-      // A synchronous call creates a request too, but gives it no callback.
-      this.#deferred.push(() => {
-        if (request.ondone ?? request.oncomplete ?? request.promise ?? request.cb) this.#escape ??= error
-      })
-    }
   }
 
   #watchFunctions(patches: Patches): void {

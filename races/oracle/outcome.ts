@@ -46,7 +46,7 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
   ])
   const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
   await Promise.all(copier.bodyReads)
-  const clock = { firstMs, lastMs: Math.max(realDateNow(), run.epochMs + run.nowMs), virtualMs: run.nowMs, idRanges: run.idRanges }
+  const clock = { firstMs, lastMs: run.clock?.dateMs ?? realDateNow(), virtualMs: run.nowMs, idRanges: run.idRanges }
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }
 }
 

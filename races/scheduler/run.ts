@@ -7,6 +7,7 @@
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'
+import { RaceClock } from './clock.ts'
 import type { RaceFaultKind, RaceFaults } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
 import type { DelegatingStrategy, IdRange, OutgoingEffect, RaceLogEntry, RaceStepKind, RunQuestion, StepChoice } from './types.ts'
@@ -144,6 +145,8 @@ export class Run {
   /** The virtual time since the start of the calls, and the real `Date.now()` at that start. */
   nowMs = 0
   epochMs = 0
+  /** The clock of the run's code, or `undefined` while that code reads the real time. */
+  clock: RaceClock | undefined
   /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
   mayAwaitUnknownIo = false
   /** Whether the run ended before a timeout of a call had fired, so that deferred work may not have run. */
@@ -156,6 +159,7 @@ export class Run {
   runningCall: RunCall = this.background
   /** A further call, which runs alone once the others and the work that they left behind have finished. Cleared when it starts. */
   finalCall: CallBody | undefined
+  readonly #clock: RaceClock = new RaceClock(() => this.epochMs + this.nowMs)
   #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
@@ -281,7 +285,7 @@ export class Run {
     return promise
   }
 
-  /** Delays the next step until `isPending` first returns false. It is polled. */
+  /** Delays the next step until `isPending` first returns false. It is polled, so it must have no effects. */
   holdWhile(isPending: () => boolean, what: string): void {
     this.#holds.set({ isPending, isRealIo: true }, what)
   }
@@ -305,6 +309,7 @@ export class Run {
     this.#faultFreeIndex = bodies.length
     this.#strategy = strategy
     this.epochMs = realDateNow()
+    this.clock = this.#clock
     this.phase = 'running'
     for (const listener of this.#listeners.start) listener()
     for (const body of bodies) this.#addCall(body, startsTogether)
@@ -320,8 +325,24 @@ export class Run {
     if (this.phase === 'finished' || this.phase === 'aborted') return
     this.phase = this.calls.every(({ outcome }) => outcome !== undefined) ? 'finished' : 'aborted'
     this.#pending = []
+    this.clock = undefined
     for (const listener of this.#listeners.end) listener()
     this.wake()
+  }
+
+  /**
+   * Calls `body` after the end of the run, with a clock that continues from the virtual time. Connections keep the context in which they
+   * were opened, so the clock must not outlast `body`.
+   * @param epilogue the run in whose context `body` executes
+   */
+  async continueClock<T>(epilogue: Run, body: () => Promise<T>): Promise<T> {
+    this.#clock.resumeRealTime()
+    this.clock = epilogue.clock = this.#clock
+    try {
+      return await body()
+    } finally {
+      this.clock = epilogue.clock = undefined
+    }
   }
 
   /** Returns the footprint of running a call's own code. */

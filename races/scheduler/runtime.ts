@@ -1,24 +1,27 @@
 /** Installs the patches that every run needs, and removes them when the last user has finished. */
 
+import { installClocks } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
-import { runInContext, runOutside, stopTrackingContexts } from './context.ts'
-import { watchRealIo } from './real-io.ts'
+import { installTimers } from '../../runtime/timers.ts'
+import { measureClockOffsets } from './clock.ts'
+import { rawContext, runInContext, runOutside, stopTrackingContexts } from './context.ts'
+import { watchUncontrolledIo } from './real-io.ts'
 import type { Run, RunCall } from './run.ts'
+import { findTimerStarter } from './timers.ts'
 import type { DelegatingStrategy } from './types.ts'
-import { installVirtualClock } from './virtual-clock.ts'
 
 const patches = new Patches()
 let users = 0
 
 /**
  * Calls `body` with the virtual clock and the I/O watcher installed. Calls may overlap.
- * @param keepsFakeTimers see `installVirtualClock`
+ * @param keepsFakeTimers whether timers and clocks that a test has replaced stay under the test's control
  */
 export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeTimers = false): Promise<T> {
   try {
     if (users++ === 0) {
-      installVirtualClock(patches, keepsFakeTimers)
-      watchRealIo(patches)
+      installVirtualTime(keepsFakeTimers)
+      watchUncontrolledIo(patches)
     }
     return await body()
   } finally {
@@ -27,6 +30,16 @@ export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeT
       stopTrackingContexts()
     }
   }
+}
+
+function installVirtualTime(keepsFakeTimers: boolean): void {
+  // Vitest, Jest and Sinon mark their functions with `clock`, and those of `node:test` are bound.
+  const areTimersFake = 'clock' in setTimeout || setTimeout.name.startsWith('bound ')
+  if (keepsFakeTimers && areTimersFake) return
+  installTimers(patches, findTimerStarter)
+  if (keepsFakeTimers && !String(Date).includes('[native code]')) return
+  measureClockOffsets()
+  installClocks(patches, () => rawContext()?.call.run.clock)
 }
 
 /** Calls `run.execute` with each body in the context of its call. It requires `withSchedulerRuntime`. */

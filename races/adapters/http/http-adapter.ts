@@ -1,11 +1,11 @@
 /** Schedules HTTP requests, and attributes the handlers of this process to the calls that send them. */
 
+import { isAnyStreamCompressing } from '../../../runtime/compression.ts'
 import { realTimers } from '../../../runtime/real-time.ts'
 import { type CallContext, currentCall, currentContext, rawContext } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { watchHttpClients } from './clients.ts'
-import { CompressionWatcher } from './compression.ts'
 import { HttpExchange } from './exchange.ts'
 import { LocalServers } from './local-servers.ts'
 import { unwrapMockFetch, wrapMockFetch } from './mock-fetch.ts'
@@ -15,7 +15,6 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
   let exchanges: HttpExchange[] = []
   let currentRun: Run | undefined
   const handlerContexts = new WeakSet<CallContext>()
-  const compression = new CompressionWatcher(patches)
   const merger = new StepMerger()
   const servers = new LocalServers(patches, (socket) => {
     const call = exchanges.findLast(({ peer }) => peer === socket)?.context.call
@@ -46,7 +45,7 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
 
   function isTransferring(run: Run): boolean {
     const waits = exchanges.map((exchange) => exchange.findWait())
-    const isLocal = waits.includes('local') || compression.isBusy()
+    const isLocal = waits.includes('local') || isAnyStreamCompressing()
     // Node's parser reads a server's socket without any event, and a local transfer takes less time than the shortest timer.
     if (isLocal) realTimers.setImmediate(() => run.wake())
     return isLocal || waits.includes('remote')

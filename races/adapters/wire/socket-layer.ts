@@ -1,7 +1,7 @@
 /** Finds the connections of database clients among all sockets of the process, and hands each to its protocol. */
 import { Socket } from 'node:net'
+import { listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { Patches } from '../../../runtime/patches.ts'
-import { listCallerFiles } from '../../scheduler/call-sites.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { currentCall, currentContext } from '../../scheduler/context.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'

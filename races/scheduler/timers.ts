@@ -1,0 +1,86 @@
+/** Turns the application's timers into steps of its run. Those of database clients and pools stay real. */
+import { AsyncResource } from 'node:async_hooks'
+import { listCallerFiles } from '../../runtime/caller-files.ts'
+import type { AnyFunction } from '../../runtime/patches.ts'
+import type { TimerResource } from '../../runtime/real-io.ts'
+import { startTimer } from '../../runtime/real-time.ts'
+import { type TimerRequest, type TimerStarter, VirtualTimer } from '../../runtime/timers.ts'
+import { isInfrastructure, isRetryBackoff } from './call-sites.ts'
+import { rawContext, runOutside } from './context.ts'
+import { everything } from './footprint.ts'
+import type { Run, RunCall } from './run.ts'
+
+/** The files in which the pools of Knex and Sequelize limit the wait for a connection. */
+const poolTimeoutFiles = /node_modules[\\/](tarn[\\/]\w+[\\/]PendingOperation|sequelize-pool[\\/]lib[\\/]Deferred)\.js$/
+
+/** Returns the function that starts a timer for the caller of `setter`, or `undefined` if the timer should be an ordinary real one. */
+export function findTimerStarter(setter: AnyFunction): TimerStarter | undefined {
+  const call = rawContext()?.call
+  if (call === undefined || call.run.phase === 'finished') return undefined
+  // A wrapper such as `util.promisify` is a frame of Node, so look past those, but not past its `fetch`.
+  const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:') || file.includes('undici')) ?? ''
+  if (!isInfrastructure(caller)) return (request) => new RaceTimer(call, request)
+  if (call.run.phase !== 'running') return undefined
+  if (poolTimeoutFiles.test(caller)) return (request) => startPoolTimeout(call.run, request)
+  return isRetryBackoff(caller) ? (request) => new SkippedSleep(request).refresh() : undefined
+}
+
+/**
+ * A timer of the application. During `setup` it runs in real time, so that `setup` can wait for it. If it is still pending when the calls
+ * start, it becomes a step of the background. It never fires after its run.
+ */
+class RaceTimer extends VirtualTimer {
+  readonly #call: RunCall
+  /** Whether the run may end before this timer fires. `unref` does not imply that, because a server's process stays alive. */
+  readonly #isOptional: boolean
+  readonly #location: string | undefined
+
+  constructor(call: RunCall, request: TimerRequest) {
+    super(request)
+    const { run } = call
+    this.#call = call
+    this.#isOptional = request.isLingering === true || (call === run.background && !run.hasStartedJob)
+    this.#location = run.settings.locate?.()
+    if (run.phase === 'setup') run.on('start', () => this.isPending && this.refresh())
+    run.on('end', () => this.close())
+    this.refresh()
+  }
+
+  protected schedule(requestedMs: number, fire: () => void): (() => void) | undefined {
+    const { run } = this.#call
+    const delayMs = Math.trunc(requestedMs)
+    if (run.phase === 'setup') return runOutside(() => startTimer(delayMs, fire))
+    if (run.phase !== 'running') return undefined
+    const step = run.addStep(this.#call, {
+      kind: 'timer',
+      dueMs: run.nowMs + delayMs,
+      isOptional: () => this.#isOptional,
+      footprint: () => everything,
+      fire: () => {
+        run.record(this.#call, `timer of ${delayMs} ms fires, at ${run.nowMs} ms`, this.#location)
+        fire()
+      },
+    })
+    return () => run.removeStep(step)
+  }
+}
+
+/** A sleep that ends within the current step. */
+class SkippedSleep extends VirtualTimer {
+  protected schedule(_delayMs: number, fire: () => void): () => void {
+    queueMicrotask(() => this.isPending && fire())
+    return () => {}
+  }
+}
+
+/** Starts a real timeout that fires at once if the run is aborted. The calls that wait for the pool then fail and return their connections. */
+function startPoolTimeout(run: Run, { callback, delayMs }: TimerRequest): NodeJS.Timeout {
+  const scope = new AsyncResource('PoolTimeout')
+  const timer = runOutside(() => setTimeout(() => scope.runInAsyncScope(callback), delayMs)) as NodeJS.Timeout & TimerResource
+  run.on('end', () => {
+    if (run.phase !== 'aborted' || timer._destroyed !== false) return
+    clearTimeout(timer)
+    callback()
+  })
+  return timer
+}

@@ -1,0 +1,164 @@
+/**
+ * Notices the real timers and I/O that code under test starts. Observers hear of each when it starts and when it ends, so what they learn
+ * does not depend on how soon it completes.
+ */
+import { createHook, executionAsyncResource } from 'node:async_hooks'
+import { webcrypto } from 'node:crypto'
+import { listCallerFiles } from './caller-files.ts'
+import { isCompressing, watchCompression } from './compression.ts'
+import { type AnyFunction, type Patches, SharedPatches } from './patches.ts'
+import { realTimers } from './real-time.ts'
+import { classifyResource, cryptoCall, describeUnknown, type ResourceKind } from './resource-types.ts'
+import { isForwardingTimer } from './timers.ts'
+
+/** Node's object for a timeout, an interval or an immediate. No public member tells its state or delay. */
+export interface TimerResource {
+  readonly _destroyed: boolean
+  readonly _idleTimeout?: number
+  readonly _repeat?: number | null
+  close(): void
+}
+
+/** A timer that bypassed the patched functions, or a real immediate. */
+export interface RealTimer {
+  /** 0 for an immediate. */
+  readonly delayMs: number
+  readonly repeats: boolean
+  /** Returns false once the timer has fired or is cancelled. */
+  readonly isPending: () => boolean
+  /** Returns the file that started the timer. It is slow, and works only within `onTimer`. */
+  readonly findCreator: () => string
+  /** Works once the function that started the timer has returned. */
+  readonly cancel: () => void
+}
+
+/** Work that Node does on another thread, and that ends with one callback. */
+export interface RealRequest {
+  /** A noun phrase for messages. */
+  readonly what: string
+  /** Node's object for the work. */
+  readonly resource: object
+  /**
+   * Returns whether the callback is still to come, which is never so for a synchronous call. The answer is valid once the function that
+   * made the request has returned. A request cannot end before the microtasks of that turn have run.
+   */
+  readonly isPending: () => boolean
+}
+
+/** Each method is called on the stack of the code that starts the work, except that `onUnknown` may also be called when work ends. */
+export interface RealIoObserver {
+  onTimer?(timer: RealTimer): void
+  onRequest(request: RealRequest): void
+  /** Called after the callback of a timer or a request. */
+  onCallback?(): void
+  /** Called with a noun phrase for I/O whose end cannot be observed. */
+  onUnobservable?(what: string): void
+  /** Called with a noun phrase that names a resource which the runtime does not understand. */
+  onUnknown(what: string): void
+}
+
+/** Returns the observer of the running code, or `undefined` if that code is not under test. */
+type ObserverFinder = () => RealIoObserver | undefined
+
+/** By resource, the function to call after its next callback. */
+const callbackListeners = new WeakMap<object, () => void>()
+/** Runs after every promise too, so it is enabled only once a resource needs it. */
+const afterHook = createHook({ after: () => callbackListeners.get(executionAsyncResource())?.() })
+const initHook = createHook({ init: noticeResource })
+/** The number of unsettled WebCrypto calls of code under test. */
+let webCryptoCalls = 0
+
+const ioPatches = new SharedPatches<ObserverFinder>((patches) => {
+  initHook.enable()
+  patches.onRestore(() => initHook.disable())
+  patches.onRestore(() => afterHook.disable())
+  watchWebCrypto(patches)
+  watchCompression(patches, (stream) => {
+    findObserver()?.onRequest({ what: 'an asynchronous zlib call', resource: stream, isPending: () => isCompressing(stream) })
+  })
+})
+
+/** Reports real timers and I/O until `patches` is restored. */
+export function watchRealIo(patches: Patches, finder: ObserverFinder): void {
+  ioPatches.addUser(patches, finder)
+}
+
+function findObserver(): RealIoObserver | undefined {
+  return ioPatches.ask((finder) => finder())
+}
+
+function noticeResource(_id: number, type: string, _triggerId: number, resource: object): void {
+  // Nearly all resources are of these types.
+  if (type === 'PROMISE' || type === 'TickObject') return
+  const kind = classifyResource(type, resource)
+  const observer = kind.behaviour === 'inert' ? undefined : findObserver()
+  if (observer === undefined) return
+  if (kind.behaviour === 'timer') noticeTimer(observer, type, resource as TimerResource)
+  else if (kind.behaviour === 'unobservable') observer.onUnobservable?.(kind.what)
+  else if (kind.behaviour === 'unknown') observer.onUnknown(kind.what)
+  else noticeRequest(observer, type, kind, resource)
+}
+
+function noticeTimer(observer: RealIoObserver, type: string, timer: TimerResource): void {
+  if (observer.onTimer === undefined || isForwardingTimer()) return
+  let hasFired = false
+  listenForCallback(timer, () => {
+    hasFired = true
+    observer.onCallback?.()
+  })
+  observer.onTimer({
+    delayMs: timer._idleTimeout ?? 0,
+    repeats: Boolean(timer._repeat),
+    isPending: () => !hasFired && !timer._destroyed,
+    findCreator: findTimerCreator,
+    cancel: () => (type === 'Immediate' ? realTimers.clearImmediate(timer as never) : timer.close()),
+  })
+}
+
+function findTimerCreator(): string {
+  // The first frames are Node's, up to its `setTimeout` or whichever of its functions needs a timer.
+  return listCallerFiles(noticeResource, 8).find((file) => !/^node:(internal\/(async_hooks|timers)|timers)/.test(file)) ?? 'node:timers'
+}
+
+function noticeRequest(observer: RealIoObserver, type: string, { behaviour, what }: ResourceKind, resource: object): void {
+  const mayBelongToWebCrypto = what === cryptoCall && webCryptoCalls > 0
+  const isAsynchronous = (): boolean => behaviour === 'request' || hasCallback(resource)
+  let hasEnded = false
+  listenForCallback(resource, () => {
+    hasEnded = true
+    // The request was taken for synchronous, so this version of Node keeps its callback elsewhere, and nobody has waited for it.
+    if (!isAsynchronous() && !mayBelongToWebCrypto) observer.onUnknown(describeUnknown(type))
+    observer.onCallback?.()
+  })
+  observer.onRequest({ what, resource, isPending: () => !hasEnded && isAsynchronous() })
+}
+
+function hasCallback(request: object): boolean {
+  return 'ondone' in request || 'oncomplete' in request || 'promise' in request
+}
+
+function listenForCallback(resource: object, listener: () => void): void {
+  callbackListeners.set(resource, listener)
+  afterHook.enable()
+}
+
+/** Follows WebCrypto through its promises, because in Node 26 its requests look like synchronous ones. */
+function watchWebCrypto(patches: Patches): void {
+  const prototype: Record<string, AnyFunction> = Object.getPrototypeOf(webcrypto.subtle)
+  for (const name of Object.keys(prototype))
+    patches.replace(prototype, name, (original) => {
+      return function callWebCrypto(this: unknown, ...args: never[]): unknown {
+        const observer = findObserver()
+        if (observer === undefined) return original.apply(this, args)
+        let isPending = true
+        webCryptoCalls++
+        const result = (original.apply(this, args) as Promise<unknown>).finally(() => {
+          isPending = false
+          webCryptoCalls--
+          observer.onCallback?.()
+        })
+        observer.onRequest({ what: cryptoCall, resource: result, isPending: () => isPending })
+        return result
+      }
+    })
+}
