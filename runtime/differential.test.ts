@@ -9,6 +9,7 @@ import { NodeProcess } from '../maelstrom/node-process.ts'
 import { resolveProgram } from '../maelstrom/program.ts'
 import { Programs } from '../maelstrom/testing/node-programs.ts'
 import { longSnippets, randomSnippets, runSnippet, threadSnippets, timeSnippets } from './testing/snippets.ts'
+import { socketSnippets } from './testing/socket-snippets.ts'
 
 const programs = new Programs()
 const reaper = new ProcessReaper()
@@ -57,9 +58,12 @@ async function runInMaelstrom(title: string) {
 
 const parseDistinct = (results: readonly string[]) => [...new Set(results)].map((text) => JSON.parse(text))
 
+/** A race search schedules HTTP. Its other sockets are real, as are all those of a Maelstrom node. */
+const httpSnippets = Object.fromEntries(Object.entries(socketSnippets).filter(([title]) => title.includes('HTTP')))
+
 describe.each([
-  { user: 'checkRaces', run: runInRaces, more: threadSnippets },
-  { user: 'checkCluster', run: runInCluster, more: {} },
+  { user: 'checkRaces', run: runInRaces, more: { ...threadSnippets, ...httpSnippets } },
+  { user: 'checkCluster', run: runInCluster, more: socketSnippets },
   { user: 'maelstrom', run: runInMaelstrom, more: threadSnippets },
 ])('in $user', ({ run, more }) => {
   it.each(Object.keys({ ...timeSnippets, ...randomSnippets, ...more }))('%s, as in Node', async (title) => {

@@ -10,6 +10,7 @@ import os from 'node:os'
 import timers from 'node:timers/promises'
 import { inspect, isDeepStrictEqual, promisify, types } from 'node:util'
 import zlib from 'node:zlib'
+import { socketSnippets } from './socket-snippets.ts'
 
 export type Snippets = Readonly<Record<string, () => unknown>>
 
@@ -266,7 +267,7 @@ function raceTimeout(work: Promise<unknown>): Promise<string> {
 
 /** Returns the result of a snippet as JSON text. */
 export async function runSnippet(title: string): Promise<string> {
-  const snippet = { ...longSnippets, ...timeSnippets, ...randomSnippets, ...threadSnippets }[title]
+  const snippet = { ...longSnippets, ...timeSnippets, ...randomSnippets, ...threadSnippets, ...socketSnippets }[title]
   if (snippet === undefined) throw new Error(`unknown snippet: ${title}`)
   return JSON.stringify(await snippet())
 }
