@@ -35,7 +35,7 @@ export interface TransactionsVerdict {
   /** The interpretation that was used. */
   readonly reading: {
     readonly neverWritten: 'violation' | 'ignored'
-    readonly versions?: 'sequential' | 'linearizable'
+    readonly versions?: 'sequential' | 'real-time' | 'linearizable'
     readonly initial?: Value
   }
   /** How the columns of a table were read, including those that were recognized by name. */

@@ -54,7 +54,7 @@ export const isolationOptionNames: OptionNames<IsolationOptions> = {
   anomalies: true,
   onStage: true,
   neverWritten: ['violation', 'ignored'],
-  versions: ['sequential', 'linearizable'],
+  versions: ['sequential', 'real-time', 'linearizable'],
 }
 
 /**

@@ -71,8 +71,8 @@ export const historyOptions: OptionTable<HistoryFlags> = {
   timeUnit: reading('--time-unit <unit>', 'unit of the timestamps in the history, if not ns', oneOf(...Object.keys(nanosecondsIn))),
   versions: reading(
     '--versions <assumption>',
-    'rw-register: infer version order by assuming this consistency level for each key',
-    oneOf('sequential', 'linearizable'),
+    'how the writes of each key are ordered (session guarantees, final state, rw-register)',
+    oneOf('sequential', 'real-time', 'linearizable'),
   ),
   k: what('--k <n>', 'a read may return any of the n most recent writes (k-atomic, bounded-staleness)', integer(1)),
   map: reading(

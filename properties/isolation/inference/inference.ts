@@ -10,7 +10,7 @@ export interface InferOptions {
    * `linearizable-keys?`, and infers version orders from that. By default nothing is assumed. Lists are unaffected. If the history has no
    * times, `linearizable` implies only that a version that a transaction reads precedes the version that it writes.
    */
-  readonly versions?: 'sequential' | 'linearizable'
+  readonly versions?: 'sequential' | 'real-time' | 'linearizable'
   /** Whether to look for fractured reads, which roughly doubles the time. Defaults to true. No level's verdict depends on them alone. */
   readonly fracturedReads?: boolean
 }
