@@ -1,7 +1,8 @@
 /**
  * Installs the package from its tarball into an empty project outside this repository, and tests it as a user would: the binary, the
  * library from JavaScript, the type declarations, a custom model and the examples. Further projects test CommonJS, Jest,
- * node:test, Mocha, pnpm, fast-check 5, newer versions of Node and installing from Git. Deletes its temporary files.
+ * node:test, Mocha, pnpm, the oldest and newest peers, newer versions of Node and installing from Git. No project has a lock file, so
+ * each gets the newest dependencies that the package allows. Deletes its temporary files.
  *
  * Usage: tsx .ci/tarball-check.ts [FILE.tgz]. Without an argument it runs `npm pack` first.
  */
@@ -15,7 +16,48 @@ import { findDeadLinks } from '../docs/testing/links.ts'
 import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
 import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
 
+interface Manifest {
+  readonly version: string
+  readonly devDependencies: Readonly<Record<string, string>>
+  readonly optionalDependencies: Readonly<Record<string, string>>
+  readonly peerDependencies: Readonly<Record<string, string>>
+}
+
+interface TestRunner {
+  /** The shell command that runs `readme.test.js`. It prints the title of each test. */
+  readonly command: string
+  /** The statement that provides `test` and `afterAll`. */
+  readonly imports: string
+  /** The fields that the runner needs in package.json. */
+  readonly settings: object
+}
+
+/** The runners that the README names. Their timeouts are raised, because the machine may be busy. */
+const runners = {
+  'node:test': {
+    command: 'node --test readme.test.js',
+    imports: "import { after as afterAll, test } from 'node:test'",
+    settings: { type: 'module' },
+  },
+  Vitest: {
+    command: 'vitest run --reporter=verbose --testTimeout=250000',
+    imports: "import { afterAll, test } from 'vitest'",
+    settings: { type: 'module' },
+  },
+  Jest: {
+    command: 'jest --verbose --testTimeout=250000 --cacheDirectory=.cache',
+    imports: '',
+    settings: { jest: { transform: { '\\.js$': ['ts-jest', { tsconfig: { allowJs: true, isolatedModules: true, target: 'es2022' } }] } } },
+  },
+  Mocha: {
+    command: 'mocha --timeout 250000 readme.test.js',
+    imports: "import { after as afterAll, it as test } from 'mocha'",
+    settings: { type: 'module' },
+  },
+} satisfies Record<string, TestRunner>
+
 const root = resolve(import.meta.dirname, '..')
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
 const work = mkdtempSync(join(tmpdir(), 'counterpoint-tarball-'))
 process.on('exit', () => rmSync(work, { recursive: true, force: true }))
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
@@ -89,15 +131,14 @@ step('the package has the notices of the code that it bundles', () => {
   )
 })
 
-step('the installation takes at most 60 MiB', () => {
-  const mebibytes = measureDiskUsage(join(project, 'node_modules')) / 2 ** 20
+step('the package takes at most 19 MiB without its dependencies', () => {
+  const mebibytes = measureDiskUsage(installed) / 2 ** 20
   console.log(`size: ${mebibytes.toFixed(1)} MiB`)
-  if (mebibytes > 60) throw new Error(`it takes ${mebibytes.toFixed(1)} MiB`)
+  if (mebibytes > 19) throw new Error(`it takes ${mebibytes.toFixed(1)} MiB`)
 })
 
 step('the binary prints its version', () => {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }
-  expectEqual('version', run('npx', ['--no-install', 'counterpoint', '--version']).trim(), version)
+  expectEqual('version', run('npx', ['--no-install', 'counterpoint', '--version']).trim(), manifest.version)
 })
 
 step('the binary checks a bundled model', () => {
@@ -148,16 +189,27 @@ step('the binary reads CSV, runs jobs in threads, and writes a page', () => {
   expectEqual("the page has Preact's licence", readFileSync(join(project, 'report.html'), 'utf8').includes(readLicence('preact')), true)
 })
 
+const prefix = join(work, 'global')
+const globalBinary = join(prefix, process.platform === 'win32' ? '' : 'bin', 'counterpoint')
+
 step('the binary works when installed globally', () => {
-  const [prefix, elsewhere] = [join(work, 'global'), join(work, 'elsewhere')]
+  const elsewhere = join(work, 'elsewhere')
   run('npm', ['install', '--global', '--prefix', prefix, '--no-audit', '--no-fund', '--prefer-offline', tarball])
   mkdirSync(elsewhere)
   cpSync(join(project, 'my-model.ts'), join(elsewhere, 'my-model.ts'))
-  const binary = join(prefix, process.platform === 'win32' ? '' : 'bin', 'counterpoint')
-  run(binary, ['check', 'two-phase-commit'], 0, elsewhere)
-  run(binary, ['check', './my-model.ts', '--bug', 'no-test'], 1, elsewhere)
-  run(binary, ['verify', join(installed, 'examples/stale-read.edn')], 1, elsewhere)
+  run(globalBinary, ['check', 'two-phase-commit'], 0, elsewhere)
+  run(globalBinary, ['check', './my-model.ts', '--bug', 'no-test'], 1, elsewhere)
+  run(globalBinary, ['verify', join(installed, 'examples/stale-read.edn')], 1, elsewhere)
 })
+
+for (const [server, client] of Object.entries({ postgres: 'pg', mariadb: 'mysql2', redis: 'ioredis' })) {
+  step(`the binary checks ${server} with the newest ${client}`, () => counterpoint(['database', server, '--out', work]))
+
+  step(`the binary says how to install ${client} if it is missing`, () => {
+    rmSync(join(prefix, 'lib/node_modules/counterpoint/node_modules', client), { recursive: true })
+    expectText(run('sh', ['-c', `'${globalBinary}' database ${server} 2>&1`], 2), `is not installed; run: npm install ${client}`)
+  })
+}
 
 step('the package installs from a Git URL, and checks a user model', () => {
   const [repository, user] = [join(work, 'repository.git'), join(work, 'git-user')]
@@ -203,9 +255,11 @@ step('the package installs in a CommonJS project', () => {
 step('the types compile with "module": "commonjs"', () => runTool('tsc', ['--noEmit', '--skipLibCheck'], commonJs))
 step('the types compile with "module": "node16"', () => runTool('tsc', ['--noEmit', '--module', 'node16'], commonJs))
 
-step('the library works in Jest with ts-jest', () =>
-  runTool('jest', ['--runInBand', '--testTimeout=250000', '--cacheDirectory', join(work, 'jest')], commonJs),
-)
+step('the library works in Jest with ts-jest and coverage', () => {
+  const coverage = ['--coverage', '--coverageReporters=text-summary', '--collectCoverageFrom=traffic-light.ts']
+  const printed = runTool('jest', ['--runInBand', '--testTimeout=250000', '--cacheDirectory', join(work, 'jest'), ...coverage], commonJs)
+  expectText(printed, 'Branches     : 100% ( 2/2 )')
+})
 
 step('the library works in node:test with require', () => run(process.execPath, ['--test', 'require.test.cjs'], 0, commonJs))
 
@@ -232,8 +286,6 @@ for (const [runner, existing] of [
 }
 
 const pnpm = createProject('pnpm', { type: 'module' }, [cache, 'examples/model-based-testing'])
-
-step('npm accepts the package beside fast-check 5', () => run('npm', [...install, '--dry-run', tarball, 'fast-check@5'], 0, pnpm))
 
 step('the binary and the library work with pnpm and fast-check 5', () => {
   runTool('pnpm', ['add', '--store-dir', join(work, 'store'), tarball, 'fast-check@5', '@types/node@20', 'core-js@3'], pnpm)
@@ -285,21 +337,44 @@ step('a race search intercepts postgres.js at its socket', () => {
   rmSync(program)
 })
 
-for (const major of [22, 24]) {
-  step(`the binary and the library work on Node ${major}`, () => {
-    const node = addedProgram(`node${major}`, 'node')
-    if (node === null) throw new Error(`it is not installed; ${addedRemedy}`)
-    const environment = [`PATH=${dirname(node)}${delimiter}${process.env['PATH']}`, `DATABASE_URL=${postgres.url}`]
-    const expectOutput = (command: string, expected: string, status = 0, cwd = project): void => {
-      const printed = run('env', [...environment, ...command.split(' ')], status, cwd)
-      if (!printed.includes(expected)) throw new Error(`${command}: expected "${expected}" in\n${printed}`)
-    }
-    expectOutput('node --version', `v${major}.`)
-    expectOutput(`${localBinary} check my-model.ts --bug no-test --out ${major}.json --html ${major}.html`, 'violated', 1)
-    expectOutput(`${localBinary} replay ${major}.json`, 'violat', 1)
+step("the binary finds the counterexample of the README's model", () => {
+  writeFileSync(join(project, 'seats.ts'), readReadmeExamples().model)
+  expectText(counterpoint(['check', 'seats.ts'], 1), '4 steps')
+})
+
+for (const name of ['node:test', 'Jest', 'Mocha'] as const)
+  step(`the README's examples work in ${name}`, () => runReadmeExamples(runners[name], commonJs, process.execPath))
+
+const peerRanges = Object.entries(manifest.peerDependencies)
+const peerSelections = [
+  { age: 'oldest', node: process.execPath, packages: peerRanges.map(([name, range]) => `${name}@${findLowerBound(range)}`) },
+  { age: 'newest', node: locateNode('node-latest'), packages: peerRanges.map(([name, range]) => `${name}@${range}`) },
+]
+for (const { age, node, packages } of peerSelections) {
+  const folder = createProject('peers', { type: 'module' }, ['my-model.ts', cache, 'examples/model-based-testing'])
+
+  step(`the types, matchers, properties and fuzzer work with the ${age} peers`, () => {
+    const path = formatPathVariable(node)
+    run('env', [path, 'npm', 'install', '--no-audit', '--no-fund', tarball, ...packages, '@types/node@22'], 0, folder)
+    tsc(['--noEmit', '--strict', '--module', 'nodenext', '--target', 'esnext', '--types', 'node', 'peers.test.ts'], folder)
+    run('env', [path, 'node_modules/.bin/vitest', 'run', '--testTimeout=250000'], 0, folder)
+  })
+
+  step(`the README's examples work in the ${age} Vitest`, () => runReadmeExamples(runners.Vitest, folder, node))
+}
+
+for (const name of ['node22', 'node24', 'node-latest'] as const) {
+  step(`the binary and the library work on ${name}`, () => {
+    const node = locateNode(name)
+    const environment = [formatPathVariable(node), `DATABASE_URL=${postgres.url}`]
+    const expectOutput = (command: string, expected: string, status = 0, cwd = project): void =>
+      expectText(run('env', [...environment, ...command.split(' ')], status, cwd), expected)
+    expectOutput('node --version', run(node, ['--version']))
+    expectOutput(`${localBinary} check my-model.ts --bug no-test --out ${name}.json --html ${name}.html`, 'violated', 1)
+    expectOutput(`${localBinary} replay ${name}.json`, 'violat', 1)
     expectOutput(`${localBinary} check commonjs/main.ts --sweep clients=1,2`, 'holds')
     expectOutput(`${localBinary} check two-phase-commit --set resourceManagers=7 --workers 2`, '296,448')
-    expectOutput(`${localBinary} check Clock.tla --disk states-${major}`, 'distinct states', 0, commonJs)
+    expectOutput(`${localBinary} check Clock.tla --disk states-${name}`, 'distinct states', 0, commonJs)
     expectOutput(`${localBinary} verify examples/stale-read.edn`, 'not linearizable', 1)
     expectOutput('node --test require.test.cjs', 'fail 0', 0, commonJs)
     expectOutput('npm test', 'fail 0', 0, races)
@@ -310,8 +385,7 @@ await postgres.stop()
 
 // Install the optional peers last, so that the steps above prove that the package works without them.
 step('the dependencies of the examples install', () => {
-  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<string, Record<string, string>>
-  const versions = { ...manifest['optionalDependencies'], ...manifest['devDependencies'] }
+  const versions = { ...manifest.optionalDependencies, ...manifest.devDependencies }
   const exampleDependencies = examples.flatMap(({ name }) => readDevDependencies(join(project, 'examples', name)))
   const names = [...new Set([...peers, ...exampleDependencies])].filter((name) => name !== 'counterpoint')
   run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...names.map((name) => `${name}@${versions[name]}`)])
@@ -332,6 +406,50 @@ function step(claim: string, check: () => unknown): void {
     console.error(`not ok: ${claim}\n${error instanceof Error ? error.message : error}`)
     process.exit(1)
   }
+}
+
+/** Returns the code blocks of the installed README. Throws if it has others, which would go untested. */
+function readReadmeExamples(): { readonly model: string; readonly race: string } {
+  const blocks = readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/^```[jt]s\b[^\n]*\n(.*?)^```$/gms)
+  const [model, race, ...others] = [...blocks].map(([, code]) => code)
+  if (model === undefined || race === undefined || others.length > 0) throw new Error('expected a model and a race test in README.md')
+  return { model, race }
+}
+
+/** Runs the README's examples inside the project `parent`. The race test must pass on correct code, and report the race in faulty code. */
+function runReadmeExamples({ command, imports, settings }: TestRunner, parent: string, node: string): void {
+  const folder = join(parent, 'readme')
+  cpSync(join(root, '.ci/readme'), folder, { recursive: true })
+  const { model, race } = readReadmeExamples()
+  const prelude = readFileSync(join(folder, 'prelude.js'), 'utf8')
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...settings, scripts: { test: `${command} 2>&1` } }))
+  writeFileSync(join(folder, 'seats.js'), model)
+  writeFileSync(join(folder, 'readme.test.js'), [imports, prelude, race].join('\n'))
+
+  const environment = [formatPathVariable(node), `DATABASE_URL=${postgres.url}`]
+  expectText(run('env', [...environment, 'BOOKING=atomic', 'npm', 'test'], 0, folder), 'no seat is sold twice')
+  const report = run('env', [...environment, 'BOOKING=racy', 'npm', 'test'], 1, folder)
+  expectText(report, 'no serial order has this outcome')
+  expectText(report, 'bookings.js:')
+  rmSync(folder, { recursive: true })
+}
+
+/** Returns the oldest version in an ascending range such as `^3.0.0 || ^4.0.0`. */
+function findLowerBound(range: string): string {
+  const version = /^\^(\d+\.\d+\.\d+)/.exec(range)?.[1]
+  if (version === undefined) throw new Error(`cannot find the lower bound of ${range}`)
+  return version
+}
+
+function locateNode(name: `node${number}` | 'node-latest'): string {
+  const node = addedProgram(name, 'node')
+  if (node === null) throw new Error(`${name} is not installed; ${addedRemedy}`)
+  return node
+}
+
+/** Returns the argument for `env` that makes commands run with the given executable of Node. */
+function formatPathVariable(node: string): string {
+  return `PATH=${dirname(node)}${delimiter}${process.env['PATH']}`
 }
 
 function readLicence(name: string): string {
@@ -355,8 +473,8 @@ function counterpoint(args: readonly string[], status = 0): string {
   return run(localBinary, args, status)
 }
 
-function tsc(args: readonly string[]): void {
-  run(join(root, 'node_modules/.bin/tsc'), args)
+function tsc(args: readonly string[], cwd = project): void {
+  run(join(root, 'node_modules/.bin/tsc'), args, 0, cwd)
 }
 
 /** Runs a command and returns its stdout. Throws unless it exits with `status`. */
@@ -374,6 +492,10 @@ function expectNone(what: string, found: readonly string[]): void {
   if (found.length > 0) throw new Error(`${what}: ${found.join(', ')}`)
 }
 
+function expectText(printed: string, expected: string): void {
+  if (!printed.includes(expected)) throw new Error(`expected "${expected}" in\n${printed}`)
+}
+
 function expectEqual(what: string, actual: unknown, expected: unknown): void {
   if (actual !== expected) throw new Error(`${what}: expected ${String(expected)}, got ${String(actual)}`)
 }
@@ -384,25 +506,25 @@ function readDevDependencies(folder: string): string[] {
   return Object.keys(devDependencies)
 }
 
-/** Returns the bytes that a folder takes on a file system with 4 KiB blocks. */
+/** Returns the bytes that a package's own files take on a file system with 4 KiB blocks. */
 function measureDiskUsage(folder: string): number {
-  const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => !entry.isSymbolicLink())
-  // Hard links, such as those to the esbuild binary, count once.
-  const stats = entries.map((entry) => statSync(join(entry.parentPath, entry.name)))
-  const sizes = new Map(stats.map((one) => [one.ino, one.isFile() ? one.size : 1]))
-  return [...sizes.values()].reduce((total, size) => total + Math.ceil(size / 4096) * 4096, 0)
+  const sizes = listFiles(folder).map((file) => statSync(join(folder, file)).size)
+  return sizes.reduce((total, size) => total + Math.ceil(size / 4096) * 4096, 0)
 }
 
 /** Creates a project from the folder `name` in .ci/ and the given files of the ES module project. */
-function createProject(name: string, manifest: object, shared: readonly string[]): string {
-  const folder = join(work, name)
+function createProject(name: string, settings: object, shared: readonly string[]): string {
+  const folder = mkdtempSync(join(work, `${name}-`))
   cpSync(join(root, '.ci', name), folder, { recursive: true })
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ private: true, ...manifest }))
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ private: true, ...settings }))
   for (const file of shared) cpSync(join(project, file), join(folder, basename(file)), { recursive: true })
   return folder
 }
 
+/** Lists a package's own files, without the dependencies that npm has nested in it. */
 function listFiles(folder: string): string[] {
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
-  return entries.map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
+  return entries
+    .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
+    .filter((file) => !file.startsWith('node_modules/'))
 }

@@ -12,7 +12,7 @@
  * })
  * @module
  */
-import { type AsymmetricMatchersContaining, expect, type MatcherState } from 'vitest'
+import { type AsymmetricMatchersContaining, expect } from 'vitest'
 import type { Model, ModelNames } from '../checker/index.ts'
 import type { KnownName, WithKnownNames } from '../checker/internal.ts'
 import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
@@ -35,9 +35,9 @@ export type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts
 export type { InvariantOptions } from '../histories/verdicts/invariant.ts'
 export type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
 
-// Type parameters are omitted: they differ between vitest 4 and 5, and all have defaults.
+// Type parameters are omitted: they differ between versions of vitest, and all have defaults.
 declare module 'vitest' {
-  interface Matchers {
+  interface CounterpointMatchers {
     /**
      * Asserts that every property of the model holds. Fails if a limit stops the search.
      *
@@ -119,7 +119,9 @@ declare module 'vitest' {
      */
     toKeepInvariant<Name extends WorkloadName>(workload: Name, options?: InvariantOptions<Name>): void
   }
-  interface Assertion {
+  interface Matchers extends CounterpointMatchers {}
+  // Before vitest 3.2, `Assertion` does not extend `Matchers`.
+  interface Assertion extends CounterpointMatchers {
     /**
      * Asserts that a history or recorder satisfies a consistency level. With a predicate, it behaves as vitest's own matcher.
      *
@@ -132,6 +134,9 @@ declare module 'vitest' {
 
 /** The type of `expect(model)` in any version of vitest, from which a matcher infers the model's names. `object` admits other subjects. */
 type ModelAssertion<Names extends ModelNames> = ReturnType<typeof expect<Model<Names>>> | object
+
+/** The `this` of a matcher. vitest 3 does not export this type. */
+type MatcherState = ReturnType<typeof expect.getState>
 
 type ToSatisfyLevel = <S extends Value>(level: ConsistencyLevel, spec: Spec<S>, options?: ConsistencyOptions) => void
 

@@ -7,7 +7,7 @@ import { type Simulation, UserError } from '../checker/index.ts'
 import { groupBy } from '../core/collections.ts'
 import { continuations, initialPaths, pathPrefix, type StatePath, shrinkPath } from './fuzz/path.ts'
 
-/** The result of `shrink`: a `Stream` in fast-check 4, and a native iterator in fast-check 5. */
+/** The result of `shrink`: a `Stream` in fast-check 3 and 4, and a native iterator in fast-check 5. */
 export type ShrunkValues<T> = ReturnType<fc.Arbitrary<T>['shrink']>
 
 /** Lazily converts candidates to the result of `shrink` in the installed version of fast-check. */

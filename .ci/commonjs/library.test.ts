@@ -13,11 +13,17 @@ import { readTrace, writeTrace } from 'counterpoint/traces'
 import fc from 'fast-check'
 import { RacingCache } from './cache'
 import lock from './my-model'
+// biome-ignore lint/correctness/useImportExtensions: a CommonJS project omits them
+import { trafficLight } from './traffic-light'
 
 test('a model holds, and its known bug breaks it', () => {
   assertHolds(lock)
   assertBreaks(lock, 'exclusive', { bugs: ['no-test'] })
   expect(() => assertHolds(lock, { bugs: ['no-test'] })).toThrow('exclusive')
+})
+
+test('a model that is instrumented for coverage has the same states', () => {
+  expect(check(trafficLight)).toMatchObject({ verdict: 'holds', distinct: 6, warnings: [] })
 })
 
 test('a counterexample survives being written and read', () => {

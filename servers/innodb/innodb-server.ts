@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import type { Connection, ConnectionOptions } from 'mysql2/promise'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { findProgram, findUnprivilegedUser } from '../../io/programs.ts'
+import { requireClient } from '../require-installed.ts'
 import type { DatabaseServer, ServerSandbox } from '../server-sandbox.ts'
 import { privateTimeoutMs, ResponseTimeoutError } from '../timeout.ts'
 
@@ -47,6 +48,8 @@ export async function startInnodb(
   { server: program, install, installOptions }: InnodbPrograms,
   options: readonly string[] = [],
 ): Promise<DatabaseServer> {
+  // The readiness check needs the client, and would retry its absence until the timeout.
+  await loadClient()
   const owner = findUnprivilegedUser('mysql')
   const port = await sandbox.freePort()
   const name = `innodb-${port}`
@@ -117,7 +120,7 @@ export function connectTo({ port }: { readonly port: number }): Promise<Connecti
  * @throws ResponseTimeoutError on timeout, otherwise the driver's error
  */
 export async function connect(options: ConnectionOptions): Promise<Connection> {
-  const mysql = await import('mysql2/promise')
+  const mysql = await loadClient()
   const connection = await mysql
     .createConnection({ ...options, rowsAsArray: true, multipleStatements: true })
     .catch((error: NodeJS.ErrnoException) => {
@@ -126,4 +129,8 @@ export async function connect(options: ConnectionOptions): Promise<Connection> {
   // A lost connection is reported by the next query instead.
   connection.on('error', () => {})
   return connection
+}
+
+function loadClient(): Promise<typeof import('mysql2/promise')> {
+  return requireClient('MySQL', 'mysql2', import('mysql2/promise'))
 }

@@ -1,4 +1,5 @@
 /** Finds and starts a private PostgreSQL server. */
+
 import { execFile } from 'node:child_process'
 import { appendFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -7,6 +8,7 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { Client } from 'pg'
 import { findProgram, findUnprivilegedUser, listVersionDirectories, type RunAsUser } from '../../io/programs.ts'
+import { requireClient } from '../require-installed.ts'
 import { type DatabaseServer, ServerError, type ServerSandbox } from '../server-sandbox.ts'
 import { ResponseTimeoutError, targetTimeoutMs } from '../timeout.ts'
 
@@ -60,6 +62,8 @@ export async function startPostgres(
   options: readonly string[] = [],
   template?: DataTemplate,
 ): Promise<DatabaseServer> {
+  // The readiness check needs the client, and would retry its absence until the timeout.
+  await loadClient()
   const owner = findUnprivilegedUser('postgres')
   const folder = sandbox.makeFolder(`postgres-${await sandbox.freePort()}`, owner)
   const data = join(folder, 'data')
@@ -104,8 +108,9 @@ export async function makeTemplate(sandbox: ServerSandbox, { initdb }: PostgresP
   return data
 }
 
+/** Connects to a private server. It has no TLS, whatever `PGSSLMODE` asks for. */
 export async function connectTo(port: number): Promise<Client> {
-  return connect({ host: '127.0.0.1', port, user: 'postgres', database: 'postgres' })
+  return connect({ host: '127.0.0.1', port, user: 'postgres', database: 'postgres', ssl: false })
 }
 
 /**
@@ -114,7 +119,7 @@ export async function connectTo(port: number): Promise<Client> {
  * @throws ResponseTimeoutError on timeout, otherwise the driver's error
  */
 export async function connect(config: ConstructorParameters<typeof Client>[0]): Promise<Client> {
-  const pg = await import('pg')
+  const pg = await loadClient()
   const client = new pg.default.Client(config)
   // A lost connection is reported by the next query instead.
   client.on('error', () => {})
@@ -126,6 +131,10 @@ export async function connect(config: ConstructorParameters<typeof Client>[0]): 
     throw (error as Error).message === 'timeout expired' ? new ResponseTimeoutError(targetTimeoutMs) : error
   }
   return client
+}
+
+function loadClient(): Promise<typeof import('pg')> {
+  return requireClient('PostgreSQL', 'pg', import('pg'))
 }
 
 /**

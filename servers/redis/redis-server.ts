@@ -1,11 +1,11 @@
 /** Private Redis servers, which have no persistence by default, and connections that report each command's result as an outcome. */
 import type { Redis, RedisOptions } from 'ioredis'
-import { thrownText, UserError } from '../../core/errors.ts'
+import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { redactUrl } from '../../core/redact.ts'
 import { findProgram } from '../../io/programs.ts'
 import type { OperationResult } from '../operation-result.ts'
-import { requireInstalled } from '../require-installed.ts'
+import { requireClient, requireInstalled } from '../require-installed.ts'
 import type { PrivateServer, ServerSandbox } from '../server-sandbox.ts'
 import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs, withTimeout } from '../timeout.ts'
 import { withVersion } from '../versions.ts'
@@ -237,11 +237,8 @@ function warnOfEviction(memoryInfo: string): readonly string[] {
 }
 
 async function loadClient(): Promise<typeof Redis> {
-  try {
-    return (await import('ioredis')).Redis
-  } catch {
-    throw new UserError('bad-option', 'the Redis client is not installed; run: npm install ioredis')
-  }
+  const ioredis = await requireClient('Redis', 'ioredis', import('ioredis'))
+  return ioredis.Redis
 }
 
 async function isReady(address: RedisAddress): Promise<boolean> {

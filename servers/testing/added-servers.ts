@@ -4,7 +4,7 @@ import type { PostgresPrograms } from '../postgres/postgres-server.ts'
 
 /** Returns the path of an executable, or null if it is not installed. */
 export function addedProgram(
-  server: 'postgresql' | 'mysql' | 'valkey' | 'couchdb' | 'consul' | 'garage' | `node${number}`,
+  server: 'postgresql' | 'mysql' | 'valkey' | 'couchdb' | 'consul' | 'garage' | `node${number}` | 'node-latest',
   program: string,
 ): string | null {
   const file = `/opt/counterpoint/${server}/bin/${program}`
