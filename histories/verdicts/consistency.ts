@@ -2,7 +2,6 @@
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { equal } from '../../core/value.ts'
-import { nothingChecked } from '../../properties/decision.ts'
 import type { ConsistencyResult, History, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
 import { verifyAndSurvey, verifyOptionNames } from '../../properties/verify.ts'
@@ -42,7 +41,7 @@ export interface CallSummary {
 }
 
 /**
- * Checks a history or a recorder. `isEmpty` is set if no operation could be checked.
+ * Checks a history or a recorder. `isEmpty` is set if the history lacks the operations that could decide the level.
  * @throws TypeError if `recorded` is neither
  * @throws HistoryError as `verify` does
  */
@@ -59,7 +58,7 @@ export function checkRecordedConsistency<S extends Value>(
   const updates = summarizeUpdates(history, spec as unknown as Spec, options)
   return {
     verdict: result.verdict,
-    isEmpty: result.decision === nothingChecked,
+    isEmpty: result.decision.verdict === 'unknown' && result.decision.limit === null,
     reads: { hasSucceeded: survey.hasRead, failure: survey.failedReads },
     updates,
     vacuity: survey.failedReads ?? updates.failure,
