@@ -96,10 +96,13 @@ export const classifyText: (text: string) => OutcomeSignal = memoizeByText((text
   return textPatterns.find(([, pattern]) => pattern.test(words))?.[0] ?? 'unrecognized'
 })
 
+/** The words of each status: its number, or the name of S3's error. */
+const httpStatusPatterns = { 409: /\b(?:409|conditional ?request ?conflict)\b/, 412: /\b(?:412|precondition ?failed)\b/ } as const
+
 /** Whether a status or a result has the HTTP status code, as `409`, `"409 Conflict"` and `{status: 409}` do. */
 export function hasHttpStatus(status: Value, code: 409 | 412): boolean {
   if (isRecord(status)) return findOutcomeFields(status).some(({ value }) => hasHttpStatus(flatten(value), code))
-  return splitWords(flatten(status)).split(' ').includes(String(code))
+  return httpStatusPatterns[code].test(splitWords(flatten(status)))
 }
 
 /** Returns the truth value with which a field such as `rows_affected` or `conflict` reports a failed comparison; null for other fields. */

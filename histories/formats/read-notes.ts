@@ -114,3 +114,7 @@ export class ReadNotes {
 export function describeAmbiguity({ place, question }: Ambiguity): string {
   return `At ${place}, it is unclear ${question}.`
 }
+
+/** The advice for an operation without a key, in a history whose other operations have one. */
+export const missingKeyRemedy =
+  'add the key, or, if the operation concerns all keys, give --model a specification with "partition: () => null"'

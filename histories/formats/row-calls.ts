@@ -4,7 +4,7 @@ import { isLookupName, memoizeByText } from '../../properties/outcome-fields.ts'
 import { noArgument } from '../../properties/signature.ts'
 import { classifyVersionField, isZeroValue } from '../../properties/specs/versioned-values.ts'
 import { type FieldMap, findCode, formatMapOption } from './field-map.ts'
-import type { ReadNotes } from './read-notes.ts'
+import { missingKeyRemedy, type ReadNotes } from './read-notes.ts'
 import { createCellParser, createLabelReader, isKeyword } from './row-cells.ts'
 import type { RowLayout } from './row-layout.ts'
 import { isTransactionControl, normalizeOperation } from './row-names.ts'
@@ -105,9 +105,13 @@ export function readCalls(table: RowTable, layout: RowLayout, names: readonly st
       if (!used.some((other) => equal(table.read(row, path), table.read(row, other)))) notes.ignoreField(path)
     }
     const read = (path: string | undefined): Value | undefined => (path === undefined ? undefined : parse(table.read(row, path), row))
-    const needsKey = hasKeys && paths.type === undefined && !(paths.transaction !== undefined && isTransactionControl(f))
+    const needsKey =
+      hasKeys &&
+      custom?.partition === undefined &&
+      paths.type === undefined &&
+      !(paths.transaction !== undefined && isTransactionControl(f))
     if (needsKey && !table.isFilled(row, paths.key) && (table.isUntyped || table.read(row, paths.key) === null))
-      throw table.refuse(row, `found a ${f} without a ${paths.key}, but other rows have one; add it`)
+      throw table.refuse(row, `found a ${f} without a ${paths.key}, but other rows have one; ${missingKeyRemedy}`)
     const key = hasKeys && table.read(row, paths.key) !== (table.isUntyped ? '' : null) ? keyAt(row) : undefined
     const client = clientAt(row)
     const record = members.length > 0 ? Object.fromEntries(members.map((path) => [path, read(path) ?? null])) : undefined

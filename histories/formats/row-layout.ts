@@ -1,6 +1,6 @@
 /** Decides which column holds each field: from the user's mapping, or else from a name that has only one plausible meaning. */
 import { HistoryError } from '../../core/history-error.ts'
-import { isRecord, type Value } from '../../core/value.ts'
+import { isRecord, keyOf, type Value } from '../../core/value.ts'
 import { classifyText, isLookupName, isOutcomeField, memoizeByText, reportsFailure } from '../../properties/outcome-fields.ts'
 import { listMemberEntries } from './argument-members.ts'
 import { type FieldMap, findCode, findName, formatMapOption, type RowField, rowFields } from './field-map.ts'
@@ -58,12 +58,29 @@ export function resolveLayout(table: RowTable, map: FieldMap, notes: ReadNotes):
     problems.push(`${field} could be ${[first, ...more].join(' or ')}`)
     additions[field] = first
   }
+  const clocks = [paths.start ?? [], paths.end ?? [], paths.time ?? candidatesOf('time')].flat()
+  const onlyClock = !areEvents && paths.duration === undefined && clocks.length === 1 ? clocks[0] : undefined
+  const transaction = paths.transaction ?? candidatesOf('transaction')[0]
+  // A transaction lasts from its first statement to its last, so each statement needs only one time.
+  if (onlyClock !== undefined && paths.key !== undefined && !notes.context.checksOperations && hasRepeatedCells(table, transaction)) {
+    paths.start = onlyClock
+    paths.end = onlyClock
+  }
   const unused = columns.filter((path) => !Object.values(paths).includes(path))
   const others = unused.filter((path) => guesses.get(path) !== 'status')
   const missing: RowField[] = paths.f === undefined ? ['f'] : []
   const edges = (['start', 'end'] as const).filter((field) => paths[field] === undefined)
   if (!areEvents) missing.push(...(paths.duration === undefined ? edges : edges.length === 2 ? (['start'] as const) : []))
-  const proposals = proposeColumns(table, others, missing)
+  const proposals = proposeColumns(
+    table,
+    others.filter((path) => path !== transaction),
+    missing,
+  )
+  if (onlyClock !== undefined && problems.length === 0 && missing.some((field) => field !== 'f' && proposals[field] === undefined)) {
+    const option = formatMapOption({ start: onlyClock, end: onlyClock })
+    const remedy = `log both the start and the end of each operation, or add ${option} if each took effect exactly at that time`
+    throw table.source.refuse(table.line, 1, `${onlyClock} is the only time; ${remedy}`)
+  }
   for (const field of missing) additions[field] = proposals[field] ?? 'COLUMN'
   const unknown = missing.map((field) => (field === 'f' ? 'the operation' : `the ${field} time`))
   if (unknown.length > 0) problems.push(`no column is known to hold ${unknown.join(' or ')}`)
@@ -79,6 +96,12 @@ export function resolveLayout(table: RowTable, map: FieldMap, notes: ReadNotes):
       .map((path) => [isOutcomeField(leafOf(path)) ? leafOf(path) : 'status', path] as const),
   ]
   return { paths, outcomes, members, others }
+}
+
+/** Whether two rows have the same cell in a column, as the statements of a transaction have in that of its ID. */
+export function hasRepeatedCells(table: RowTable, path: string | undefined): boolean {
+  const cells = path === undefined ? [] : table.listCells(path)
+  return new Set(cells.map((cell) => keyOf(cell))).size < cells.length
 }
 
 function hasColumn(table: RowTable, path: string): boolean {

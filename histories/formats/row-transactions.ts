@@ -7,7 +7,7 @@ import type { ExactInterval } from './intervals.ts'
 import type { ReadNotes } from './read-notes.ts'
 import type { RowCall } from './row-calls.ts'
 import { createLabelReader } from './row-cells.ts'
-import type { RowLayout } from './row-layout.ts'
+import { hasRepeatedCells, type RowLayout } from './row-layout.ts'
 import { guessField, isObjectName, isTransactionControl, isTransactionEnd } from './row-names.ts'
 import { isBlank, type RowIndex, type RowTable } from './row-table.ts'
 
@@ -46,8 +46,7 @@ export function findTransactionColumn(table: RowTable, layout: RowLayout, names:
   if (path === undefined || notes.context.checksOperations || layout.paths.key === undefined || layout.paths.type !== undefined)
     return undefined
   if (!names.some((f) => stepNames.has(normalizeStatement(f)))) return undefined
-  const ids = table.listCells(path)
-  return new Set(ids.map((id) => keyOf(id))).size < ids.length ? path : undefined
+  return hasRepeatedCells(table, path) ? path : undefined
 }
 
 /**

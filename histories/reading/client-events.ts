@@ -7,6 +7,7 @@ import type { Completion, HistoryError, HistoryEvent, Value } from '../../proper
 import { formatMapOption } from '../formats/field-map.ts'
 import type { Field } from '../formats/field-names.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
+import { missingKeyRemedy } from '../formats/read-notes.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
 import { type HistoryClock, parseTimestamp } from '../formats/time-unit.ts'
 import type { CompletionOutcomes, InterpretedCompletion } from './completion-outcomes.ts'
@@ -115,7 +116,7 @@ export class ClientEvents {
     }
     this.#hasKeys ??= key !== undefined
     if (this.#hasKeys !== (key !== undefined) && !this.#options.allowsMixedKeys)
-      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasKeys, 'key')}; add a key to every event`)
+      throw this.#syntaxError(raw, `found ${describeInconsistentField(!this.#hasKeys, 'key')}; ${missingKeyRemedy}`)
     if (client === undefined) {
       this.#clients.set(process, { state: 'open', f, key, input: value, line, endLine: 0, time: Number.NEGATIVE_INFINITY })
       if (this.#clients.size > this.#evictAt) this.#evictIdleClients()

@@ -291,7 +291,7 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
   const clock = shared.clock ?? new HistoryClock(times.unit, format !== 'counterpoint')
   const clients = new ClientEvents(source, {
     tuples: independent,
-    allowsMixedKeys: format === 'counterpoint',
+    allowsMixedKeys: format === 'counterpoint' || notes.context.spec?.partition !== undefined,
     canMap: format === 'jepsen-json',
     clock,
     // An alternative meaning may turn a completion into an info, after which its process continues.
