@@ -201,7 +201,7 @@ export function consistent<S extends Value, C extends Commands>(
         return choices.at(-1) ?? 0
       }
       const replayChoice: Choose = () => choices.shift() ?? 0
-      const run = await attemptProgram(program, createRoundRobinStrategy(recordChoice), system, options)
+      const run = await attemptProgram(program, createRoundRobinStrategy(recordChoice), system, options, spec.precondition)
       if (runs++ === 0) minRuns = minRunsPerOperationStep * measureLongestOperation(run.history)
       steps += run.steps.length
       hasScheduled ||= run.hasSchedulingPoint
@@ -212,7 +212,7 @@ export function consistent<S extends Value, C extends Commands>(
       }
       const problem = describeFailure(run, level, spec, options, passed, tally)
       if (problem === null) return null
-      const again = await attemptProgram(program, createRoundRobinStrategy(replayChoice), system, options)
+      const again = await attemptProgram(program, createRoundRobinStrategy(replayChoice), system, options, spec.precondition)
       return new Error(`${problem}\n${describeInterleaving(run, isSameRun(run, again))}`, { cause: run.failures[0] })
     }
     const failure = await withProgramRuntime(() => byDelays(attempt, interleavings, isBudgetSpent))
@@ -281,7 +281,7 @@ function describeFailure<S extends Value>(
     tally[kind].hasSucceeded ||= outcomes[kind].hasSucceeded
     tally[kind].failure ??= outcomes[kind].failure
   }
-  // A program may be so small that no operation completes, which is not a failure.
+  // A program may be so small that no operation completes, or that items stay in a queue, which is not a failure.
   if (verdict !== 'holds' && !isEmpty) return `${text()}${save()}`
   if (seen !== null) passed.add(seen)
   return null

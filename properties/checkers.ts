@@ -30,6 +30,7 @@ export {
   isSpec,
   type MonitorDecision,
   type Outcome,
+  type Precondition,
   type Spec,
   type SpecDefinition,
   type Widened,

@@ -16,6 +16,7 @@ import { isRefusal } from './signature.ts'
 import type { Spec } from './spec.ts'
 import { isCustomSpec } from './specs/index.ts'
 import { keyValue } from './specs/key-value.ts'
+import { resolveLockExpiry } from './specs/lock.ts'
 import { UpdateResults } from './update-results.ts'
 
 interface CallCount {
@@ -99,12 +100,14 @@ export class HistorySurvey {
   }
 
   /**
+   * Returns the variant of the specification that the events so far call for.
+   *
    * A map whose keys start as `""` spells "missing" that way, so a deleted key reads as `""` too, and null means the same. If the
    * history both stores `""` and reads null, it distinguishes the two, and a missing key is null.
    * @param isExplicit whether the user gave the initial value, rather than the format
    */
-  resolveMissingKey(initial: Value | undefined, isExplicit: boolean, deleted: Reading['deleted'] = 'null'): StartingPoint {
-    const spec = this.#spec
+  resolveStart(initial: Value | undefined, isExplicit: boolean, deleted: Reading['deleted'] = 'null'): StartingPoint {
+    const spec = resolveLockExpiry(this.#spec, (f) => this.#calls.has(f))
     if (deleted === 'initial') return { spec: withDeletedAsInitial(spec, initial === undefined ? spec.initial : initial), initial }
     if (spec !== keyValue || initial !== '') return { spec, initial }
     if (this.#storesEmptyText && this.#readsNull) return { spec, initial: isExplicit ? initial : null }

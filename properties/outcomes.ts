@@ -3,6 +3,7 @@ import { thrownText } from '../core/errors.ts'
 import { HistoryError } from '../core/history-error.ts'
 import { suggest } from '../core/names.ts'
 import { equal, showValue, type Value } from '../core/value.ts'
+import { requireComparable } from './opaque-result.ts'
 import type { Outcome, Spec } from './spec.ts'
 
 const fields: Readonly<Record<keyof Outcome, true>> = { state: true, returns: true, completes: true, because: true }
@@ -45,6 +46,7 @@ function describeDefect(outcome: unknown): string | null {
  */
 export function allowsOutput({ returns }: Outcome, output: Value, f: string, spec: Spec): boolean {
   if (returns === undefined) return true
+  requireComparable(output)
   if (typeof returns !== 'function') return equal(returns, output)
   const refuse = (why: string): HistoryError =>
     new HistoryError('specification', `${spec.name}: the returns predicate of ${f} ${why} for ${showValue(output)}; expected true or false`)

@@ -6,6 +6,7 @@ import { HistoryError } from '../core/history-error.ts'
 import { equal, isList, keyOf, showValue, type Value } from '../core/value.ts'
 import { type ConsistencyResult, withAmbiguity } from './decision.ts'
 import type { HistoryEvent } from './history.ts'
+import { isOpaque } from './opaque-result.ts'
 import { classifyText, reportsFailure } from './outcome-fields.ts'
 import { validateOutcomes } from './outcomes.ts'
 import { acknowledgement, isDone } from './signature.ts'
@@ -48,7 +49,8 @@ export class UpdateResults {
   add(invocation: HistoryEvent, completion: HistoryEvent): void {
     const { f, key = null } = invocation
     if (!this.#unchecked.has(f)) return
-    const output = (completion.value ?? null) as Value
+    const recorded = (completion.value ?? null) as Value
+    const output = isOpaque(recorded) && !reportsFailure(recorded) ? null : recorded
     // The completion of an update invoked with null may name its argument.
     const input = (invocation.value ?? (f === 'delete' ? null : output)) as Value
     const update = { f, key, input, output, event: completion.index }

@@ -26,7 +26,8 @@ function createLock(checksOwner: boolean) {
 }
 
 const commands = { acquire: nothing, release: nothing }
-const locks = (checksOwner: boolean) => linearizable(mutex, { commands, system: createLock(checksOwner), errors: () => 'fail' })
+const misusedMutex = { ...mutex, precondition: () => true }
+const locks = (checksOwner: boolean) => linearizable(misusedMutex, { commands, system: createLock(checksOwner), errors: () => 'fail' })
 
 it('schedule.client() identifies the calling client', { tags: 'slow' }, async () => {
   const right = locks(true)
@@ -44,7 +45,9 @@ it('teardown runs after every interleaving, and can call a wrapped dependency', 
     close = () => pool.end()
     return createLock(false)(schedule)
   }
-  const { failed } = await fc.check(linearizable(mutex, { commands, system, errors: () => 'fail', teardown: () => close() }), { seed: 1 })
+  const { failed } = await fc.check(linearizable(misusedMutex, { commands, system, errors: () => 'fail', teardown: () => close() }), {
+    seed: 1,
+  })
   expect([failed, opened > 1, closed]).toEqual([true, true, opened])
 })
 

@@ -212,10 +212,10 @@ describe('runProgram', () => {
     expect(verify(history, register).verdict).toBe('unknown')
   })
 
-  it('rejects a system that lacks a command, and a result that is not plain data', async () => {
+  it('rejects a system that lacks a command, and a result that is an error', async () => {
     const program = new ConcurrentProgram([[call('read')]])
     await expect(runProgram(program, inOrder(), () => ({}))).rejects.toThrow('the system has no function "read"')
-    const unrecordable = runProgram(program, inOrder(), () => ({ read: () => new Date() }), { errors: () => 'info' })
-    await expect(unrecordable).rejects.toThrow('the result of read is a Date')
+    const unrecordable = runProgram(program, inOrder(), () => ({ read: () => new Error('refused') }), { errors: () => 'info' })
+    await expect(unrecordable).rejects.toThrow('the result of read is a')
   })
 })

@@ -3,7 +3,9 @@
  * the request and the reply of each call to a scheduled dependency, and timers.
  */
 import { requireOptions } from '../../core/history-options.ts'
-import { type History, isHistoryError, type Value } from '../../properties/index.ts'
+import { equal } from '../../core/value.ts'
+import { type History, isHistoryError, operations, type Value } from '../../properties/index.ts'
+import type { Precondition } from '../../properties/spec.ts'
 import { rawContext, runInContext } from '../../races/scheduler/context.ts'
 import { everything } from '../../races/scheduler/footprint.ts'
 import { Run, type RunCall } from '../../races/scheduler/run.ts'
@@ -111,6 +113,7 @@ export async function attemptProgram(
   strategy: DelegatingStrategy,
   createSystem: SystemFactory,
   { errors, latency = defaultLatencyMs, teardown, mayBlock = false }: RunOptions & { readonly mayBlock?: boolean },
+  precondition?: Precondition,
 ): Promise<ProgramAttempt> {
   if (!(typeof latency === 'number' && latency >= 0)) throw new RangeError(`latency must be a number of at least 0, not ${latency}`)
   if (teardown !== undefined && typeof teardown !== 'function') throw new TypeError('teardown must be a function')
@@ -118,6 +121,8 @@ export async function attemptProgram(
   const steps: RunStep[] = []
   const failures: unknown[] = []
   const record = recorder({ clock: () => steps.length, ...(errors === undefined ? {} : { errors }) })
+  /** By client, the process of its latest operation. A client gets a new process after an indeterminate operation. */
+  const processes = new Map<number, number | string | undefined>()
   let idleTimers = 0
   const run: Run = new Run({
     latencyMs: latency,
@@ -169,6 +174,7 @@ export async function attemptProgram(
   async function runClient(calls: readonly ClientCall[], recording: RecordingClient): Promise<void> {
     const client = rawContext()?.call as RunCall
     for (const call of calls) {
+      if (precondition?.(call, listEarlierCalls(record.history, processes.get(client.index), call.key)) === false) continue
       const operation = createOperationCall(client)
       await runInContext({ call: operation }, () => perform(call, operation, recording))
       operation.outcome = { isError: false, value: undefined }
@@ -185,15 +191,28 @@ export async function attemptProgram(
     run.record(operation, text)
     idleTimers = 0
     try {
-      await recording.call(f, input, () => command.call(system, input, key), {
+      const completion = recording.call(f, input, () => command.call(system, input, key), {
         ...(key !== undefined && { key }),
         result: (result) => dependencies.unwrap(result),
       })
+      processes.set(operation.index, record.history.at(-1)?.process)
+      await completion
     } catch (error) {
       // A value that cannot be recorded is a mistake in the test, so `errors` does not apply to it.
       if (errors === undefined || isHistoryError(error)) throw error
     }
   }
+}
+
+/** Lists the successful calls of a process on a key. A process that has crashed has none, because its successor owns nothing. */
+function listEarlierCalls(history: History, process: number | string | undefined, key: Value = null): Parameters<Precondition>[1] {
+  const events = history.filter((event) => event.process === process)
+  if (events.at(-1)?.type === 'info') return []
+  return operations(events as History<Value>).flatMap(({ invocation, completion }) =>
+    completion?.type === 'ok' && equal(invocation.key ?? null, key)
+      ? [{ f: invocation.f, input: invocation.value, output: completion.value }]
+      : [],
+  )
 }
 
 /**

@@ -86,11 +86,11 @@ describe('recorded calls', () => {
     expect([ran, record.history]).toEqual([false, []])
   })
 
-  it('record a result that is not plain data as info, regardless of the errors option', async () => {
+  it('record a failed HTTP response as info, regardless of the errors option', async () => {
     const record = recorder({ errors: () => 'fail' })
     const client = record.client()
-    const error = await client.call('read', null, async () => () => 1).catch((caught: unknown) => caught)
-    expect(isHistoryError(error) && error.message).toContain('the result of read is a function')
+    const error = await client.call('read', null, async () => new Response('', { status: 500 })).catch((caught: unknown) => caught)
+    expect(isHistoryError(error) && error.message).toContain('the result of read is a Response')
     expect(lines(record)).toEqual(['0 invoke read null', '0 info read null'])
   })
 })

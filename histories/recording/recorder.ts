@@ -7,7 +7,7 @@ import { requireOptions } from '../../core/history-options.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
 import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
-import { plainCopy } from './plain-copy.ts'
+import { copyResult, plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
 import { resolveTimeout, startClock, TimeoutError, withTimeout } from './timeouts.ts'
 
@@ -52,7 +52,8 @@ export interface RecordingClient {
    * a separate process, so `Promise.all` is safe.
    * @param input plain data; `undefined` is recorded as null
    * @throws TimeoutError if the timeout expires; a later result is ignored
-   * @throws HistoryError `not-plain-data` for the input, before `run` is called, or for the result, which is then recorded as `info`
+   * @throws HistoryError `not-plain-data` for the input, before `run` is called. A result that is not plain data is recorded as opaque, and
+   * fails the check only if the specification compares it
    */
   call<T>(f: string, input: unknown, run: () => T | PromiseLike<T>, options?: CallOptions<T>): Promise<T>
 }
@@ -149,16 +150,6 @@ function recordedCall(f: string, input: unknown, key: Value | undefined): Record
     f,
     input: plainCopy(input, `the input of ${f}`),
     ...(key === undefined ? {} : { key: plainCopy(key, `the key of ${f}`) }),
-  }
-}
-
-function copyResult(result: unknown, f: string): Value {
-  try {
-    return plainCopy(result, `the result of ${f}`)
-  } catch (error) {
-    if (!(error instanceof HistoryError)) throw error
-    const remedy = 'return plain data, or convert it with the option `result` of `call`, as in { result: (reply) => reply.rowCount }'
-    throw new HistoryError('not-plain-data', `${error.message}; ${remedy}`)
   }
 }
 

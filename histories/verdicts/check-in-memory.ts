@@ -11,7 +11,7 @@ import { type FileCheck, type FileCheckResult, isStartKnown, withInitial } from 
 export function checkInMemory(check: FileCheck, levels: readonly LevelName[]): FileCheckResult {
   const { open, survey } = check
   const history = [...check.events]
-  const start = survey.resolveMissingKey(check.reading.initial, check.isInitialExplicit, check.reading.deleted)
+  const start = survey.resolveStart(check.reading.initial, check.isInitialExplicit, check.reading.deleted)
   const { spec, initial } = start
   const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
   open.requireFor(spec, reading, true)

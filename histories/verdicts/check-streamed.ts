@@ -46,7 +46,7 @@ export function whyNotStreamable(levels: readonly LevelName[], { neverWritten }:
  */
 export function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canHold: boolean): FileCheckResult | 'stalled' | null {
   const { open, survey, isInitialExplicit } = check
-  const resolveStart = (): StartingPoint => survey.resolveMissingKey(check.reading.initial, isInitialExplicit, check.reading.deleted)
+  const resolveStart = (): StartingPoint => survey.resolveStart(check.reading.initial, isInitialExplicit, check.reading.deleted)
   let start = resolveStart()
   let length = 0
   const pass = (events: Iterable<HistoryEvent<Value>>, spec: Spec = start.spec): ConsistencyResult =>

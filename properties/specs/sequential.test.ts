@@ -395,6 +395,10 @@ describe('the locks', () => {
     ['mutex', 'holds', '0 acquire, 0 ok, 0 release, 1 acquire, 1 ok'],
     ['mutex', 'violated', '0 acquire, 0 ok, 1 acquire, 2 release, 1 ok'],
     ['fenced-lock', 'violated', '0 acquire, 0 ok 1, 0 release, 0 ok, 1 acquire, 1 ok 1'],
+    ['fenced-lock', 'violated', '0 acquire, 0 ok 33, 1 acquire, 1 ok 34'],
+    ['fenced-lock', 'holds', '0 acquire, 0 ok 33, 1 acquire, 1 ok 34, 1 use 34, 1 ok, 0 use 33, 0 fail'],
+    ['fenced-lock', 'holds', '0 acquire, 0 ok 33, 1 acquire, 1 ok 34, 0 use 33, 0 fail'],
+    ['fenced-lock', 'violated', '0 acquire, 0 ok 33, 1 acquire, 1 ok 34, 1 use 34, 1 ok, 0 use 33, 0 ok'],
     ['fenced-lock', 'holds', '0 acquire, 1 acquire, 0 ok 1, 0 release, 1 ok 2, 0 ok'],
     // A semaphore does not track owners.
     ['semaphore', 'holds', '0 acquire, 0 ok, 1 release, 1 ok, 1 acquire, 1 ok'],

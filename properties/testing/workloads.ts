@@ -375,10 +375,6 @@ export const workloads: readonly Workload[] = [
     calls: [['acquire', null], ['release', null], (n) => ['use', n % 9]],
     answer: (state, [f], n) => (f === 'acquire' ? (state as { granted: number }).granted + 1 + (n % 3) : null),
     scripts: {
-      'two that hold it': [
-        real('acquire'),
-        { call: ['acquire', null], client: 1, says: ({ state }) => ({ output: (state as { granted: number }).granted + 9 }) },
-      ],
       'a token that is not greater': [
         real('acquire'),
         real('release'),
