@@ -159,7 +159,6 @@ describe('a table', () => {
       'client,op,key,value,if_match,etag,status,start,end',
       '1,put,k,a,,e1,200,1,2',
       `2,put,k,b,e1,,${status},3,4`,
-      '2,put,k,c,e0,,PreconditionFailed,5,6',
       '1,get,k,a,,e1,200,7,8',
     )
     expect(verifyFile(path).results[0]?.verdict).toBe(verdict)

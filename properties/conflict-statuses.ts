@@ -11,26 +11,27 @@ import { parseTaggedResult, taggedKeyValue } from './specs/tagged.ts'
 
 export class ConflictStatuses {
   #has409 = false
-  #has412 = false
+  #isLikeS3 = false
 
   add(invocation: HistoryEvent, completion: HistoryEvent, spec: Spec): void {
     if (spec.operations !== taggedKeyValue.operations) return
     const output = completion.type === 'ok' ? ((completion.value ?? null) as Value) : findFailureStatus(invocation, completion, spec)
     const call = { f: invocation.f, input: (invocation.value ?? null) as Value, output }
-    this.#has409 ||= isRefusedWith(409, call)
-    this.#has412 ||= isRefusedWith(412, call)
+    const isConflict = isRefusedWith(409, call)
+    this.#has409 ||= isConflict
+    this.#isLikeS3 ||= isRefusedWith(412, call) || (isConflict && hasHttpStatus(completion.value as Value, 'ConditionalRequestConflict'))
   }
 
   /**
    * Checks a violation again with 409 as a concurrent request. If that explains it, the verdict is unknown, unless the history shows that
-   * the store reports a mismatch with 412.
+   * the store reports a mismatch with 412, or names S3's error.
    */
   review(result: ConsistencyResult, spec: Spec, verifyWith: (spec: Spec) => ConsistencyResult): ConsistencyResult {
     const { decision } = result
     if (!this.#has409 || decision.verdict !== 'violated') return result
     const lenient = verifyWith(withConcurrentRequests(spec))
     if (lenient.verdict === 'violated') return decision.core.some((operation) => isRefusedWith(409, operation)) ? lenient : result
-    if (this.#has412) return lenient
+    if (this.#isLikeS3) return lenient
     return withAmbiguity(
       result,
       'the verdict depends on whether the status 409 reports a concurrent request, as in S3, or a failed condition; ' +

@@ -63,6 +63,7 @@ export function joinVersions(table: RowTable, layout: RowLayout, calls: RowCalls
   /** HTTP reports a failed condition with 412. S3 uses 409 for a concurrent request, whatever the tag is, but CouchDB for a mismatch. */
   const isConflictRefusal = (row: RowIndex, status: string): boolean =>
     !has412 &&
+    !hasHttpStatus(status, 'ConditionalRequestConflict') &&
     notes.raise('status 409', () => ({
       place: table.placeOf(row),
       question: `whether the status ${status} reports a concurrent request or a failed condition`,
