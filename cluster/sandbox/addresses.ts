@@ -42,7 +42,7 @@ export function targetAddress(port: number, target: string): AddressInfo {
 }
 
 /** Returns whether an address is a broadcast or multicast address. */
-export function isGroupAddress(host: string): boolean {
+function isGroupAddress(host: string): boolean {
   return /^2(2[4-9]|3\d)\.|\.255$|^ff..:/.test(host)
 }
 
