@@ -73,7 +73,7 @@ function enterSandbox(): void {
   })
   const sources = files.trim().split('\n')
   const generated = sources.filter((file) => file.endsWith('.program.ts')).map((file) => file.replace(/program\.ts$/, 'embedded.ts'))
-  for (const file of [...sources, ...generated, 'maelstrom/virtual-clock.cjs', 'checker/wasm/bytes.ts'])
+  for (const file of [...sources, ...generated, 'maelstrom/virtual-clock.cjs'])
     if (existsSync(join(root, file))) cpSync(join(root, file), file)
   symlinkSync(join(root, 'node_modules'), 'node_modules')
   for (const file of Object.values(areas).flatMap(({ sources }) => sources))
