@@ -46,7 +46,7 @@ const vendored = [
   { name: 'bson', specifier: 'bson', build: 'lib/bson.cjs', folder: 'races/adapters/mongodb' },
 ]
 
-if (!existsSync(join(dist, 'cli/main.js.map'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
+if (!existsSync(join(dist, 'cli/main.d.ts'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
 
 /** The folders of the packages whose code is in the output. The WebAssembly modules contain parts of their compiler's standard library. */
 const bundledPackages: string[] = [
@@ -137,7 +137,9 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
  */
 function planChunks(context: PluginContext): Map<string, string> {
   const ids = [...context.getModuleIds()].filter(isOwn).sort()
-  const importsOf = (id: string): string[] => context.getModuleInfo(id)?.importedIds.filter(isOwn) ?? []
+  // Each call of `getModuleInfo` copies the module's data from native code.
+  const imports = new Map(ids.map((id) => [id, context.getModuleInfo(id)?.importedIds.filter(isOwn)]))
+  const importsOf = (id: string): string[] => imports.get(id) ?? []
   const roots = ids.filter((id) => context.getModuleInfo(id)?.isEntry || context.getModuleInfo(id)?.dynamicImporters.length)
   const loaders = new Map<string, number[]>()
   for (const [index, start] of roots.entries()) {
@@ -165,7 +167,8 @@ function layerOf(id: string): string {
 /** Returns the folder that a module's code must stay in: the one that its stack frames are attributed by, or else its layer. */
 function areaOf(id: string): string {
   const folders = Object.values(frameFolders).flat()
-  return folders.find((folder) => toDistPath(id).startsWith(`${folder}/`)) ?? layerOf(id)
+  const path = toDistPath(id)
+  return folders.find((folder) => path.startsWith(`${folder}/`)) ?? layerOf(id)
 }
 
 /** Keeps the value of `import.meta.url` in a module that moves to a chunk, because modules locate files relative to it. */
