@@ -1,5 +1,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { pbkdf2Sync } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { open } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
 import { parseAstAsync } from 'rolldown/parseAst'
@@ -25,6 +27,13 @@ it('names a read of a file that was opened earlier, even if it finishes before t
     return reading
   }
   expect(await searchWith(readAndStall)).toMatchObject({ exhausted: false, uncontrolled: ['file system calls'] })
+})
+
+it('names a datagram that is sent at once', async () => {
+  const socket = createSocket('udp4').bind(0, '127.0.0.1')
+  onTestFinished(() => void socket.close())
+  await once(socket, 'listening')
+  expect(await searchWith(() => socket.send('hello', socket.address().port, '127.0.0.1'))).toMatchObject({ uncontrolled: ['a UDP socket'] })
 })
 
 it.each([

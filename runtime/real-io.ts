@@ -4,11 +4,12 @@
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks'
 import { webcrypto } from 'node:crypto'
+import dgram from 'node:dgram'
 import { listCallerFiles } from './caller-files.ts'
 import { isCompressing, watchCompression } from './compression.ts'
 import { type AnyFunction, type Patches, SharedPatches } from './patches.ts'
 import { realTimers } from './real-time.ts'
-import { classifyResource, cryptoCall, describeUnknown, type ResourceKind } from './resource-types.ts'
+import { classifyResource, cryptoCall, describeUnknown, type ResourceKind, udpSocket } from './resource-types.ts'
 import { isForwardingTimer } from './timers.ts'
 
 /** Node's object for a timeout, an interval or an immediate. No public member tells its state or delay. */
@@ -73,6 +74,7 @@ const ioPatches = new SharedPatches<ObserverFinder>((patches) => {
   patches.onRestore(() => initHook.disable())
   patches.onRestore(() => afterHook.disable())
   watchWebCrypto(patches)
+  watchDatagrams(patches)
   watchCompression(patches, (stream) => {
     findObserver()?.onRequest({ what: 'an asynchronous zlib call', resource: stream, isPending: () => isCompressing(stream) })
   })
@@ -161,4 +163,14 @@ function watchWebCrypto(patches: Patches): void {
         return result
       }
     })
+}
+
+/** A datagram that can be sent at once creates no resource. */
+function watchDatagrams(patches: Patches): void {
+  patches.replace(dgram.Socket.prototype, 'send', (original) => {
+    return function send(this: dgram.Socket, ...args: unknown[]): void {
+      findObserver()?.onUnobservable?.(udpSocket)
+      Reflect.apply(original, this, args)
+    }
+  })
 }

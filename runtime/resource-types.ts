@@ -19,6 +19,7 @@ export interface ResourceKind {
 }
 
 export const fileCall = 'a file system call'
+export const udpSocket = 'a UDP socket'
 export const cryptoCall = 'an asynchronous crypto call'
 
 const inert: ResourceKind = { behaviour: 'inert', what: '' }
@@ -42,7 +43,7 @@ const table: readonly (readonly [ResourceKind, string])[] = [
   [{ behaviour: 'unobservable', what: 'a new TCP connection' }, 'TCPCONNECTWRAP'],
   [{ behaviour: 'unobservable', what: 'a new Unix socket connection' }, 'PIPECONNECTWRAP'],
   [{ behaviour: 'unobservable', what: 'a DNS lookup' }, 'GETADDRINFOREQWRAP GETNAMEINFOREQWRAP QUERYWRAP'],
-  [{ behaviour: 'unobservable', what: 'a UDP socket' }, 'UDPSENDWRAP'],
+  [{ behaviour: 'unobservable', what: udpSocket }, 'UDPSENDWRAP'],
   [{ behaviour: 'unobservable', what: 'an HTTP/2 stream' }, 'HTTP2STREAM'],
   [{ behaviour: 'unobservable', what: 'a file watcher' }, 'FSEVENTWRAP STATWATCHER'],
   [{ behaviour: 'unobservable', what: 'a child process' }, 'PROCESSWRAP'],
