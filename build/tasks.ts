@@ -24,6 +24,7 @@ export const taskGroups: Readonly<Record<string, TaskGroup>> = {
       smallest: 'tsx bench/smallest.ts',
       tables: 'npm run build && tsx bench/tables.ts',
       tla: 'npm run build && tsx bench/tla.ts',
+      transfers: 'npm run build && tsx bench/transfers.ts',
       walks: 'tsx bench/walks.ts',
       workers: 'npm run build && tsx bench/workers.ts',
     },

@@ -104,7 +104,7 @@ const httpStatusPatterns = {
 } as const
 
 /** Whether a status or a result has the HTTP status code, as `409`, `"409 Conflict"` and `{status: 409}` do. */
-export function hasHttpStatus(status: Value, code: keyof typeof httpStatusPatterns): boolean {
+export function hasHttpStatus(status: Value, code: 409 | 412 | 'ConditionalRequestConflict'): boolean {
   if (isRecord(status)) return findOutcomeFields(status).some(({ value }) => hasHttpStatus(flatten(value), code))
   return httpStatusPatterns[code].test(splitWords(flatten(status)))
 }

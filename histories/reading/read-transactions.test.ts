@@ -127,9 +127,9 @@ describe('the transactions of a file', () => {
     ],
     [
       'not unique',
-      edn('[:w 1 2]', '[:w 1 2]'),
+      edn('[:append 1 2]', '[:append 1 2]'),
       {},
-      'history-events h: 2 is written to key 1 by the transaction of event 0 and again by the transaction of event 2; written values must be unique per key, because a read identifies its write by the value',
+      'history-events h: 2 is appended to key 1 by the transaction of event 0 and again by the transaction of event 2; the elements of a list must be unique, because a read identifies each append by the value',
     ],
     [
       'not lists',

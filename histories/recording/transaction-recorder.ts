@@ -47,7 +47,7 @@ export interface RecordedTransaction {
   scan(predicate: RowPredicate, rows: Iterable<readonly [key: Value, value: Value]>): void
   /**
    * Records an insert, an update or, with null, a delete. Call this before sending the statement, so that it is recorded even if no response
-   * arrives. Values other than null must be unique per key.
+   * arrives.
    */
   write(key: Value, value: Value): void
   /** Records the addition of an element to the list at `key`. Like `write`, call it before sending the statement. */

@@ -1,5 +1,6 @@
 /** Checks a history again with the alternative meaning of each ambiguity, so that no verdict rests on a guess. */
 import { HistoryError, isHistoryError } from '../../core/history-error.ts'
+import { type LimitOptions, withTimeLeft } from '../../core/history-options.ts'
 import type { ConsistencyResult } from '../../properties/index.ts'
 import { UnexplainedResultsError } from '../../properties/update-results.ts'
 import { type Ambiguity, describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
@@ -70,4 +71,17 @@ function tryAlternatives(
     if (isHistoryError(error)) return null
     throw error
   }
+}
+
+/** The time for a check under a stricter reading, which can only add a warning. */
+const stricterReadingSeconds = 2
+
+/**
+ * Returns the options with the time limit for such a check, or null if the history is too large for one.
+ * @param parts the number of checks that each get the limit anew
+ */
+export function limitRecheck<T extends LimitOptions>(options: T, spentSeconds: number, parts = 1): T | null {
+  const left = withTimeLeft(options, spentSeconds)
+  const seconds = Math.min(stricterReadingSeconds, left.limits?.seconds ?? Number.POSITIVE_INFINITY)
+  return seconds > spentSeconds ? { ...left, limits: { ...left.limits, seconds: seconds / parts } } : null
 }

@@ -3,10 +3,11 @@ import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import type { History, IsolationLevel, IsolationOptions, Transaction, Value } from '../../properties/index.ts'
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
-import { isolationOptionNames, verifyIsolation } from '../../properties/isolation/verify-isolation.ts'
+import { isolationOptionNames } from '../../properties/isolation/verify-isolation.ts'
 import { showIsolation } from '../drawing/show-isolation.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
 import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
+import { verifyWithExistingRows, warnOfReordering } from './review-isolation.ts'
 
 /** The options of the assertions about isolation levels. */
 export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'> {
@@ -30,11 +31,11 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
   const { save, initial, ...verifyOptions } = options
   const transactions = [...transactionsOf(history as History<Value>)]
   const table = tableOf(transactions, initial === undefined ? {} : { initial })
-  const result = verifyIsolation(table, { ...verifyOptions, levels: [level] })
+  const result = verifyWithExistingRows(table, { ...verifyOptions, levels: [level] }, initial)
   return {
     verdict: result.levels[0]?.verdict ?? 'unknown',
     text: () => showIsolation(result, { model: 'transactions', colours: false, hint: 'raise timeMs, or check a shorter history' }),
-    warnings: describePendingCalls(recorded),
+    warnings: [...describePendingCalls(recorded), ...warnOfReordering(table, verifyOptions, result)],
     vacuity: describeFailedReads(transactions),
     save: () => saveAndDescribe(history, save),
   }

@@ -14,7 +14,7 @@ import { type ReadContext, ReadNotes } from '../formats/read-notes.ts'
 import { uncheckedTagsId } from '../formats/row-versions.ts'
 import { OrderError } from '../reading/event-order.ts'
 import { openHistoryFiles, sizeOfFile } from '../reading/history-files.ts'
-import { reviewAmbiguities } from './ambiguities.ts'
+import { limitRecheck, reviewAmbiguities } from './ambiguities.ts'
 import { checkFile } from './check-file.ts'
 import { streamingThresholdBytes, whyNotStreamable } from './check-streamed.ts'
 import { type CheckedFile, type FileVerdict, type VerifyFileOptions, verifyFileOptionNames } from './file-verdict.ts'
@@ -68,8 +68,29 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
   return linkDeprecatedMembers('FileVerdict', {
     ...found,
     results: found.results.map((result, i) => (doubts[i] ? withAmbiguity(result, doubts[i]) : result)),
-    warnings: [...notes.warnings, ...warnings, ...found.warnings],
+    warnings: [...notes.warnings, ...warnings, ...found.warnings, ...warnOfSkippedReads(path, options, found, streams, notes)],
   })
+}
+
+/** Returns a warning if a level holds only because the format's default treats a read of nil as one with an unknown result. */
+function warnOfSkippedReads(path: string, options: VerifyFileOptions, found: CheckedFile, streams: boolean, notes: ReadNotes): string[] {
+  const { spec, results, unknownReads } = found
+  const levels = results.flatMap(({ level, verdict }) => (verdict === 'holds' ? [level] : []))
+  const spentSeconds = results.reduce((sum, { seconds }) => sum + seconds, 0)
+  const limited = limitRecheck(options, spentSeconds, levels.length)
+  if (!unknownReads || options.reading?.nil !== undefined || levels.length === 0 || limited === null) return []
+  const stricter = { ...limited, spec, levels, reading: { ...options.reading, nil: 'value' } } as const
+  try {
+    for (const { level, decision } of checkFile(path, stricter, streams, new ReadNotes(notes.context)).results) {
+      if (decision.verdict !== 'violated' || !decision.core.some(({ f, output }) => output === null && spec.observers.has(f))) continue
+      const anomaly = decision.sentence.replace(/\.$/, '')
+      return [`The pass depends on skipping the reads that returned nil. With --nil value, ${level} is violated: ${anomaly}.`]
+    }
+  } catch (error) {
+    // Nil is not a valid result of this specification, or the file could not be read in time.
+    if (!(error instanceof HistoryError)) throw error
+  }
+  return []
 }
 
 /**

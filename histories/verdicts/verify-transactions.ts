@@ -3,7 +3,7 @@ import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { pickOptions, requireOptions } from '../../core/history-options.ts'
 import type { IsolationOptions, IsolationResult, LevelResult, Value } from '../../properties/index.ts'
-import { isolationOptionNames, verifyIsolation } from '../../properties/isolation/verify-isolation.ts'
+import { isolationOptionNames } from '../../properties/isolation/verify-isolation.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
@@ -12,6 +12,7 @@ import { historyName, type ReadFileOptions } from '../reading/history-files.ts'
 import { type ReadTransactions, readTransactionsWith, type TransactionModel, transactionOptionNames } from '../reading/read-transactions.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
+import { verifyWithExistingRows, warnOfReordering } from './review-isolation.ts'
 
 export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {
   /** Overrides the model, which is otherwise inferred from the steps. */
@@ -72,9 +73,11 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
   if (options.initial !== undefined && model === 'list-append')
     throw new HistoryError('option', `--initial: applies only to rw-register, because list-append lists start empty; remove it`)
   const checkOptions = pickOptions(options, isolationOptionNames)
-  const result = verifyIsolation(table, checkOptions)
+  const result = verifyWithExistingRows(table, checkOptions, options.initial)
   const verdictsOf = ({ levels }: IsolationResult): LevelResult['verdict'][] => levels.map(({ verdict }) => verdict)
-  const review = reviewAmbiguities(notes, verdictsOf(result), (other) => verdictsOf(verifyIsolation(readWith(other).table, checkOptions)))
+  const review = reviewAmbiguities(notes, verdictsOf(result), (other) =>
+    verdictsOf(verifyWithExistingRows(readWith(other).table, checkOptions, options.initial)),
+  )
   return linkDeprecatedMembers('TransactionsVerdict', {
     kind: 'transactions' as const,
     file,
@@ -86,7 +89,7 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
     mended,
     reading: { neverWritten, ...(versions && { versions }), ...(options.initial === undefined ? {} : { initial: options.initial }) },
     ...(notes.map && { map: notes.map }),
-    warnings: [...notes.warnings, ...review.warnings, ...warnings],
+    warnings: [...notes.warnings, ...review.warnings, ...warnings, ...warnOfReordering(table, checkOptions, result)],
     result,
   })
 }

@@ -68,8 +68,8 @@ export interface TransactionsMonitor {
 }
 
 /**
- * Creates a monitor for transactions that read and write registers. Each write to a key must use a distinct value, so that every read
- * identifies its writer.
+ * Creates a monitor for transactions that read and write registers. If a value is written to a key twice, a read may have seen either
+ * write, so distinct values reveal more anomalies.
  * @example
  * const { initial, events, queries } = transactions('serializable')
  * const written = events.write(events.begin(initial, 0), 0, 'x', 1)

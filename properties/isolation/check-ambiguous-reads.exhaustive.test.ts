@@ -5,14 +5,14 @@ import { isolationLevels } from './lattice.ts'
 import { type TransactionTableOptions, tableOf } from './table/table-builder.ts'
 import type { Transaction } from './table/transaction.ts'
 import { transactionsArb } from './testing/generate.ts'
-import { initialReadings } from './testing/initial-readings.ts'
 import { referenceLevels } from './testing/reference.ts'
+import { listUnambiguousReadings } from './testing/unambiguous-readings.ts'
 import { parseTransactions } from './testing/written-transactions.ts'
 import { verifyIsolation } from './verify-isolation.ts'
 
 const runs = effort(300)
 
-describe('registers that are rewritten with their initial value', () => {
+describe('registers that are rewritten with an earlier value', () => {
   const verdicts = (text: string, options?: TransactionTableOptions, neverWritten: 'violation' | 'ignored' = 'violation'): string[] =>
     verifyIsolation(tableOf(parseTransactions(text), options), {
       neverWritten,
@@ -40,21 +40,22 @@ describe('registers that are rewritten with their initial value', () => {
     expect(verdicts('s1 0-1: w x 5\n s1 2-3: w x nil\n s1 4-5: w x 6\n s1 6-7: r x nil')).toEqual(['holds', 'violated', 'violated'])
   })
 
-  it('satisfy exactly the levels that some assignment of the ambiguous reads satisfies', () => {
+  it.each(['the initial value', 'another value'])('satisfy exactly the levels that some assignment satisfies, if %s repeats', (kind) => {
     const seen = { holds: 0, violated: 0, several: 0 }
     const histories = transactionsArb({ kind: 'register', transactionsMax: 5, keys: 2, ordersMax: 30, faults: true })
     fc.assert(
       fc.property(histories, fc.constantFrom(null, 0), fc.subarray([1, 2, 3, 4], { minLength: 1 }), (transactions, initial, values) => {
+        const repeated = kind === 'the initial value' ? initial : 1
         const given = transactions.map((transaction): Transaction => {
-          const steps = transaction.steps.map((step) => (values.includes(step.value as number) ? { ...step, value: initial } : step))
+          const steps = transaction.steps.map((step) => (values.includes(step.value as number) ? { ...step, value: repeated } : step))
           return { ...transaction, steps }
         })
         const all = given.flatMap(({ steps }) => steps)
         const sources = all
-          .filter(({ f, value }) => f === 'read' && (value === null || value === initial))
+          .filter(({ f, value }) => f === 'read' && (value === null || value === repeated))
           .map((read) => 1 + all.filter(({ f, key, value }) => f === 'write' && key === read.key && value === read.value).length)
         fc.pre(sources.reduce((product, count) => product * count, 1) <= 36)
-        const readings = initialReadings(given, initial)
+        const readings = listUnambiguousReadings(given, initial)
         fc.pre(given.some(({ status, steps }) => status === 'committed' && steps.some(({ f }) => f === 'write')))
         const expected = readings.map((reading) => referenceLevels(reading))
         const { levels } = verifyIsolation(tableOf(given, { initial }), { levels: isolationLevels })

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { IsolationLevel } from './level.ts'
 import { tableOf } from './table/table-builder.ts'
 import type { Transaction, TransactionOperation } from './table/transaction.ts'
+import { simulateTransfers } from './testing/transfers.ts'
 import { parseTransactions } from './testing/written-transactions.ts'
 import { verifyIsolation } from './verify-isolation.ts'
 
@@ -52,8 +53,25 @@ describe('keys that are deleted several times', () => {
     expect(verdictsOf([...valid, ...planted.slice(0, -1)])).toEqual(['holds', 'holds', 'holds'])
     expect(verdictsOf([...valid, ...planted])).toEqual(['violated', 'violated', 'violated'])
   })
+})
 
-  it('still require other written values to be unique', () => {
-    expect(() => tableOf(parseTransactions('s1: w x 1\n s2: w x 1'))).toThrow('written values must be unique per key')
+describe('balances that repeat', () => {
+  it.each([1, 2, 3])('satisfy the levels in a serializable bank, but not in one that loses updates (seed %i)', (seed) => {
+    expect(verdictsOf(simulateTransfers({ count: 200, maxAmount: 1, seed }))).toEqual(['holds', 'holds', 'holds'])
+    expect(verdictsOf(simulateTransfers({ count: 200, maxAmount: 1, seed, bug: 'lost-update' }))).toEqual([
+      'violated',
+      'violated',
+      'violated',
+    ])
+  })
+
+  it('reveal read skew if real time orders the writes', () => {
+    const { weakest } = verifyIsolation(tableOf(simulateTransfers({ count: 200, bug: 'read-skew' })), { versions: 'real-time' })
+    expect(weakest).toEqual(['serializable'])
+  })
+
+  it('show the textbook lost update, in which both transactions write the same value', () => {
+    const table = tableOf(parseTransactions('s0: w x 10\n s1: r x 10, w x 9\n s2: r x 10, w x 9\n s0: r x 9'))
+    expect(verifyIsolation(table).levels[0]?.because).toMatchObject({ anomaly: { name: 'lost-update' } })
   })
 })

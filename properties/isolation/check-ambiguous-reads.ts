@@ -1,5 +1,5 @@
 /**
- * Checks histories with ambiguous reads: reads of a register's initial value that is also written, as by a deletion, and rows that a scan
+ * Checks histories with ambiguous reads: reads of a value that a register held several times, such as a balance or null, and rows that a scan
  * omitted. A level holds if it holds for some assignment of versions to them, and is violated if it is violated for every assignment.
  *
  * The search starts from the most likely assignment. It reduces each violation to the few reads that cause it, and moves to an assignment
@@ -9,9 +9,10 @@ import { type Budget, withinLimits } from '../../core/budget.ts'
 import { shrink } from '../../core/shrink.ts'
 import { ReadCandidates } from './ambiguous-reads/candidates.ts'
 import { NogoodSolver, type ReadAssignment } from './ambiguous-reads/nogoods.ts'
+import { findExcessOverwrites } from './ambiguous-reads/overwrites.ts'
 import { subTable } from './ambiguous-reads/sub-table.ts'
 import { collectLevelEvidence } from './evidence/level-evidence.ts'
-import { extremeLevels, isolationLevels, levelNamed, meaningOf } from './lattice.ts'
+import { extremeLevels, implies, isolationLevels, levelNamed, meaningOf } from './lattice.ts'
 import type { IsolationLevel } from './level.ts'
 import type { IsolationResult, LevelResult } from './result.ts'
 import { readStep, type TransactionTable, unknownVersion } from './table/transaction-table.ts'
@@ -35,6 +36,9 @@ const guideConflictsMax = 24
 const refuteConflictsMax = 64
 /** The fraction of the remaining time that `guideByTime` may use. */
 const guideShare = 0.5
+/** The fraction of the remaining time that the search for one level may use. */
+const levelShare = 0.5
+const lastLevelShare = 0.9
 
 /**
  * Checks the levels under the most likely assignment first, and searches other assignments only for levels that it violates.
@@ -52,25 +56,34 @@ export function checkAmbiguousReads(
   let result = check(withAssignment(table, reads, best), levels, 'report')
   const found = new Map(result.levels.map((one) => [one.level, one]))
   const violated = (): IsolationLevel[] => isolationLevels.filter((level) => found.get(level)?.verdict === 'violated')
-  if (violated().length === 0 && table.scans === undefined) return result
+  if (violated().length === 0 && result.anomalies.length === 0 && table.scans === undefined) return result
   const certain = check(withAssignment(table, reads, new Map()), violated(), 'verdict')
   const open = violated().filter((level) => levelIn(certain, level).verdict !== 'violated')
   /** The reads on which the violations depend. */
   const support = new Set<number>()
+  const lostUpdate = findExcessOverwrites(table)
   // Go from strongest to weakest, since an assignment that satisfies a level also satisfies those that it implies.
   for (const level of open.toReversed()) {
     if (found.get(level)?.verdict !== 'violated') continue
+    if (lostUpdate !== undefined && implies(level, 'parallel-snapshot-isolation')) {
+      for (const read of lostUpdate) support.add(read)
+      continue
+    }
+    // Leave time for the other levels, and for the proofs.
+    const share = budget.part(level === open[0] ? lastLevelShare : levelShare)
     const local =
       table.scans &&
-      withinLimits(() => new AssignmentSearch(table, reads, level, new NogoodSolver(candidates, best), check, budget).tryRefute())
+      withinLimits(() => new AssignmentSearch(table, reads, level, new NogoodSolver(candidates, best), check, share).tryRefute())
     if (local !== undefined && 'value' in local && local.value !== null) {
       for (const read of local.value.support) support.add(read)
       continue
     }
-    const solver = new NogoodSolver(candidates, guideByTime(table, reads, level, candidates, best, check, budget.part(guideShare)))
-    const end = withinLimits(() => new AssignmentSearch(table, reads, level, solver, check, budget).run())
+    const solver = new NogoodSolver(candidates, guideByTime(table, reads, level, candidates, best, check, share.part(guideShare)))
+    const end = withinLimits(() => new AssignmentSearch(table, reads, level, solver, check, share).run())
     if ('limit' in end) {
-      const reached = `the search for the versions seen by ${reads.length} reads of ${table.scans === undefined ? 'deleted keys' : 'absent rows'} did not finish`
+      const remedy =
+        table.hasTimes && certain.facts.assumption === undefined ? "; --versions real-time (versions: 'real-time') narrows it" : ''
+      const reached = `the search for the versions seen by ${reads.length} reads of ${table.scans === undefined ? 'repeated values' : 'absent rows'} did not finish${remedy}`
       found.set(level, { ...levelIn(certain, level), verdict: 'unknown', because: { kind: 'limit', limit: end.limit, reached } })
     } else if ('support' in end.value) for (const read of end.value.support) support.add(read)
     else {
@@ -81,14 +94,14 @@ export function checkAmbiguousReads(
       for (const one of result.levels) if (one.verdict === 'holds') found.set(one.level, one)
     }
   }
-  // With scans, most histories have wrong guesses that a weak level tolerates, and their anomalies must not be reported.
-  if (violated().length > 0 || table.scans !== undefined) {
+  // A weak level tolerates wrong guesses, and their anomalies must not be reported.
+  if (violated().length > 0 || result.anomalies.length > 0 || table.scans !== undefined) {
     // Prove all violations from the same facts. Other ambiguous reads are left out, since a wrong guess would add a spurious conflict.
     const needed = new Map([...best].filter(([read]) => support.has(read)))
     result = check(withAssignment(table, reads, needed), violated(), 'report')
     // The evidence must still show the value that each read returned.
     for (const { version } of [result.table, result.facts.table])
-      for (const read of table.initialReads ?? []) version[read] = best.get(read) as number
+      for (const read of table.ambiguousReads?.keys() ?? []) version[read] = best.get(read) as number
     for (const one of result.levels) if (one.verdict !== 'holds') found.set(one.level, one)
   }
   const all = levels.map((level) => found.get(level) as LevelResult)

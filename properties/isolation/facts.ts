@@ -46,4 +46,6 @@ export interface Facts {
    * intermediate versions, and the ww and rw edges implied by the `versions` option.
    */
   readonly extra: readonly Edge[]
+  /** The `versions` option, which a proof must name if it uses those edges. */
+  readonly assumption?: 'sequential' | 'real-time' | 'linearizable'
 }

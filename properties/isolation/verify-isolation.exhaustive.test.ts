@@ -94,7 +94,7 @@ describe('isolation levels', () => {
     expect(isolationLevels.filter((level) => !seen.has(`${level} holds`) || !seen.has(`${level} violated`))).toEqual([])
   })
 
-  it.each(['sequential', 'linearizable'] as const)('match the reference when registers are assumed to be %s', (versions) => {
+  it.each(['sequential', 'real-time', 'linearizable'] as const)('match the reference when registers are assumed to be %s', (versions) => {
     const changed = { refuted: 0, stricter: 0 }
     fc.assert(
       fc.property(histories.registers, histories.both, (registers, both) => {
@@ -107,7 +107,8 @@ describe('isolation levels', () => {
       }),
       { numRuns: runs },
     )
-    expect([changed.refuted > 5, changed.stricter > 0]).toEqual([true, true])
+    // Only a read of a future write can refute the order of real time.
+    expect([changed.refuted > 5 || versions === 'real-time', changed.stricter > 0]).toEqual([true, true])
   })
 
   it('are inapplicable exactly when they need real time and the history has no times', () => {

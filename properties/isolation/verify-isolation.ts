@@ -32,7 +32,7 @@ import { decideStrong, type StrongBase } from './order-search/strong-levels.ts'
 import { checkScans } from './predicates/check-scans.ts'
 import { refineCycleNames } from './predicates/phantom-cycles.ts'
 import type { IsolationResult, LevelReason, LevelResult } from './result.ts'
-import { withReadsBeforeWrites } from './table/read-before-written.ts'
+import { withExistingRows } from './table/existing-rows.ts'
 import { aborted, committed, type TransactionTable } from './table/transaction-table.ts'
 import { vacuityReason } from './vacuity.ts'
 import { decideWeak, type WeakBase, weakBases } from './weak-levels/weak-levels.ts'
@@ -74,7 +74,7 @@ export function verifyIsolation(table: TransactionTable, options: IsolationOptio
   const other = levels.find((level) => !isolationLevels.includes(level))
   if (other !== undefined) throw new HistoryError('option', `unknown isolation level "${other}"${suggest(other, isolationLevels)}`)
   const anomalies = options.anomalies ?? levels.length > 1
-  const whole = options.neverWritten === 'ignored' ? withReadsBeforeWrites(table) : table
+  const whole = options.neverWritten === 'ignored' ? withExistingRows(table) : table
   if (whole.scans === undefined) return checkLevels(whole, { ...options, levels, anomalies })
   const check = (expanded: TransactionTable, requested: readonly IsolationLevel[], isReported: boolean): IsolationResult =>
     checkLevels(expanded, {
@@ -88,18 +88,27 @@ export function verifyIsolation(table: TransactionTable, options: IsolationOptio
 
 type ResolvedOptions = IsolationOptions & Required<Pick<IsolationOptions, 'levels' | 'anomalies'>>
 
+/** The search over ambiguous reads can take exponential time, which would hang a test that has set no limit. */
+const defaultSearchSeconds = 60
+
 /** Checks a table in which every observation is a read, though some reads may be ambiguous. */
 function checkLevels(table: TransactionTable, options: ResolvedOptions): IsolationResult {
   const started = clock.now()
   const { levels, anomalies } = options
-  const ambiguous = Int32Array.from([...(table.initialReads ?? []), ...(table.ambiguousOmissions?.keys() ?? [])]).sort()
+  const ambiguous = Int32Array.from([...(table.ambiguousReads?.keys() ?? []), ...(table.ambiguousOmissions?.keys() ?? [])]).sort()
   if (ambiguous.length === 0) return checkResolvedTable(table, options)
   const check = (reading: TransactionTable, requested: readonly IsolationLevel[], detail: IsolationDetail): IsolationResult => {
     const remaining = withTimeLeft(options, (clock.now() - started) / 1000)
     const overrides = { levels: requested, anomalies: anomalies && detail === 'report' }
     return checkResolvedTable(reading, { ...remaining, ...overrides }, detail !== 'verdict')
   }
-  const result = checkAmbiguousReads(table, ambiguous, levels, check, new Budget(resolveLimits(options)))
+  const result = checkAmbiguousReads(
+    table,
+    ambiguous,
+    levels,
+    check,
+    new Budget({ seconds: defaultSearchSeconds, ...resolveLimits(options) }),
+  )
   return { ...result, seconds: (clock.now() - started) / 1000 }
 }
 

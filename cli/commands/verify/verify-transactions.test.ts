@@ -8,7 +8,6 @@ const folder = mkdtempSync(join(tmpdir(), 'verify-transactions-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 const example = resolve(import.meta.dirname, '../../../examples/write-skew.edn')
 writeFileSync(join(folder, 'plume.txt'), 'w(1,1,0,0)\nr(1,1,1,0)\n')
-writeFileSync(join(folder, 'twice.txt'), 'w(1,1,0,0)\nw(1,1,1,0)\n')
 
 describe('verify of transactions', () => {
   it('checks serializability by default, and sets the exit status from the verdict', async () => {
@@ -97,7 +96,7 @@ describe('verify of transactions', () => {
       ['invoke', 'ok'].map((type) => `{:process ${process}, :type :${type}, :f :txn, :value ${step}}`),
     )
     writeFileSync(join(folder, 'zero.edn'), events.join('\n'))
-    expect((await runCli(['verify', 'zero.edn'], { cwd: folder })).status).toBe(1)
+    expect((await runCli(['verify', 'zero.edn'], { cwd: folder })).status).toBe(3)
     const { status, stdout } = await runCli(['verify', 'zero.edn', '--initial', '0'], { cwd: folder })
     expect(status).toBe(0)
     expect(stdout).toContain('--initial 0')
@@ -121,7 +120,6 @@ describe('verify of transactions', () => {
       ['verify', 'plume.txt', '--level', 'linearizable'],
       'error: plume.txt: its transactions have no times; choose an isolation level, such as --level serializable',
     ],
-    [['verify', 'twice.txt'], 'error: twice.txt: '],
     [
       ['verify', example, '--level', 'serializable', '--nil', 'value'],
       'error: --nil: applies only to histories of single operations; remove it',

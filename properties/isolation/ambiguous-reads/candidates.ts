@@ -2,7 +2,6 @@
 import { firstWhere } from '../../../core/bisect.ts'
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { deletionsOf } from '../table/initial-reads.ts'
 import { initialRowsOf } from '../table/scans.ts'
 import {
   aborted,
@@ -13,9 +12,10 @@ import {
   transactionOfStep,
   writeStep,
 } from '../table/transaction-table.ts'
+import { guessCommitOrder } from './commit-order.ts'
 
 /**
- * Assumes that transactions took effect when they ended, and that each read a snapshot: the latest one that agrees with all its reads. A
+ * Assumes that transactions took effect in their likely commit order, and that each read a snapshot: the latest one that agrees with all its reads. A
  * candidate is more likely the closer its lifetime is to that snapshot.
  */
 export class ReadCandidates {
@@ -23,8 +23,6 @@ export class ReadCandidates {
   readonly #isAmbiguous: ReadonlySet<number>
   /** Per key: the versions that probably took effect, in that order. */
   readonly #timelines: number[][]
-  /** The written versions that some read of an initial value may have observed. */
-  readonly #deletions = new Set<number>()
   /** Per transaction: the time at which it probably took effect. */
   readonly #times: Float64Array
   readonly #initialRows: ReadonlyMap<number, number>
@@ -38,17 +36,17 @@ export class ReadCandidates {
     this.#isAmbiguous = new Set(reads)
     this.#times = estimateCommitTimes(table, this.#isAmbiguous)
     this.#initialRows = initialRowsOf(table)
-    for (const first of new Set(Array.from(table.initialReads ?? [], (read) => version[read] as number)))
-      for (const deletion of deletionsOf(table, first)) this.#deletions.add(deletion)
     const observed = new Set(version.filter((_, step) => kind[step] === readStep))
-    for (const unmatched of new Set(table.ambiguousOmissions?.values())) for (const one of unmatched) observed.add(one)
+    const sourceSets = new Set([...(table.ambiguousReads?.values() ?? []), ...(table.ambiguousOmissions?.values() ?? [])])
+    for (const sources of sourceSets) for (const one of sources) observed.add(one)
     const timelines = table.keys.map((): number[] => [])
+    // In a partial history, a read may also have seen a version whose write was not recorded.
+    for (const one of observed) if (table.versions.writer[one] === -1) timelines[table.versions.key[one] as number]?.push(one)
     for (let t = 0; t < table.count; t++) {
       if (status[t] === aborted) continue
       for (let step = stepsFrom[t] as number; step < (stepsFrom[t + 1] as number); step++) {
         const written = version[step] as number
-        if (kind[step] === writeStep && (status[t] === committed || observed.has(written) || this.#deletions.has(written)))
-          timelines[key[step] as number]?.push(written)
+        if (kind[step] === writeStep && (status[t] === committed || observed.has(written))) timelines[key[step] as number]?.push(written)
       }
     }
     this.#timelines = timelines.map((timeline) => sortBy(timeline, (written) => this.#writeTime(written)))
@@ -75,20 +73,15 @@ export class ReadCandidates {
       return i < current ? time - this.#writeTime(timeline[i + 1] as number) : this.#writeTime(timeline[i] as number) - time
     }
     const list = sortBy(positions, distance).map((i) => timeline[i] as number)
-    // In a partial history, an omission may also have seen a version whose write was not recorded.
-    for (const one of this.#table.ambiguousOmissions?.get(read) ?? []) if (this.#table.versions.writer[one] === -1) list.push(one)
     this.#lists.set(read, list)
     return list
   }
 
   #isCandidate(read: number, reader: number, candidate: number): boolean {
-    const { versions, version, key, ambiguousOmissions } = this.#table
-    if (candidate === initialVersion) return !this.#initialRows.has(key[read] as number)
-    const unmatched = ambiguousOmissions?.get(read)
-    if (unmatched !== undefined) return unmatched.has(candidate) && versions.transaction[candidate] !== reader
-    if (!this.#deletions.has(candidate) || versions.transaction[candidate] === reader) return false
-    // With a custom initial value, a key can be reset to that value and to null.
-    return (versions.value(candidate) === null) === (versions.value(version[read] as number) === null)
+    const { versions, key, ambiguousReads, ambiguousOmissions } = this.#table
+    const sources = ambiguousReads?.get(read) ?? ambiguousOmissions?.get(read)
+    if (!sources?.has(candidate)) return false
+    return candidate === initialVersion ? !this.#initialRows.has(key[read] as number) : versions.transaction[candidate] !== reader
   }
 
   #snapshotTime(reader: number): number {
@@ -133,13 +126,23 @@ export class ReadCandidates {
   }
 
   #timeOf(transaction: number): number {
-    return this.#times[transaction] as number
+    // An unrecorded write probably precedes the history.
+    return this.#times[transaction] ?? -1
   }
 }
 
-/** Returns each transaction's end (its row number, without times), moved back if a reader of its writes ended earlier. */
+/**
+ * Returns each transaction's position in the guessed commit order. Without one, returns its end (its row number, without times), moved back
+ * if a reader of its writes ended earlier.
+ */
 function estimateCommitTimes(table: TransactionTable, isAmbiguous: ReadonlySet<number>): Float64Array {
   const { count, hasTimes, began, ended, stepsFrom, kind, version, versions } = table
+  const order = hasTimes && table.scans === undefined ? guessCommitOrder(table) : undefined
+  if (order !== undefined) {
+    const positions = new Float64Array(count).fill(count)
+    for (const [position, transaction] of order.entries()) positions[transaction] = position
+    return positions
+  }
   const times = Float64Array.from({ length: count }, (_, t) => (hasTimes ? Math.max(began[t] as number, ended[t] as number) : t))
   for (const reader of sortBy([...times.keys()], (t) => -(times[t] as number)))
     for (let step = stepsFrom[reader] as number; step < (stepsFrom[reader + 1] as number); step++) {

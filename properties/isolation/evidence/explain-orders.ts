@@ -107,10 +107,7 @@ function justifyByOverwrite({ labels, facts }: ExplanationContext, before: numbe
   return `${labels.name(after)} read ${labels.name(before)}'s value before writing its own`
 }
 
-/**
- * Justifies the order by the `versions` option, which assumes that each key is sequential or linearizable. Returns null if it does not
- * apply.
- */
+/** Justifies the order by the `versions` option. Returns null if it does not apply. */
 function justifyByAssumption(context: ExplanationContext, before: number, after: number, key: number): string | null {
   const { table, extra } = context.facts
   if (!extra.some((edge) => edge.from === before && edge.to === after && edge.key === key)) return null
@@ -124,17 +121,18 @@ function justifyByAssumption(context: ExplanationContext, before: number, after:
  */
 export function assumedOrder({ labels, facts }: ExplanationContext, key: number, former: number, latter: number): string | null {
   const x = keyText(facts.table, key)
-  const second = accessorsOf(facts, latter, key)
-  for (const isInTime of [false, true]) {
-    for (const a of accessorsOf(facts, former, key)) {
-      const b = second.find((other) => other !== a && (isInTime ? precedes(facts, a, other) : isEarlierInSession(facts, a, other)))
-      if (b === undefined) continue
-      const verb = (transaction: number, version: number): string => (writes(facts, transaction, version) ? 'wrote' : 'read')
-      const touched = `${labels.name(a)} ${verb(a, former)} the first version and ${labels.name(b)} ${verb(b, latter)} the second`
-      return isInTime
-        ? `${touched}, ${labels.name(a)} ended before ${labels.name(b)} began, and key ${x} is assumed to be linearizable`
-        : `${touched}, the same process ran ${labels.name(a)} first, and key ${x} is assumed to be sequentially consistent`
-    }
+  const { assumption } = facts
+  const follows = assumption === 'sequential' ? isEarlierInSession : precedes
+  const second = accessorsOf(facts, latter, key).filter((one) => assumption !== 'real-time' || writes(facts, one, latter))
+  for (const a of accessorsOf(facts, former, key)) {
+    const b = second.find((other) => other !== a && follows(facts, a, other))
+    if (b === undefined) continue
+    const verb = (transaction: number, version: number): string => (writes(facts, transaction, version) ? 'wrote' : 'read')
+    const touched = `${labels.name(a)} ${verb(a, former)} the first version and ${labels.name(b)} ${verb(b, latter)} the second`
+    if (assumption === 'sequential')
+      return `${touched}, the same process ran ${labels.name(a)} first, and key ${x} is assumed to be sequentially consistent`
+    const assumed = assumption === 'real-time' ? 'writes are assumed to be ordered by real time' : `key ${x} is assumed to be linearizable`
+    return `${touched}, ${labels.name(a)} ended before ${labels.name(b)} began, and ${assumed}`
   }
   return null
 }

@@ -33,8 +33,8 @@ function withAmbiguityNote(evidence: IsolationEvidence): IsolationEvidence {
   const { table } = facts
   const isChosen = (read: number): boolean => table.version[read] !== unknownVersion && labels.has(transactionOfStep(table, read))
   const causes = [
-    ...(table.initialReads?.some(isChosen)
-      ? ['The initial value was also written, so a read of it may have seen the initial version or any such write.']
+    ...([...(table.ambiguousReads?.keys() ?? [])].some(isChosen)
+      ? ['A key held the same value more than once, so a read of it may have seen any of those versions.']
       : []),
     ...([...(table.ambiguousOmissions?.keys() ?? [])].some(isChosen)
       ? ['A scan that did not return a row may have seen any version of it that does not match.']

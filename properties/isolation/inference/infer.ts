@@ -63,6 +63,7 @@ export function infer(input: TransactionTable, options: InferOptions = {}, budge
       readSlot: reads.slot,
       readKey: reads.key,
       extra,
+      ...(options.versions && { assumption: options.versions }),
     },
     anomalies: tally.anomalies,
     counts: tally.counts,

@@ -6,9 +6,11 @@ export interface InferOptions {
   /** The treatment of a read of a value that no transaction wrote. Defaults to `violation`; use `ignored` for a partial history. */
   readonly neverWritten?: 'violation' | 'ignored'
   /**
-   * Assumes that each register on its own is sequentially consistent or linearizable, like Elle's `sequential-keys?` and
-   * `linearizable-keys?`, and infers version orders from that. By default nothing is assumed. Lists are unaffected. If the history has no
-   * times, `linearizable` implies only that a version that a transaction reads precedes the version that it writes.
+   * What to assume about the order of each register's writes. By default nothing is assumed, and lists are unaffected.
+   * - `real-time`: a write is older than another if it was committed, or read, before the other began. Reads may be stale.
+   * - `sequential`, `linearizable`: each register on its own has that level, like Elle's `sequential-keys?` and `linearizable-keys?`.
+   *
+   * Without times, `real-time` and `linearizable` order only the versions that one transaction accesses.
    */
   readonly versions?: 'sequential' | 'real-time' | 'linearizable'
   /** Whether to look for fractured reads, which roughly doubles the time. Defaults to true. No level's verdict depends on them alone. */

@@ -1,14 +1,18 @@
 /**
- * Infers the version order of registers from the assumption that each register on its own is sequentially consistent or linearizable.
+ * Infers the version order of registers from the assumption that the option `versions` names.
  *
  * 1. Within a transaction, each version that it reads externally or finally writes precedes the next such version of that key.
  * 2. With `sequential`, the last version that a committed transaction accessed precedes the next one that its session accesses.
  * 3. With `linearizable`, a version precedes another if an access to it ended before an access to the other began (version-times.ts).
  *
+ * `real-time` applies rules 1 and 3 only if the later access is a write. It therefore orders the writes, and lets reads be stale.
+ *
  * The rules relate only distinct versions, and the initial version precedes all others. Every constraint holds in all executions that
  * satisfy the assumption, so a cycle refutes the assumption for that key. The resulting order is partial, so it is stored as edges in
  * `Facts.extra` and slot positions do not change.
  */
+
+import { getOrMake } from '../../../core/get-or-make.ts'
 import { groupIndices } from '../graph/groups.ts'
 import { committed, readStep, writeStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
@@ -22,7 +26,7 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
   const { table, happened, slots } = context
   const { stepsFrom, kind, key, status, session } = table
   const edges = new VersionEdges(context)
-  const times = assumed === 'linearizable' && table.hasTimes ? new VersionTimes(context) : null
+  const times = assumed !== 'sequential' && table.hasTimes ? new VersionTimes(context) : null
   /**
    * Per key: the slot last accessed by the stamped transaction (`last`) and by a committed transaction of the stamped session
    * (`sessionLast`).
@@ -38,6 +42,8 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
   )
   for (const t of members) {
     if (happened[t] === 0) continue
+    /** With `real-time`: by key, the slots that the transaction has read. */
+    const readSlots = new Map<number, number[]>()
     let read = reads.from[t] as number
     const end = stepsFrom[t + 1] as number
     for (let step = stepsFrom[t] as number; step < end; step++) {
@@ -45,12 +51,18 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
       const slot = isRead ? (reads.slot[read++] as number) : (slots.ofStep[step] as number)
       if (!(kind[step] === readStep && isRead) && !(kind[step] === writeStep && slots.lastStep[slot] === step)) continue
       const k = key[step] as number
+      times?.addEnd(t, slot)
+      if (assumed !== 'real-time' || !isRead) times?.addBegin(t, slot, step)
+      if (assumed === 'real-time') {
+        if (isRead) getOrMake(readSlots, k, () => []).push(slot)
+        else for (const earlier of readSlots.get(k) ?? []) edges.add(earlier, slot, step)
+        continue
+      }
       if (stamp[k] === t) edges.add(last[k] as number, slot, step)
       else if (assumed === 'sequential' && session[t] !== -1 && sessionStamp[k] === session[t])
         edges.add(sessionLast[k] as number, slot, step)
       stamp[k] = t
       last[k] = slot
-      times?.add(t, slot, step)
       // An indeterminate transaction may take effect after later transactions of its session.
       if (status[t] !== committed) continue
       sessionLast[k] = slot

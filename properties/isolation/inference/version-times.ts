@@ -1,5 +1,5 @@
 /**
- * Orders the versions of linearizable registers by real time. Version A precedes B if a transaction that accessed A ended before one that
+ * Orders the versions of registers by real time. Version A precedes B if a transaction that accessed A ended before one that
  * accessed B began, that is, if A's first end precedes B's last start. This is the zone test of Gibbons and Korach (Testing Shared
  * Memories, SIAM J. Comput. 26(4), 1997).
  */
@@ -34,9 +34,15 @@ export class VersionTimes {
     this.#frontier = new Int32Array(slots.count)
   }
 
-  /** Records that a transaction which took effect read or wrote a register slot. */
-  add(transaction: number, slot: number, step: number): void {
-    const { began, ended, key } = this.#context.table
+  /** Records that a register slot existed when a transaction ended. */
+  addEnd(transaction: number, slot: number): void {
+    const end = this.#context.table.ended[transaction] as number
+    if (slot !== initialSlot && end !== -1 && end < (this.#firstEnd[slot] as number)) this.#firstEnd[slot] = end
+  }
+
+  /** Records that a register slot follows every other that existed when a transaction began. */
+  addBegin(transaction: number, slot: number, step: number): void {
+    const { began, key } = this.#context.table
     const begin = began[transaction] as number
     if (slot === initialSlot) {
       const k = key[step] as number
@@ -45,8 +51,6 @@ export class VersionTimes {
       this.#initialRead[k] = step
       return
     }
-    const end = ended[transaction] as number
-    if (end !== -1 && end < (this.#firstEnd[slot] as number)) this.#firstEnd[slot] = end
     if (begin > (this.#lastBegin[slot] as number)) this.#lastBegin[slot] = begin
   }
 

@@ -90,7 +90,7 @@ class ScanExpansion {
       key: this.#key.take(),
       version: this.#version.take(),
       versions: { ...table.versions, writer: table.versions.writer.map(move) },
-      initialReads: (table.initialReads ?? new Int32Array()).map(move),
+      ambiguousReads: new Map(Array.from(table.ambiguousReads ?? [], ([read, sources]) => [move(read), sources])),
       scans,
       ambiguousOmissions: this.#omissions,
     }

@@ -2,8 +2,7 @@
 import { appendStep, readListStep, type TransactionTable, unknownOutcome, writeStep } from './transaction-table.ts'
 
 /**
- * Returns the table with one extra indeterminate transaction per unwritten version. Each may have taken effect at any time. As in every
- * history, a value is written to a key at most once.
+ * Returns the table with one extra indeterminate transaction per unwritten version. Each may have taken effect at any time.
  */
 export function withHiddenWrites(table: TransactionTable): TransactionTable {
   const { count, kind, versions, hasTimes } = table

@@ -185,16 +185,17 @@ describe('the transaction table', () => {
     expect(tableOf([transaction(r('x', 0))]).version[0]).toBe(0)
   })
 
-  it('rejects a value written twice to a key, and names the writers', () => {
+  it('rejects an element appended twice to a key, and names the writers', () => {
     const at = (began: number | null, ...steps: TransactionOperation[]): Transaction => ({ ...transaction(...steps), began })
-    expect(messageOf(() => tableOf([at(4, w('x', 1)), at(9, w('y', 1), w('x', 1))]))).toBe(
-      'history-events: 1 is written to key x by the transaction of event 4 and again by the transaction of event 9; written values must be unique per key, because a read identifies its write by the value',
-    )
     expect(messageOf(() => tableOf([at(null, append(3, 'a')), { ...at(null, append(3, 'a')), status: 'aborted' }]))).toBe(
-      'history-events: a is appended to key 3 by transaction 0 and again by transaction 1; written values must be unique per key, because a read identifies its write by the value',
+      'history-events: a is appended to key 3 by transaction 0 and again by transaction 1; the elements of a list must be unique, because a read identifies each append by the value',
     )
-    expect(messageOf(() => tableOf([at(2, w('x', 2), w('x', 2n))]))).toContain('2 is written to key x twice by the transaction of event 2;')
-    expect(messageOf(() => tableOf([at(2, w('x', { a: [2] })), at(3, w('x', { a: [2n] }))]))).toContain('{a: [2]} is written to key x by')
+    expect(messageOf(() => tableOf([at(2, append('x', 2), append('x', 2n))]))).toContain(
+      '2 is appended to key x twice by the transaction of event 2;',
+    )
+    expect(messageOf(() => tableOf([at(2, append('x', { a: [2] })), at(3, append('x', { a: [2n] }))]))).toContain(
+      '{a: [2]} is appended to key x by',
+    )
   })
 
   it.each<[Partial<Record<keyof Transaction, unknown>>, string]>([

@@ -1,10 +1,12 @@
 /** Converts between `Transaction` objects and the columnar `TransactionTable`. */
+
+import { getOrMake } from '../../../core/get-or-make.ts'
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import { requireOptions } from '../../../core/history-options.ts'
 import { isList, isRecord, showValue, type Value } from '../../../core/value.ts'
 import { compilePredicate } from '../predicates/predicate.ts'
-import { resolveInitialReads } from './initial-reads.ts'
+import { resolveReadSources } from './read-sources.ts'
 import { requireTransaction } from './require-transaction.ts'
 import { KeyNames, parseRows } from './rows.ts'
 import { operationsOfTransaction } from './scans.ts'
@@ -139,9 +141,8 @@ export class TableBuilder {
   readonly #writer = new GrowingArray(Int32Array)
   readonly #writerTransaction = new GrowingArray(Int32Array)
   readonly #lists = new ListReads()
-  /** The steps that read a register's initial value when that value is also written to it. */
-  readonly #initialReads = new GrowingArray(Int32Array)
-  readonly #repeatedDeletions = new Map<number, number[]>()
+  /** Maps the first version of a register's value to all versions with that value, if there are several. */
+  readonly #equalVersions = new Map<number, Set<number>>()
   readonly #scans: TableScan[] = []
   /** The transactions from the first one that has a map of rows. `finish` adds them, because any step may reveal the key behind a name. */
   readonly #deferred: Transaction[] = []
@@ -158,7 +159,7 @@ export class TableBuilder {
 
   /**
    * Appends a transaction.
-   * @throws HistoryError `history-events` if a value other than the initial one is written twice to a key, a key is both written and
+   * @throws HistoryError `history-events` if an element is appended twice to a key, a key is both written and
    * appended to, or a position is invalid; `history-operation` for an unknown step kind or status; `not-plain-data` for an unsupported
    * value
    */
@@ -252,11 +253,15 @@ export class TableBuilder {
       lists,
       keys: Array.from({ length: this.#keys.count }, (_, key) => this.#keyValue(key)),
       versions: this.#buildVersions(),
-      ...(this.#repeatedDeletions.size > 0 && { repeatedDeletions: this.#repeatedDeletions }),
       ...(this.#scans.length > 0 && { scans: this.#scans }),
       ...(this.#initializer !== null && { initializer: this.#initializer }),
     }
-    return { ...table, initialReads: resolveInitialReads(table, this.#initialReads.take()) }
+    const sources = new Map<number, ReadonlySet<number>>()
+    for (let step = 0; step < table.kind.length && this.#equalVersions.size > 0; step++) {
+      const equalVersions = table.kind[step] === readStep ? this.#equalVersions.get(table.version[step] as number) : undefined
+      if (equalVersions !== undefined) sources.set(step, equalVersions)
+    }
+    return { ...table, ambiguousReads: resolveReadSources(table, sources) }
   }
 
   #sessionOf(process: number | string): number {
@@ -311,24 +316,25 @@ export class TableBuilder {
     const code = this.#codes.codeOf(value)
     let version = this.#versionOf(key, code)
     if (this.#writer.array[version] !== -1) {
-      const isDeletion = f === 'write' && (value === null || (code === this.#initialCode && !this.#explicitSetup))
-      if (!isDeletion) throw this.#duplicateWriteError(f, version, transaction)
-      version = this.#repeatDeletion(version)
+      if (f === 'append') throw this.#duplicateAppendError(version, transaction)
+      version = this.#repeatVersion(version)
     }
     this.#writer.array[version] = this.#kind.length
     this.#writerTransaction.array[version] = transaction
     this.#addStep(f === 'write' ? writeStep : appendStep, key, version)
   }
 
-  /** Returns a new version with the key and value of an earlier deletion. */
-  #repeatDeletion(first: number): number {
+  /** Returns a new version with the key and value of an earlier one. */
+  #repeatVersion(first: number): number {
     const version = this.#versions.duplicate(first)
     this.#writer.push(-1)
     this.#writerTransaction.push(-1)
-    const deletions = this.#repeatedDeletions.get(first) ?? [first]
-    deletions.push(version)
-    this.#repeatedDeletions.set(first, deletions)
+    this.#versionsEqualTo(first).add(version)
     return version
+  }
+
+  #versionsEqualTo(first: number): Set<number> {
+    return getOrMake(this.#equalVersions, first, () => new Set([first]))
   }
 
   #flag(key: number, flag: number): number {
@@ -370,13 +376,13 @@ export class TableBuilder {
 
   /**
    * Returns the version for a read of an initial value: that of a write of the same value if there is one, or else `initialVersion`.
-   * Records the read if it may be ambiguous.
+   * In the former case, the initial version becomes a further source of that value.
    */
   #initialRead(step: number, code: number): number {
     const version = this.#versions.find(this.#key.array[step] as number, code)
     if (version < 0 || this.#writer.array[version] === -1) return initialVersion
     const isAborted = this.#status.array[this.#writerTransaction.array[version] as number] === aborted
-    if (!this.#explicitSetup || code !== this.#initialCode || isAborted) this.#initialReads.push(step)
+    if (!this.#explicitSetup || code !== this.#initialCode || isAborted) this.#versionsEqualTo(version).add(initialVersion)
     return version
   }
 
@@ -413,18 +419,17 @@ export class TableBuilder {
     }
   }
 
-  #duplicateWriteError(f: 'write' | 'append', version: number, transaction: number): HistoryError {
+  #duplicateAppendError(version: number, transaction: number): HistoryError {
     const key = showValue(this.#keyValue(this.#versions.left.array[version] as number), 40)
     const value = showValue(this.#codes.value(this.#versions.right.array[version] as number), 40)
     const first = this.#writerTransaction.array[version] as number
-    const done = f === 'write' ? 'written' : 'appended'
     const by =
       first === transaction
         ? `twice by ${this.#describeTransaction(first)}`
         : `by ${this.#describeTransaction(first)} and again by ${this.#describeTransaction(transaction)}`
     return new HistoryError(
       'history-events',
-      `${value} is ${done} to key ${key} ${by}; written values must be unique per key, because a read identifies its write by the value`,
+      `${value} is appended to key ${key} ${by}; the elements of a list must be unique, because a read identifies each append by the value`,
     )
   }
 

@@ -1,6 +1,6 @@
 /**
  * A columnar representation of a transactional history, compact enough for a million transactions. Transactions, keys, versions and steps
- * are identified by 0-based indices. A step is one read or write. A version is a (key, value) pair that some step wrote or read.
+ * are identified by 0-based indices. A step is one read or write. A version is the result of one write, or a value that was only read.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Value } from '../../../core/value.ts'
@@ -20,6 +20,9 @@ export const readListStep = 3
 export const initialVersion = -1
 /** The version of a read whose result is unknown. */
 export const unknownVersion = -2
+
+/** Maps the step of a read to all versions with its value, which may include `initialVersion`. Reads of one value share the set. */
+export type ReadSources = ReadonlyMap<number, ReadonlySet<number>>
 
 /**
  * Transactions in the compact form that `verifyIsolation` checks. Create it with `tableOf` or a `TableBuilder`.
@@ -52,15 +55,8 @@ export interface TransactionTable {
   /** Per key: its original value in the history. */
   readonly keys: readonly Value[]
   readonly versions: Versions
-  /**
-   * The steps of ambiguous reads, which observed either the initial version or a write of the same value. Their `version` entry is the
-   * first such write's. Absent means none.
-   */
-  readonly initialReads?: Int32Array
-  /**
-   * If the initial value is written to a key several times, each write has its own version. This maps the first of them to all of them.
-   */
-  readonly repeatedDeletions?: ReadonlyMap<number, readonly number[]>
+  /** The reads that may have observed several versions. Their `version` entry is a written one of those. Absent means none. */
+  readonly ambiguousReads?: ReadSources
   /** The scans in step order. Absent means none. */
   readonly scans?: readonly TableScan[]
   /** Maps each omission that may have observed several versions to those versions, which may include one that the reader writes later. */

@@ -1,6 +1,6 @@
 /**
  * A pairwise reference implementation of `InferOptions.versions`. A version that a transaction accessed precedes the next one that it
- * accesses, and those accessed by later transactions in session or real-time order.
+ * accesses, and those accessed by later transactions in session or real-time order. With `real-time`, the later access must be the write.
  */
 import type { InferOptions } from '../inference/inference.ts'
 import type { Observations, Write } from './reference-observations.ts'
@@ -60,6 +60,10 @@ function pairsOf({ transactions, happened, writes, externalReads, source }: Obse
         own.some((version, i) => version === a && own[i + 1] === b) ||
         (own.includes(a) && touched.some((others, t) => others.includes(b) && precedes(s, t))),
     )
+  const isOlderWrite = (a: number, b: number): boolean =>
+    touched[b]?.includes(b) === true &&
+    touched.some((own, s) => own.includes(a) && (s === b ? own.indexOf(a) < own.indexOf(b) : precedes(s, b)))
+  const isBefore = versions === 'real-time' ? isOlderWrite : follows
   const wasInitial = (b: number): boolean => b !== initial && touched.some((own) => own.includes(b))
-  return relation(initial + 1, (a, b) => a !== b && (a === initial ? wasInitial(b) : follows(a, b)))
+  return relation(initial + 1, (a, b) => a !== b && (a === initial ? wasInitial(b) : isBefore(a, b)))
 }

@@ -2,10 +2,10 @@ import type { Value } from '../../../core/value.ts'
 import type { Transaction, TransactionOperation } from '../table/transaction.ts'
 
 /**
- * Enumerates the unambiguous interpretations of a history in which registers are rewritten with their initial value. Each such write gets a
- * distinct value, and each read of the initial value becomes a read of null or of any such write.
+ * Enumerates the unambiguous interpretations of a history whose registers repeat their values. Each write gets a distinct value, and each
+ * read becomes a read of any write of its value, or of null if that is the initial value.
  */
-export function initialReadings(transactions: readonly Transaction[], initial: Value = null): Transaction[][] {
+export function listUnambiguousReadings(transactions: readonly Transaction[], initial: Value = null): Transaction[][] {
   const isInitial = (value: Value | undefined): boolean => value === null || value === initial
   const writes = transactions.flatMap(({ steps }) => steps.filter(({ f }) => f === 'write'))
   const again = (write: TransactionOperation): Value => `${write.value} again ${writes.indexOf(write)}`
@@ -15,11 +15,8 @@ export function initialReadings(transactions: readonly Transaction[], initial: V
     for (const step of transaction.steps) {
       const { f, key, value } = step
       const sources = writes.filter((other) => other.key === key && other.value === value)
-      const options: TransactionOperation[] = !isInitial(value)
-        ? [step]
-        : f !== 'read'
-          ? [{ f, key, value: again(step) }]
-          : [{ f, key, value: null }, ...sources.map((source) => ({ f, key, value: again(source) }))]
+      const values = f === 'read' ? [...(isInitial(value) ? [null] : []), ...sources.map(again)] : [again(step)]
+      const options = values.length === 0 ? [step] : values.map((one) => ({ f, key, value: one }))
       choices = choices.flatMap((steps) => options.map((option) => [...steps, option]))
     }
     readings = readings.flatMap((others) => choices.map((steps) => [...others, { ...transaction, steps }]))

@@ -1,0 +1,77 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { type IsolationOptions, showIsolation, tableOf, verifyFile } from '../../api/histories.ts'
+import { simulateTransfers } from '../../properties/isolation/testing/transfers.ts'
+import { parseTransactions } from '../../properties/isolation/testing/written-transactions.ts'
+import { verifyWithExistingRows, warnOfReordering } from './review-isolation.ts'
+
+function check(lines: readonly string[], options: IsolationOptions = {}) {
+  const table = tableOf(parseTransactions(lines.join('\n')))
+  const result = verifyWithExistingRows(table, options)
+  const text = showIsolation(result, { model: 'rw-register', width: 1000 })
+  return { verdict: result.levels[0]?.verdict, text, warnings: warnOfReordering(table, options, result) }
+}
+
+describe('on rows that were inserted one by one', () => {
+  const seeds = ['s0 0-1: w x 50', 's0 2-3: w y 50']
+  const readSkew = [...seeds, 's1 5-6: w x 40, w y 60', 's2 4-7: r x 50, r y 60']
+
+  it('read skew is formally serializable, with a warning that names the anomaly and the option', () => {
+    expect(check(readSkew, { timeMs: 60_000 })).toMatchObject({
+      verdict: 'holds',
+      warnings: [expect.stringMatching(/--versions real-time.*violated by \w/)],
+    })
+  })
+
+  it('read skew is a violation if real time orders the writes, and the proof names that assumption', () => {
+    const { verdict, text } = check(readSkew, { versions: 'real-time' })
+    expect([verdict, text]).toEqual(['violated', expect.stringContaining('writes are assumed to be ordered by real time')])
+  })
+
+  it('a stale snapshot passes, and warns only if its own client has committed a later write', () => {
+    const checkReader = (client: string) => check([...seeds, 's1 4-5: w x 40, w y 60', `${client} 6-7: r x 50, r y 50`])
+    expect(checkReader('s2')).toMatchObject({ verdict: 'holds', warnings: [] })
+    expect(checkReader('s1')).toMatchObject({
+      verdict: 'holds',
+      warnings: [expect.stringContaining('--level strong-session-serializable')],
+    })
+  })
+})
+
+describe('rows that predate the history', () => {
+  it.each([
+    ['unknown', 'is overwritten', ['s1 0-1: r x 100, w x 90', 's2 2-3: r x 90']],
+    ['unknown', 'is written again', ['s1 0-1: r x 100, w x 90', 's2 2-3: r x 90, w x 100', 's1 4-5: r x 100']],
+    ['violated', 'is overwritten twice', ['s1 0-2: r x 100, w x 90', 's2 1-3: r x 100, w x 90']],
+    ['violated', 'is not the only one', ['s1 0-1: r x 100', 's2 2-3: r x 70']],
+    ['violated', 'appears only after a write', ['s1 0-1: w x 1', 's2 2-3: r x 100']],
+  ])('make the verdict %s if their value %s', (verdict, _, lines) => {
+    expect(check(lines).verdict).toBe(verdict)
+    expect(check(lines).text.includes('--never-written ignored')).toBe(verdict === 'unknown')
+    expect(check(lines, { neverWritten: 'violation' }).verdict).toBe('violated')
+  })
+
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('cause no false alarm in transfers that restore their balances (seed %i)', (seed) => {
+    const table = tableOf(simulateTransfers({ count: 60, accounts: 3, maxAmount: 1, seed }).filter(({ process }) => process !== 'setup'))
+    expect(verifyWithExistingRows(table, {}).levels[0]?.verdict).not.toBe('violated')
+    expect(verifyWithExistingRows(table, { neverWritten: 'ignored', versions: 'real-time' }).levels[0]?.verdict).toBe('holds')
+  })
+})
+
+it('warns of skipped reads of nil only if they would be a violation, and the user has not chosen their meaning', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-nil-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const listWarnings = (calls: readonly string[], reading = {}) => {
+    const lines = calls.flatMap((call) => {
+      const [f, value] = call.split(' ')
+      return [`:invoke :f :${f} :value ${f === 'read' ? 'nil' : value}`, `:ok :f :${f} :value ${value}`]
+    })
+    writeFileSync(join(folder, 'history.edn'), lines.map((line) => `{:process 0 :type ${line}}\n`).join(''))
+    return verifyFile(join(folder, 'history.edn'), { reading, limits: { seconds: 60 } }).warnings
+  }
+  expect(listWarnings(['write 1', 'read nil', 'read 1'])).toEqual([expect.stringContaining('With --nil value, linearizable is violated')])
+  expect(listWarnings(['write 1', 'read nil', 'read 1'], { nil: 'unknown' })).toEqual([])
+  expect(listWarnings(['read nil', 'write 1', 'read 1'])).toEqual([])
+})
