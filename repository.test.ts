@@ -164,6 +164,22 @@ describe('the source and documentation', () => {
     expect(bannedWords('a.ts', "// Skipped because Node 20 cannot.\nit.skip('b', b)")).toEqual([])
   })
 
+  it('read the time only through core/clock.ts, which tests control', () => {
+    const directRead = /\b(Date\.now|performance\.now|hrtime(\.bigint)?|cpuUsage|uptime)\(/
+    const exempt = [
+      /^core\/clock\.ts$/,
+      // These replace or trap the clocks, or follow a user's fake timers.
+      /^(runtime|races|cluster|maelstrom|histories\/recording)\/|^checker\/language\/mistakes/,
+      // These compare with the timestamps of files.
+      /^cli\/(watch\/watch|checkpoint\/directory-lock\.test)\.ts$/,
+      // These wait for another thread, or for code that never reads a clock.
+      /\.program\.ts$|\.embedded\.ts$|^reports\/explorer\/predicate\.ts$/,
+    ]
+    const checked = sources.filter((file) => (file.split('/')[0] as string) in layers && !exempt.some((pattern) => pattern.test(file)))
+    expect(checked.filter((file) => directRead.test(read(file)))).toEqual([])
+    expect('const started = performance.now()').toMatch(directRead)
+  })
+
   it('contain no machine-specific paths', () => {
     const local = /(?<![\w.~)}\]])\/(?:home|root|Users|work)\/\w/
     expect(texts.filter((file) => local.test(read(file)))).toEqual([])

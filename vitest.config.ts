@@ -103,6 +103,7 @@ export default defineConfig({
     ],
   },
   test: {
+    runner: 'vitest.runner.ts',
     setupFiles: ['vitest.setup.ts'],
     execArgv: v8Flags,
     clearMocks: true,

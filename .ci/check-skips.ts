@@ -1,8 +1,7 @@
 /**
  * Prints the totals of a test run, and fails if it skipped a test that is not listed here, such as one whose server is missing.
  *
- * Usage: tsx .ci/check-skips.ts REPORT.json [all|quick|slow]. The report comes from Vitest's JSON reporter. The second argument says
- * whether the run selected the tests without or with the tag `slow`, because Vitest reports the others as skipped.
+ * Usage: tsx .ci/check-skips.ts REPORT.json. The report comes from Vitest's JSON reporter.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
@@ -13,10 +12,6 @@ const ifMissing = (folder: string, patterns: RegExp[]): RegExp[] => (existsSync(
 
 /** Patterns for `FILE: FULL TITLE`. */
 const allowedSkips = [
-  // The largest inputs, which `npm run test:nightly` runs.
-  /^reports\/html\/history-page\.browser\.test\.ts: .* of 20,000 operations/,
-  /^reports\/html\/pictures\.browser\.test\.ts: .* of (8,000 operations|1,500 steps)/,
-  /^reports\/html\/print\.browser\.test\.ts: .* contain 2,000 (rows|operations)/,
   // .ci/install-servers does not install TLC.
   /^tla\/oracle\/oracle\.exhaustive\.test\.ts: .*set TLC_JAR/,
   // Containers may forbid new namespaces.
@@ -29,14 +24,12 @@ const allowedSkips = [
   ...ifMissing('../shared/tla/examples', [/^tla\/examples\.exhaustive\.test\.ts: .*set TLA_EXAMPLES/]),
 ]
 
-const [, , reportFile, selection = 'all'] = process.argv
-if (reportFile === undefined || !['all', 'quick', 'slow'].includes(selection))
-  throw new Error('usage: tsx .ci/check-skips.ts REPORT.json [all|quick|slow]')
+const [, , reportFile] = process.argv
+if (reportFile === undefined) throw new Error('usage: tsx .ci/check-skips.ts REPORT.json')
 const { testResults, numPassedTests, numFailedTests } = JSON.parse(readFileSync(reportFile, 'utf8')) as JsonTestResults
 const skipped = testResults.flatMap(({ name, assertionResults }) =>
   assertionResults
     .filter(({ status }) => status !== 'passed' && status !== 'failed')
-    .filter(({ tags }) => selection === 'all' || tags.includes('slow') === (selection === 'slow'))
     .map(({ fullName }) => `${relative(root, name)}: ${fullName}`),
 )
 console.log(`tests: ${numPassedTests} passed, ${numFailedTests} failed, ${skipped.length} skipped`)

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
 beforeEach(() => {
   vi.useFakeTimers()
-  // The modules under test are loaded after the fake timers, and without the processor-time clock of our test setup.
+  // The modules under test are loaded after the fake timers, and without the stepping clock of our test setup.
   vi.resetModules()
 })
 afterEach(() => {

@@ -1,6 +1,8 @@
 /** Graceful Ctrl-C handling for long-running work. */
+
+import { clock } from '../core/clock.ts'
 import { duplicateSignalMs } from './interrupt-state.ts'
-import { clock, exitStatus, type Io } from './io.ts'
+import { exitStatus, type Io } from './io.ts'
 import type { ProgressLine } from './output/progress.ts'
 
 /**
@@ -15,7 +17,7 @@ export function handleInterrupts(
   mayBlock = false,
 ): { readonly signal: AbortSignal; end(): void } {
   const controller = new AbortController()
-  const now = clock(io)
+  const { now = clock.wall } = io
   let first: number | null = null
   const interrupt = (): void => {
     progress.clear()

@@ -31,8 +31,8 @@ export interface Io {
 
 export const exitStatus = { holds: 0, violated: 1, badInput: 2, inconclusive: 3, internal: 70, interrupted: 130 } as const
 
-/** Ctrl-C can be handled inside model code, where reading `performance.now` would be reported as impure. */
-export function clock({ now = timeSource.wall }: Io): () => number {
+/** Returns the clock for progress lines and the command's own time limits. */
+export function clock({ now = timeSource.now }: Io): () => number {
   return now
 }
 

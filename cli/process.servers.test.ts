@@ -187,6 +187,16 @@ describe('the process', () => {
     expect((await start(['check', './hasty.mjs', '--bug', 'no-guard'], folder)).status).toBe(1)
   })
 
+  it('stops at the same state in every run, on the clock of the tests', async () => {
+    const runToLimit = async (): Promise<unknown> => {
+      const { stdout } = await start([...long, '--time', '200ms', '--workers', '1', '--json'], folder)
+      return [/"limit": ?"time"/.test(stdout), ...(stdout.match(/"(distinct|seconds)": ?[\d.]+/g) ?? [])]
+    }
+    const first = await runToLimit()
+    expect(first).toEqual([true, expect.any(String), expect.any(String)])
+    expect(await runToLimit()).toEqual(first)
+  })
+
   it('exits with the status of the verdict', async () => {
     expect((await start(['check', './lock.ts', '--max-states', '1'], folder)).status).toBe(3)
     expect((await start(['list'], folder)).status).toBe(0)
@@ -225,7 +235,8 @@ export default defineModel({
 `
     writeFileSync(join(folder, 'endless.mjs'), text)
     const { status, stdout, stderr } = await start(['check', './endless.mjs', '--json'], folder)
-    expect({ status, stderr }).toEqual({
+    // The watching thread measures real time, so it may take a slow machine for a stuck model.
+    expect({ status, stderr: stderr.replace(/\ninterrupted, but a function .*\n/, '') }).toEqual({
       status: 130,
       stderr: 'interrupted; stopping the search (press Ctrl-C again to quit immediately)\n',
     })

@@ -489,31 +489,27 @@ describe('minimizing', () => {
 })
 
 describe('end to end', () => {
-  it.runIf(models.some(({ name }) => name === 'raft'))(
-    'finds a known bug, and saves a trace that replay and show accept',
-    { tags: 'slow' },
-    async () => {
-      const raft = models.find(({ name }) => name === 'raft')
-      const bug = Object.keys(raft?.bugs ?? {})[0] as string
-      const checked = await runCli(['check', 'raft', '--bug', bug, '--strategy', 'pct', '--out', 'raft.json'], { cwd: folder })
-      expect({ status: checked.status, stderr: checked.stderr }).toEqual({ status: 1, stderr: '' })
-      expect(checked.stdout).toContain('minimized: no single step can be removed\n\n✗ electionSafety ')
-      expect(readdirSync(folder).filter((name) => name.endsWith('.tmp'))).toEqual([])
-      const { property } = readTrace(readFileSync(join(folder, 'raft.json'), 'utf8'), 'raft.json')
-      expect(checked.stdout).toContain(`\n  ${property} is violated: `)
-      const again = `counterpoint check raft --bug ${bug} --strategy pct --seed 1`
-      expect(checked.stdout.trimEnd().split('\n').slice(-3)).toEqual([
-        `reproduce: ${again}`,
-        'replay:    counterpoint replay raft.json',
-        `report:    ${again} --html report.html`,
-      ])
-      expect((await runCli(['replay', 'raft.json'], { cwd: folder })).status).toBe(1)
-      const picture = await runCli(['show', 'raft.json'], { cwd: folder })
-      expect(picture.status).toBe(0)
-      const [drawing] = picture.stdout.split('\nreplay:')
-      expect(checked.stdout).toContain(drawing)
-    },
-  )
+  it('finds a known bug, and saves a trace that replay and show accept', { tags: 'slow' }, async () => {
+    const raft = models.find(({ name }) => name === 'raft')
+    const bug = Object.keys(raft?.bugs ?? {})[0] as string
+    const checked = await runCli(['check', 'raft', '--bug', bug, '--strategy', 'pct', '--out', 'raft.json'], { cwd: folder })
+    expect({ status: checked.status, stderr: checked.stderr }).toEqual({ status: 1, stderr: '' })
+    expect(checked.stdout).toContain('minimized: no single step can be removed\n\n✗ electionSafety ')
+    expect(readdirSync(folder).filter((name) => name.endsWith('.tmp'))).toEqual([])
+    const { property } = readTrace(readFileSync(join(folder, 'raft.json'), 'utf8'), 'raft.json')
+    expect(checked.stdout).toContain(`\n  ${property} is violated: `)
+    const again = `counterpoint check raft --bug ${bug} --strategy pct --seed 1`
+    expect(checked.stdout.trimEnd().split('\n').slice(-3)).toEqual([
+      `reproduce: ${again}`,
+      'replay:    counterpoint replay raft.json',
+      `report:    ${again} --html report.html`,
+    ])
+    expect((await runCli(['replay', 'raft.json'], { cwd: folder })).status).toBe(1)
+    const picture = await runCli(['show', 'raft.json'], { cwd: folder })
+    expect(picture.status).toBe(0)
+    const [drawing] = picture.stdout.split('\nreplay:')
+    expect(checked.stdout).toContain(drawing)
+  })
 })
 
 it('a missing module is reported as a broken installation, not as an internal error', () => {

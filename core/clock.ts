@@ -7,12 +7,14 @@ const { uptime } = process
 
 const readUptimeMs = (): number => 1000 * uptime()
 
-/** Both functions return milliseconds since an arbitrary origin, which is the same in all threads of the process. */
+/** All functions return milliseconds since an arbitrary origin, which is the same in all threads of the process. */
 export interface TimeSource {
-  /** For time limits and reported durations. Our tests replace it with processor time, which a busy machine does not affect. */
+  /** For time limits, progress and reported durations. In our tests, it advances by a fixed step on every read. */
   now: () => number
-  /** Always elapsed real time: for time slices, deadlines on I/O, and timestamps. */
+  /** The same time as `now`, for inner loops that read it every few microseconds. In our tests, it takes smaller steps. */
+  poll: () => number
+  /** Always elapsed real time: for deadlines on I/O, waiting for other threads, and timestamps. */
   wall: () => number
 }
 
-export const clock: TimeSource = { now: readUptimeMs, wall: readUptimeMs }
+export const clock: TimeSource = { now: readUptimeMs, poll: readUptimeMs, wall: readUptimeMs }

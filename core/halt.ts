@@ -30,7 +30,7 @@ interface Polling {
   /** The cost that may be spent before the clock is read again. */
   credit: number
   check: HaltCheck | null
-  /** The wall time of the last check, in milliseconds. */
+  /** The time of the last check, in milliseconds. */
   checkedAt: number
   pending: HaltReason | null
 }
@@ -93,12 +93,12 @@ export function recoverLimit(error: unknown): HaltReason {
 export function runHaltable<T>({ exceeded, clock, pollIntervalMs }: PolledLimits, compute: () => T): T {
   const outer = polling.check
   polling.check = () => {
-    const now = clock.wall()
+    const now = clock.poll()
     if (now - polling.checkedAt < pollIntervalMs) return null
     polling.checkedAt = now
     return exceeded()
   }
-  polling.checkedAt = clock.wall()
+  polling.checkedAt = clock.poll()
   try {
     const value = compute()
     throwIfHalted()

@@ -5,6 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { check, checkTable, type Instance, program, simulation } from '../checker/index.ts'
 import { deadlockProperty } from '../checker/language/program.ts'
 import { requireTables } from '../checker/table-plan.ts'
+import { clock } from '../core/clock.ts'
 import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 import { auditTable } from './testing/table-audit.ts'
@@ -27,6 +28,13 @@ afterAll(() => {
   console.info(lines.join('\n'))
 })
 
+function recordTiming<T>(what: string, run: () => T): T {
+  const started = clock.wall()
+  const result = run()
+  timings.push({ what, seconds: (clock.wall() - started) / 1000 })
+  return result
+}
+
 describe('the catalogue', () => {
   it('has unique model names', () => {
     expect(new Set(models.map(({ name }) => name)).size).toBe(models.length)
@@ -37,8 +45,7 @@ describe.each(models)('$name', (model) => {
   it.each(model.instances.filter(shouldRun).map((instance) => [titleOf(instance), instance] as const))(
     'matches its declared verdict and size: %s',
     (title, { constants = {}, bugs = [], expect: expected, distinct, generated, depth }) => {
-      const result = check(model, { constants, bugs })
-      timings.push({ what: `${model.name} ${title}`, seconds: result.seconds })
+      const result = recordTiming(`${model.name} ${title}`, () => check(model, { constants, bugs }))
       const violated = result.violations[0]
       expect(violated?.property ?? result.verdict).toBe(expected)
       if (distinct !== undefined) expect(result.distinct).toBe(distinct)
@@ -50,8 +57,7 @@ describe.each(models)('$name', (model) => {
   it.each(Object.keys(model.tables).filter((name) => shouldRun(model.tables[name] ?? {})))(
     'table %s matches the verdicts of the checker',
     (name) => {
-      const { cells, seconds } = checkTable(model, name)
-      timings.push({ what: `${model.name}, table ${name}`, seconds })
+      const { cells } = recordTiming(`${model.name}, table ${name}`, () => checkTable(model, name))
       for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
     },
   )

@@ -182,6 +182,7 @@ describe('limits', () => {
     ['time', { seconds: 0.05 }],
     ['memory', { megabytes: 1 }],
   ])('on %s give the verdict unknown, with the progress of the search', (limit, limits) => {
+    useSteppingClock(10)
     const result = verify(hard(0), queue, { limits, algorithm: 'general' })
     expect(result).toMatchObject({ verdict: 'unknown', decision: { verdict: 'unknown', limit } })
     expect(result.decision).toHaveProperty(

@@ -26,5 +26,5 @@ export function createCheck(changes: Partial<EngineSettings>): (model: Model, op
 export function createSteppingClock(stepMs: number): TimeSource {
   let time = 0
   const read = (): number => (time += stepMs)
-  return { now: read, wall: read }
+  return { now: read, poll: read, wall: read }
 }

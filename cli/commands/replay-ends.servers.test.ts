@@ -10,9 +10,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { targetNamed } from '../../api/drivers.ts'
 import { replay, writeTrace } from '../../api/traces.ts'
 import { check, type Model } from '../../checker/index.ts'
+import { clock } from '../../core/clock.ts'
 import { isThorough } from '../../core/testing/effort.ts'
 import { chubby, chubbyCell, dynamo, replication, transactions } from '../../models/index.ts'
-import { binary } from '../testing/process.ts'
+import { binary, steppingClockFlags } from '../testing/process.ts'
 import { hasProcessList, processesOf, type RunningProcess, segmentsOf } from '../testing/processes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-ends-'))
@@ -92,7 +93,7 @@ async function startReplay({ title, on, trace, server, servers }: ServerCase, ho
   const tempDir = join(folder, `${title} ${how}`.replaceAll(/\W+/g, '-'))
   mkdirSync(tempDir)
   chmodSync(tempDir, 0o1777)
-  const args = [binary, 'replay', `${trace}.json`, '--on', on, '--runs', '1000000', '--json']
+  const args = [...steppingClockFlags, binary, 'replay', `${trace}.json`, '--on', on, '--runs', '1000000', '--json']
   const child = spawn(process.execPath, args, {
     cwd: folder,
     env: { ...process.env, TMPDIR: tempDir },
@@ -120,9 +121,9 @@ async function startReplay({ title, on, trace, server, servers }: ServerCase, ho
 }
 
 async function waitUntil(condition: () => boolean, what: () => string): Promise<void> {
-  const end = performance.now() + 600_000
+  const end = clock.wall() + 600_000
   while (!condition()) {
-    if (performance.now() > end) throw new Error(`within ten minutes it did not become so: ${what()}`)
+    if (clock.wall() > end) throw new Error(`within ten minutes it did not become so: ${what()}`)
     await sleep(20)
   }
 }

@@ -34,18 +34,18 @@ export async function runTables(
   const snapshot = takeSnapshot((await loadModel(request.model, io.cwd)).parts)
   const interruption = handleInterrupts(io, progress, 'the search', looksLikeFile(request.model))
   const { timeMs, constants, ...limits } = pick(request, tableOptionNames)
-  const end = performance.now() + (timeMs ?? Number.POSITIVE_INFINITY)
-  const timeout = new AbortController()
-  // Poll, because `setTimeout` cannot wait longer than 24 days.
-  const timer = setInterval(() => performance.now() >= end && timeout.abort(), 50)
-  const signal = AbortSignal.any([interruption.signal, timeout.signal])
   const now = clock(io)
   const began = now()
+  const end = began + (timeMs ?? Number.POSITIVE_INFINITY)
+  const timeout = new AbortController()
+  // Poll, because `setTimeout` cannot wait longer than 24 days.
+  const timer = setInterval(() => now() >= end && timeout.abort(), 50)
+  const signal = AbortSignal.any([interruption.signal, timeout.signal])
 
   const requestFor = ({ search }: TableSearch): CheckRequest => ({ ...limits, ...search, model: request.model })
 
   const runOnMainThread = async (evaluation: TableRun, wanted: TableSearch, showProgress: (more: string) => void): Promise<void> => {
-    const timeMs = end - performance.now()
+    const timeMs = end - now()
     if (interruption.signal.aborted || timeMs <= 0)
       return evaluation.recordResult(wanted, interruption.signal.aborted ? 'interrupted' : 'time')
     const result = await runInSlices(explore(model, { ...limits, ...wanted.search, timeMs, signal: interruption.signal }), (search) => {
@@ -73,7 +73,7 @@ export async function runTables(
   const results: TableResult[] = []
   try {
     for (const name of names) {
-      const started = performance.now()
+      const started = now()
       const evaluation = new TableRun(model, name, constants)
       const showProgress = (more = ''): void =>
         progress.show(`${name}: ${evaluation.decided} of ${plural(evaluation.cells, 'cell')}${more}`)
@@ -81,7 +81,7 @@ export async function runTables(
         if (parallel === undefined || now() - began < parallel.afterMs) await runOnMainThread(evaluation, wanted, showProgress)
         else await runInParallel(evaluation, wanted, showProgress, parallel.runner)
       }
-      results.push(evaluation.result((performance.now() - started) / 1000))
+      results.push(evaluation.result((now() - started) / 1000))
     }
     return results
   } finally {

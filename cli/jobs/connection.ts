@@ -1,6 +1,7 @@
 /** The connection to the Redis or Valkey server that holds the queue. It reconnects by itself, and commands wait until it has. */
 import { isIP } from 'node:net'
 import type { Redis, RedisOptions } from 'ioredis'
+import { clock } from '../../core/clock.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { hasUnescapedPassword, redactText, redactUrl } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
@@ -188,7 +189,7 @@ export class OutageMonitor {
     this.#seconds = 0
     this.#lastError = null
     // Failures that alternate with successes are one outage.
-    if (this.#notice === null || performance.now() - this.#reportedAt < recoveryMs) return
+    if (this.#notice === null || clock.wall() - this.#reportedAt < recoveryMs) return
     this.#io.stderr.write('the queue is available again\n')
     this.#notice = null
   }
@@ -218,6 +219,6 @@ export class OutageMonitor {
   #report(notice: string): void {
     if (notice !== this.#notice) this.#io.stderr.write(`${notice}; retrying (Ctrl-C to stop)\n`)
     this.#notice = notice
-    this.#reportedAt = performance.now()
+    this.#reportedAt = clock.wall()
   }
 }

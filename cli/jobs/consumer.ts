@@ -6,6 +6,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Job, Worker } from 'bullmq'
+import { clock } from '../../core/clock.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
 import type { Io } from '../io.ts'
@@ -178,9 +179,9 @@ export class Consumer {
     const existing = new Set(this.#submitters.map(({ id }) => id))
     await this.announce()
     this.#cancelOrphans()
-    const isUpkeep = performance.now() - this.#lastUpkeep >= upkeepMs || this.#submitters.some(({ id }) => !existing.has(id))
+    const isUpkeep = clock.wall() - this.#lastUpkeep >= upkeepMs || this.#submitters.some(({ id }) => !existing.has(id))
     if (isUpkeep) {
-      this.#lastUpkeep = performance.now()
+      this.#lastUpkeep = clock.wall()
       for (const { job, token } of this.#held.values()) await job.extendLock(token, lockMs)
       this.#inspectMismatches()
     }
@@ -205,7 +206,7 @@ export class Consumer {
   }
 
   #cancelOrphans(): void {
-    const now = performance.now()
+    const now = clock.wall()
     for (const held of this.#held.values()) {
       held.orphanedSince = this.#isAlive(held.job.data.submitter) ? null : (held.orphanedSince ?? now)
       if (held.orphanedSince === null || now - held.orphanedSince < orphanGraceMs || held.cancel.signal.aborted) continue
@@ -254,7 +255,7 @@ export class Consumer {
       })
     const isLastTry = held.job.stalledCounter >= maxTries - 1
     // Hashing the build is slow. Only the comparison after the job decides whether its result counts; this one avoids wasted work.
-    const isSameBuild = performance.now() - this.#buildVerifiedAt < upkeepMs || this.#verifyBuild()
+    const isSameBuild = clock.wall() - this.#buildVerifiedAt < upkeepMs || this.#verifyBuild()
     const begun = signal.aborted || !isSameBuild ? null : running.begin(run, isLastTry)
     if (begun === null) {
       held.ending = 'requeue'
@@ -283,7 +284,7 @@ export class Consumer {
   #verifyBuild(): boolean {
     try {
       if (packageBuild() === this.#context.build) {
-        this.#buildVerifiedAt = performance.now()
+        this.#buildVerifiedAt = clock.wall()
         return true
       }
     } catch {
@@ -336,7 +337,7 @@ export class Consumer {
   #reloadIfChanged(): boolean {
     if (this.#isReloading) return true
     if (this.#loadError === null && !hasChanged(this.#snapshot)) return false
-    if (this.#loadError === null || performance.now() - this.#loadError.at >= reloadRetryMs) {
+    if (this.#loadError === null || clock.wall() - this.#loadError.at >= reloadRetryMs) {
       const execution = this.#reload().then(() => void this.#executions.delete(execution))
       this.#executions.add(execution)
     }
@@ -351,7 +352,7 @@ export class Consumer {
     this.#isReloading = false
     if (source === null) return
     if ('failed' in source) {
-      this.#loadError = { message: `cannot load the ${topic.noun} (${source.failed})`, at: performance.now() }
+      this.#loadError = { message: `cannot load the ${topic.noun} (${source.failed})`, at: clock.wall() }
       this.#logOnce(`${name}: skipping all jobs: this worker ${this.#loadError.message}`)
       return
     }
@@ -367,7 +368,7 @@ export class Consumer {
 
   /** Logs a lasting condition once, and again only if it returns after a minute. */
   #logOnce(line: string): void {
-    const now = performance.now()
+    const now = clock.wall()
     for (const [logged, at] of this.#logged) if (now - at > 60_000) this.#logged.delete(logged)
     if (!this.#logged.has(line)) this.#log(line)
     this.#logged.set(line, now)

@@ -9,6 +9,7 @@
 import type { Model, Progress } from '../../checker/index.ts'
 import type { ParallelWalks, WalkBatch } from '../../checker/internal.ts'
 import { checkOptionNames, defaultSettings, runWalkBatches } from '../../checker/internal.ts'
+import { clock } from '../../core/clock.ts'
 import { pick } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { runInSlices } from '../interrupt.ts'
@@ -21,7 +22,6 @@ import { toJobOptions } from './job-options.ts'
 import { reportFallback, ThreadRunner } from './job-runner.ts'
 import type { WalkTask } from './task-thread.ts'
 
-const now = (): number => performance.timeOrigin + performance.now()
 const [next, end] = [0, 1]
 
 /** Atomically lowers the `end` counter to `block`, which cancels that batch and all later ones. */
@@ -40,7 +40,7 @@ export async function runParallelWalks(
   signal: AbortSignal,
   io: Io,
 ): Promise<ParallelWalks> {
-  const began = now()
+  const began = clock.wall()
   const { workers = 1, walks = 10_000 } = request
   const count = Math.ceil(walks / defaultSettings.walksPerBatch)
   const turns = new Int32Array(new SharedArrayBuffer(8))
@@ -72,7 +72,7 @@ export async function runParallelWalks(
     await running
     progress.clear()
     if (failure !== undefined) reportFallback(failure, io)
-    return { threads: [own, ...others], ms: now() - began }
+    return { threads: [own, ...others], ms: clock.wall() - began }
   } finally {
     clearInterval(progressTimer)
     signal.removeEventListener('abort', stop)
@@ -90,7 +90,7 @@ export async function runWalkTask(task: WalkTask, io: Io): Promise<readonly Walk
 function runBatches(model: Model, { walks: request, turns, began }: WalkTask): Generator<Progress, readonly WalkBatch[], void> {
   const { timeMs } = request
   // Subtract the time spent on starting the thread and loading the model.
-  const remainingTime = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - (now() - began)) }
+  const remainingTime = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - (clock.wall() - began)) }
   let block = 0
   const isNeeded = (): boolean => block < Atomics.load(turns, end)
   const signal = {

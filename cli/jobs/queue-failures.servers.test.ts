@@ -18,7 +18,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { findProgram } from '../../io/programs.ts'
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
-import { binary, root } from '../testing/process.ts'
+import { binary, root, steppingClockFlags } from '../testing/process.ts'
 
 /**
  * A counter modulo `top`. While a file `hold-TOP` exists in the current folder, its check blocks after creating `began-TOP`.
@@ -80,7 +80,7 @@ async function setUp(settings: readonly string[] = []) {
   const host = `127.0.0.1:${server.port}`
 
   function launch(words: string, { cwd = folder, env = {}, url = `redis://${host}`, main = binary }: LaunchOptions = {}): Command {
-    const argv = [main, ...words.split(' '), '--queue', url]
+    const argv = [...steppingClockFlags, main, ...words.split(' '), '--queue', url]
     const child = spawn(process.execPath, argv, { cwd, env: { ...process.env, COUNTERPOINT_QUEUE_TIMEOUT: '600', ...env } })
     const output = { stdout: '', stderr: '' }
     for (const stream of ['stdout', 'stderr'] as const)

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import type { Queue } from 'bullmq'
+import { clock } from '../../core/clock.ts'
 import { UserError } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
 import type { Io } from '../io.ts'
@@ -237,7 +238,7 @@ class Submitter<Outcome> {
       return
     }
     const hasOtherWorkers = mismatches.size > 0
-    const now = performance.now()
+    const now = clock.wall()
     if (this.#unserved?.hasOtherWorkers !== hasOtherWorkers) this.#unserved = { hasOtherWorkers, since: now, isReported: false }
     const waitedMs = now - this.#unserved.since
     const reasons = [...mismatches].sort().join('; ')

@@ -112,10 +112,12 @@ describe('--memory applies to each check', () => {
   const ballast = 'const ballast = new Map()'
   const allocate = `const key = JSON.stringify(c)
     if (!ballast.has(key)) ballast.set(key, Buffer.alloc(150 * 2 ** 20, 1));`
+  // On the stepping clock, a search polls its limits about every 3,000 states.
+  const wider = tableModel.replace('{ cell,', '{ anyOf, cell,').replace('counter: cell(0),', '$& copy: cell(anyOf(ids(40))),')
   const verdicts = (checks: readonly CheckResult[]) => checks.map(({ verdict, limit }) => limit ?? verdict)
 
   it.each(['1', '3'])('a sweep with --workers %s does not count the memory of other checks', async (workers) => {
-    const file = modelFile(`ballast-${workers}.ts`, ballast, allocate)
+    const file = modelFile(`ballast-${workers}.ts`, ballast, allocate, wider)
     const { result } = await runCheck(file, '--sweep', 'rounds=7..9', '--memory', '380m', '--workers', workers)
     expect(verdicts(result.document.checks)).toEqual(['holds', 'holds', 'holds'])
   })
@@ -128,7 +130,7 @@ describe('--memory applies to each check', () => {
   })
 
   it('a check that exceeds the limit by itself is inconclusive', async () => {
-    const { result } = await runCheck(modelFile('heavy.ts', ballast, allocate), '--sweep', 'rounds=8..9', '--memory', '150m')
+    const { result } = await runCheck(modelFile('heavy.ts', ballast, allocate, wider), '--sweep', 'rounds=8..9', '--memory', '150m')
     expect([result.status, verdicts(result.document.checks)]).toEqual([3, ['memory', 'memory']])
   })
 })

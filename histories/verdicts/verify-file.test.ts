@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import { casRegister, HistoryError } from '../../properties/index.ts'
 import { type FileVerdict, type VerifyFileOptions, verifyFile } from './verify-file.ts'
 
@@ -119,6 +120,7 @@ describe('verifyFile', () => {
   })
 
   it('returns unknown at the time limit', () => {
+    useSteppingClock(10)
     const many = (f: string, values: (i: number) => string): string[] => Array.from({ length: 24 }, (_, i) => `${i} ${f} ${values(i)}`)
     const hard = edn(
       ...many(':invoke :enqueue', (i) => `${i % 6}`),

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Budget } from '../../core/budget.ts'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import { effort } from '../../core/testing/effort.ts'
 import type { Value } from '../../core/value.ts'
 import { type Apply, defineSpec, type Operation, type Spec } from '../spec.ts'
@@ -97,6 +98,7 @@ describe('a long history of a custom specification', () => {
   const spec = defineLog('')
 
   it('has the failing prefix, the possible states and the longest linearization if it is violated', () => {
+    useSteppingClock(10)
     const operations = sequence([...appends(300), ['last', null, [299, 297, 298]], ['last', null, [300, 298, 299]]])
     const { decision } = verifyOperations(operations, spec)
     expect(decision).toMatchObject({ verdict: 'violated', algorithm: depthFirstName, failing: { id: 300 }, prefix: 602 })

@@ -2,6 +2,7 @@ import { request as httpRequest } from 'node:http'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { cell, defineModel, program } from '../../checker/index.ts'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import { raft } from '../../models/index.ts'
 import { maxBodyBytes } from './body.ts'
 import { type RunningExplorer, startExplorer } from './server.ts'
@@ -192,6 +193,7 @@ describe('the explorer server', () => {
   })
 
   it('serves other requests during a search that the client then aborts', async () => {
+    useSteppingClock(50)
     const { origin } = new URL(explorer.url)
     const stop = new AbortController()
     const searching = fetch(`${origin}/api/find`, {

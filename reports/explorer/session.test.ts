@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { cell, check, choose, defineModel, type Model, program, type Simulation, type State, set, simulation } from '../../checker/index.ts'
 import { canonicalKey } from '../../core/json.ts'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { dynamo, peterson, raft, tokenRing, twoPhaseCommit } from '../../models/index.ts'
 import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
@@ -219,6 +220,7 @@ describe('the nearest-state search', () => {
   }
 
   it('reports the state or time limit that stopped it', async () => {
+    useSteppingClock(50)
     const limited = new ExplorerSession(program(raft), { maxStates: 500 })
     expect(await request(limited, 'find', { path: [0], predicate: 'false' })).toEqual({ path: null, states: 500, limit: '500 states' })
     const hurried = new ExplorerSession(program(raft), { timeMs: 200 })
@@ -226,6 +228,7 @@ describe('the nearest-state search', () => {
   })
 
   it('stops when its signal is aborted', async () => {
+    useSteppingClock(50)
     const stopped = new AbortController()
     const answer = sessionOf(raft).handle('find', { path: [0], predicate: 'false' }, stopped.signal)
     setTimeout(() => stopped.abort(), 100)

@@ -8,6 +8,7 @@ import { showTrace } from '../drawing/show.ts'
 import { election } from '../testing/models.ts'
 import { walk } from '../testing/paths.ts'
 import '../../api/vitest.ts'
+import { useSteppingClock } from '../../core/testing/clock.ts'
 import type { LogEvent } from './log.ts'
 import { showValidation } from './show-validation.ts'
 import { type ValidateOptions, type Validation, validate, validating } from './validate.ts'
@@ -294,6 +295,7 @@ describe('a search with limits', () => {
   })
 
   it('yields progress reports', () => {
+    useSteppingClock(25)
     const run = validating(endless, [{ action: 'never' }], { hidden: ['tick'], timeMs: 300 })
     const first = run.next()
     expect(first.done).toBe(false)

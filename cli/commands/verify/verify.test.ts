@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
+import { useSteppingClock } from '../../../core/testing/clock.ts'
 import { levelNames, specs } from '../../../properties/index.ts'
 import { type CliResult, runCli, type TestIoOptions } from '../../testing/io.ts'
 
@@ -100,6 +101,7 @@ describe('the verdict on a file', () => {
   })
 
   it('reports progress and a hint, and exits with 3 at the time limit', async () => {
+    useSteppingClock(25)
     const { status, stdout } = await verify(...timeoutArguments)
     expect(status).toBe(3)
     expect(stdout).toMatch(/^\? unknown whether linearizable: hard\.edn\n/)
@@ -211,6 +213,7 @@ describe('several levels', () => {
 
 describe('several files', () => {
   it('get one line each and a summary; the exit status ranks violated, then unreadable, then unknown', { tags: 'slow' }, async () => {
+    useSteppingClock(25)
     file('broken.edn', '{:process 0, :type')
     const every = await verify(
       'good.edn',
@@ -347,6 +350,7 @@ describe('--json', () => {
   })
 
   it('includes the witness, the limit reached, or the reason for inapplicability', async () => {
+    useSteppingClock(25)
     expect((await documentOf('good.edn')).evidence).toEqual({ witness: [0, 1] })
     expect((await documentOf(...timeoutArguments)).evidence).toEqual({ limit: 'time', reached: expect.any(String) })
     expect(await documentOf('good.edn', '--level', 'at-least-once')).toMatchObject({
