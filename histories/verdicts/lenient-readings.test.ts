@@ -53,6 +53,13 @@ describe('rows that predate the history', () => {
     expect(check(lines, { neverWritten: 'violation' }).verdict).toBe('violated')
   })
 
+  it('do not hide write skew', () => {
+    const lines = ['s1 0-2: r x 1, w y 2', 's2 1-3: r y 1, w x 2']
+    expect(check(lines).text).toContain('write-skew')
+    expect(check(lines, { neverWritten: 'ignored', versions: 'real-time' }).text).toContain('write-skew')
+    expect(check(lines, { neverWritten: 'ignored' })).toMatchObject({ verdict: 'holds', warnings: [expect.stringContaining('write-skew')] })
+  })
+
   it.each([1, 2, 3, 4, 5, 6, 7, 8])('cause no false alarm in transfers that restore their balances (seed %i)', (seed) => {
     const table = tableOf(simulateTransfers({ count: 60, accounts: 3, maxAmount: 1, seed }).filter(({ process }) => process !== 'setup'))
     expect(verifyWithExistingRows(table, {}).levels[0]?.verdict).not.toBe('violated')

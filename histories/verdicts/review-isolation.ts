@@ -3,7 +3,7 @@ import { showValue, type Value } from '../../core/value.ts'
 import type { IsolationLevel, IsolationOptions, IsolationResult, LevelResult } from '../../properties/index.ts'
 import { collectLevelEvidence } from '../../properties/isolation/evidence/level-evidence.ts'
 import { extremeLevels, implies } from '../../properties/isolation/lattice.ts'
-import { findExistingRow } from '../../properties/isolation/table/existing-rows.ts'
+import { findExistingRow, withExistingRows } from '../../properties/isolation/table/existing-rows.ts'
 import { type TransactionTable, writeStep } from '../../properties/isolation/table/transaction-table.ts'
 import { verifyIsolation } from '../../properties/isolation/verify-isolation.ts'
 import { limitRecheck } from './ambiguities.ts'
@@ -15,7 +15,7 @@ import { limitRecheck } from './ambiguities.ts'
 export function verifyWithExistingRows(table: TransactionTable, options: IsolationOptions, initial?: Value): IsolationResult {
   const read = options.neverWritten === undefined && initial === undefined ? findExistingRow(table) : undefined
   if (read === undefined) return verifyIsolation(table, options)
-  const result = verifyIsolation(table, { ...options, neverWritten: 'ignored' })
+  const result = verifyIsolation(withExistingRows(table), { ...options, neverWritten: 'ignored' })
   const key = showValue(table.keys[table.key[read] as number], 40)
   const value = showValue(table.versions.value(table.version[read] as number), 40)
   const reason =

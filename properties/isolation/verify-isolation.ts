@@ -32,7 +32,7 @@ import { decideStrong, type StrongBase } from './order-search/strong-levels.ts'
 import { checkScans } from './predicates/check-scans.ts'
 import { refineCycleNames } from './predicates/phantom-cycles.ts'
 import type { IsolationResult, LevelReason, LevelResult } from './result.ts'
-import { withExistingRows } from './table/existing-rows.ts'
+import { findExistingRow, withEarlierVersions, withExistingRows } from './table/existing-rows.ts'
 import { aborted, committed, type TransactionTable } from './table/transaction-table.ts'
 import { vacuityReason } from './vacuity.ts'
 import { decideWeak, type WeakBase, weakBases } from './weak-levels/weak-levels.ts'
@@ -74,7 +74,7 @@ export function verifyIsolation(table: TransactionTable, options: IsolationOptio
   const other = levels.find((level) => !isolationLevels.includes(level))
   if (other !== undefined) throw new HistoryError('option', `unknown isolation level "${other}"${suggest(other, isolationLevels)}`)
   const anomalies = options.anomalies ?? levels.length > 1
-  const whole = options.neverWritten === 'ignored' ? withExistingRows(table) : table
+  const whole = options.neverWritten === 'ignored' ? completePartialHistory(table, options) : table
   if (whole.scans === undefined) return checkLevels(whole, { ...options, levels, anomalies })
   const check = (expanded: TransactionTable, requested: readonly IsolationLevel[], isReported: boolean): IsolationResult =>
     checkLevels(expanded, {
@@ -84,6 +84,11 @@ export function verifyIsolation(table: TransactionTable, options: IsolationOptio
     })
   const result = checkScans(whole, { ...options, levels, anomalies }, check, new Budget(resolveLimits(options)))
   return { ...result, seconds: (clock.now() - started) / 1000 }
+}
+
+/** In real time, a row that predates the history is older than every write. Formally, its write may have happened at any time. */
+function completePartialHistory(table: TransactionTable, { versions }: InferOptions): TransactionTable {
+  return versions === 'real-time' && findExistingRow(table) !== undefined ? withExistingRows(table) : withEarlierVersions(table)
 }
 
 type ResolvedOptions = IsolationOptions & Required<Pick<IsolationOptions, 'levels' | 'anomalies'>>
@@ -122,7 +127,7 @@ function checkResolvedTable(table: TransactionTable, options: ResolvedOptions, e
   const results = levels.map((level) => checker.resultOf(level))
   return {
     transactions: countByStatus(table),
-    operations: table.kind.length,
+    operations: table.stepsFrom[table.recorded ?? table.count] as number,
     levels: results,
     ...extremeLevels(results),
     anomalies: checker.anomalies,
@@ -298,9 +303,9 @@ class IsolationChecker {
   }
 }
 
-function countByStatus({ status }: TransactionTable): IsolationResult['transactions'] {
+function countByStatus({ status, recorded }: TransactionTable): IsolationResult['transactions'] {
   const found = { committed: 0, aborted: 0, unknown: 0 }
-  for (const one of status) {
+  for (const one of status.subarray(0, recorded)) {
     if (one === committed) found.committed++
     else if (one === aborted) found.aborted++
     else found.unknown++

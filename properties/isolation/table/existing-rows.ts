@@ -1,9 +1,10 @@
 /** Handles registers that held a value before the history began. A transaction may write the same value again later. */
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { groupsOf } from '../../../core/groups.ts'
 import { keyOf } from '../../../core/value.ts'
-import { concatTyped } from './hidden-writes.ts'
+import { concatTyped, listUnwritten, withInitializer } from './hidden-writes.ts'
 import { resolveReadSources } from './read-sources.ts'
-import { committed, initialVersion, readStep, type TransactionTable, unknownVersion, writeStep } from './transaction-table.ts'
+import { committed, initialVersion, readListStep, readStep, type TransactionTable, unknownVersion, writeStep } from './transaction-table.ts'
 
 const never = Number.POSITIVE_INFINITY
 
@@ -29,7 +30,7 @@ interface RegisterUse {
  * For partial histories: gives a value that was written, but must also have existed before, a further version without a writer. Reads that
  * ended before any write of the value began observed that version, and later ones may have.
  */
-export function withExistingRows(table: TransactionTable): TransactionTable {
+export function withEarlierVersions(table: TransactionTable): TransactionTable {
   const { versions } = table
   const rewritten = surveyRegisters(table).flatMap(listExistingValues).filter(isWritten)
   if (rewritten.length === 0) return table
@@ -56,6 +57,16 @@ export function withExistingRows(table: TransactionTable): TransactionTable {
     for (const { step, ended } of value.reads) sources.set(step, ended < value.firstWriteBegan ? existing : all)
   }
   return { ...extended, ambiguousReads: resolveReadSources(extended, sources) }
+}
+
+/** Makes the only unrecorded value of each register its oldest version. Requires that `findExistingRow` has found a read. */
+export function withExistingRows(table: TransactionTable): TransactionTable {
+  const extended = withEarlierVersions(table)
+  const { kind, key, version, versions } = extended
+  const startsEmpty = new Set(key.filter((_, step) => kind[step] === readListStep || version[step] === initialVersion))
+  const unwrittenByKey = groupsOf([...listUnwritten(extended)], (one) => versions.key[one] as number)
+  const rows = [...unwrittenByKey].flatMap(([k, unwritten]) => (unwritten.length === 1 && !startsEmpty.has(k) ? unwritten : []))
+  return withInitializer(extended, Int32Array.from(rows))
 }
 
 /**
