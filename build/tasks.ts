@@ -20,6 +20,7 @@ export const taskGroups: Readonly<Record<string, TaskGroup>> = {
       histories: 'npm run build && tsx bench/histories-peer.ts',
       ordinary: 'npm run build && tsx bench/ordinary-models.ts',
       races: 'npm run build && tsx bench/races.ts',
+      sessions: 'npm run build && tsx bench/sessions.ts',
       report: 'npm run build:page && tsx bench/report.ts',
       smallest: 'tsx bench/smallest.ts',
       tables: 'npm run build && tsx bench/tables.ts',

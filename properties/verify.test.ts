@@ -41,9 +41,9 @@ describe('consistency levels', () => {
     safe: 'violated',
     'bounded-staleness': 'holds',
     'k-atomic': 'holds',
-    // The stale read began after the last write had completed.
-    eventual: 'violated',
-    'no-lost-writes': 'violated',
+    // A later read returns the write, so the lag has ended.
+    eventual: 'holds',
+    'no-lost-writes': 'holds',
     'at-least-once': 'inapplicable',
     'at-most-once': 'inapplicable',
     'exactly-once': 'inapplicable',

@@ -1,17 +1,19 @@
 /** `counterpoint compare`: checks the guarantees of data stores with the `stores` model, and prints them side by side. */
 import { type CellCheck, type Model, program, type Table, type TableCell, type TableResult } from '../../checker/index.ts'
 import { UserError } from '../../core/errors.ts'
+import { groupsOf } from '../../core/groups.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { editionOf } from '../../models/stores/editions.ts'
 import { stores } from '../../models/stores/stores.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { commandText } from '../output/command-text.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { modelOptions } from '../output/reproduce.ts'
-import { applyDisplayLabels, findCellDefinitions } from '../output/table-labels.ts'
+import { applyDisplayLabels, findCellDefinitions, headingLabel } from '../output/table-labels.ts'
 import { formatGrid } from '../output/table-text.ts'
 import { caveatsText } from '../output/warnings.ts'
 import type { Command } from './command.ts'
@@ -83,7 +85,7 @@ function buildComparisonTable(names: readonly string[]): Table {
 function findRows(name: string, tables: readonly Table[]): readonly string[] {
   const rows = tables.flatMap((table) => Object.keys(table.rows))
   const wanted = name.trim().toLowerCase()
-  const exact = rows.filter((row) => [row, systemOf(row)].some((one) => one.toLowerCase() === wanted))
+  const exact = rows.filter((row) => [row, systemOf(row), headingLabel(stores.name, row)].some((one) => one.toLowerCase() === wanted))
   if (exact.length > 0) return exact
   const prefixMatch = rows.find((row) => row.toLowerCase().startsWith(wanted))
   const found = prefixMatch === undefined ? rows.filter((row) => row.toLowerCase().includes(wanted)) : [prefixMatch]
@@ -102,7 +104,17 @@ function systemOf(row: string): string {
 function legendEntries(result: TableResult): readonly { readonly name: string; readonly value: string }[] {
   const hasCapClass = result.rows.some(({ name }) => systemOf(name) !== name)
   const capClasses = { name: 'CP, AP, CA', value: 'the CAP class commonly attributed to a system; not a result of these checks' }
-  return [...findCellDefinitions(result.cells.map(({ word }) => word)), ...(hasCapClass ? [capClasses] : [])]
+  const rowsByEdition = groupsOf(result.rows, ({ name }) => editionOf(findRowByLabel(name)))
+  const editions = Array.from(rowsByEdition, ([edition, rows]) => ({
+    name: rows.map(({ name }) => systemOf(name)).join('; '),
+    value: `as of ${edition}`,
+  }))
+  return [...findCellDefinitions(result.cells.map(({ word }) => word)), ...(hasCapClass ? [capClasses] : []), ...editions]
+}
+
+function findRowByLabel(label: string): string {
+  const rows = Object.values(stores.tables).flatMap((table) => Object.keys(table.rows))
+  return rows.find((row) => headingLabel(stores.name, row) === label) ?? label
 }
 
 function comparisonText(result: TableResult, { width, colour }: TextOutputOptions): string {
@@ -114,7 +126,7 @@ function comparisonText(result: TableResult, { width, colour }: TextOutputOption
   const isLong = rows.length > maxNamedSystems
   const hint = isLong ? `For traces, name up to ${maxNamedSystems} systems or add --html FILE.` : 'These commands print the traces:'
   const reasons = rows.flatMap(({ name, constants }): StyledText[] => {
-    const others = otherConfigurations(name)
+    const others = otherConfigurations(findRowByLabel(name))
     return [
       [],
       ...wrap([span(visible(name), 'bold'), span(`: ${settingsText(constants)}`)], { width, indent: 2 }),
@@ -169,6 +181,7 @@ function toJsonDocument({ rows, cells, untested, warnings }: TableResult): objec
   return {
     systems: rows.map(({ name, constants }) => ({
       name,
+      asOf: editionOf(name),
       constants,
       promises: cells.flatMap(({ row, column, property, word, checks }) => {
         const shown = checks.find(({ trace }) => trace !== null)

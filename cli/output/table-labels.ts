@@ -68,6 +68,7 @@ const cellDefinitions: readonly LegendEntry[] = [
 
 /** The labels of row and column names, by model name. The `stores` columns are in `columnLabels`. */
 export const headingLabels: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  stores: { 'Cassandra, QUORUM': 'Cassandra, QUORUM, no read repair' },
   'raft-clients': {
     'lease, clocks agree': 'lease, no clock drift',
     'lease, clocks drift more than that': 'lease, clocks drift beyond the margin',

@@ -17,7 +17,7 @@ const labels = new Map([
   ['values that come back', 'session scan for non-monotonic reads'],
   ['own writes not read', 'session scan for missed writes'],
   ['writes seen out of order', 'session scan for reordered writes'],
-  ['clocks of what was read', 'vector clocks of reads'],
+  ['clocks of what was read', 'session scan for missed dependencies'],
   ['numbers in their own order', 'ordering by value'],
   ['set by element, changes made as late as possible', 'per-element sweep of a set'],
   ['ids compared in pairs', 'duplicate detection'],

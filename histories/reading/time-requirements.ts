@@ -2,6 +2,7 @@
 import { clock } from '../../core/clock.ts'
 import { withTimeLeft } from '../../core/history-options.ts'
 import type { ConsistencyResult, History, LevelName, Operation, Spec, VerifyOperationsOptions } from '../../properties/index.ts'
+import { finalStateLevels, sessionLevels } from '../../properties/levels/names.ts'
 import { verifyOperations } from '../../properties/verify.ts'
 import type { HistoryFiles } from './history-files.ts'
 import { openTiesReason, settleOpenTies } from './ties.ts'
@@ -22,11 +23,20 @@ export function checkWithTimes(
   const started = clock.now()
   const result = verifyOperations(operations, spec, options)
   const { decision, level } = result
-  if (decision.verdict !== 'violated' || !open.ties.hasOpenTies || processOrderLevels.includes(level)) return result
+  if (decision.verdict !== 'violated' || !open.ties.hasOpenTies || !dependsOnRealTime(level, options.versions)) return result
   const elapsed = (): number => (clock.now() - started) / 1000
   const settled = settleOpenTies(history, open.ties.ordersClients, decision.failing?.process, (events) =>
     checkReordered(operations, events, spec, withTimeLeft({ ...options, evidence: 'any' }, elapsed())),
   )
+  if (settled === 'open' && sessionLevels.includes(level)) {
+    // A violation in causal order stands however the ties are resolved.
+    const causal = verifyOperations(
+      operations,
+      spec,
+      withTimeLeft<VerifyOperationsOptions>({ ...options, versions: 'sequential' }, elapsed()),
+    )
+    if (causal.verdict === 'violated') return causal
+  }
   if (settled === 'open') return inapplicableVerdict(operations, spec, options, openTiesReason)
   return { ...(settled === 'confirmed' ? result : settled), seconds: elapsed() }
 }
@@ -87,22 +97,30 @@ export function inapplicableVerdict(
   }
 }
 
+/** Returns the options with causal order as the default if the history has no start times. */
+export function withDefaultVersions(open: HistoryFiles, options: VerifyOperationsOptions): VerifyOperationsOptions {
+  return open.timed ? options : { ...options, versions: options.versions ?? 'sequential' }
+}
+
 /** The levels that depend only on the order within each process. */
-const processOrderLevels: readonly LevelName[] = [
-  ...['sequential', 'causal', 'causal-convergence', 'pram'],
-  ...['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'],
-] as const
+const processOrderLevels: readonly LevelName[] = ['sequential', 'causal', 'causal-convergence', 'pram']
+
+function dependsOnRealTime(level: LevelName, versions: VerifyOperationsOptions['versions']): boolean {
+  return sessionLevels.includes(level) ? versions !== 'sequential' : !processOrderLevels.includes(level)
+}
 
 function describeMissingTimes(
   { times, found, timed }: HistoryFiles,
   operations: readonly Operation[],
   spec: Spec,
-  { level = 'linearizable', k, deltaNs, quietNs = 0 }: VerifyOperationsOptions,
+  { level = 'linearizable', k, deltaNs, quietNs = 0, versions }: VerifyOperationsOptions,
 ): string | null {
-  if (!timed && (spec.timed || !processOrderLevels.includes(level)))
+  if (!timed && versions === 'real-time' && sessionLevels.includes(level))
+    return 'the history has only completions, so its writes cannot be ordered by real time; remove --versions'
+  if (!timed && (spec.timed || dependsOnRealTime(level, versions)))
     return 'the history has only completions, so the start times of its operations are unknown; choose a level that needs no times, such as --level sequential'
   const isStaleness = level === 'bounded-staleness' && (deltaNs !== undefined || k === undefined)
-  if (!spec.timed && !isStaleness && !(level === 'eventual' && quietNs > 0)) return null
+  if (!spec.timed && !isStaleness && !(finalStateLevels.includes(level) && quietNs > 0)) return null
   // Without times, the staleness bound counts events. A bound larger than the history must be meant as a duration.
   if (isStaleness && deltaNs !== undefined && deltaNs > 2 * operations.length) {
     const { timeless } = found()

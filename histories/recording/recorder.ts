@@ -37,6 +37,8 @@ export interface RecorderOptions {
 export interface CallOptions<T> {
   /** The object that the operation applies to, if the history has several. */
   readonly key?: Value
+  /** Marks a read that is made after the system has settled. `eventual` and `no-lost-writes` then check only the marked reads. */
+  readonly final?: boolean
   /** Maps the result to the plain data that is recorded. By default the result itself is recorded. */
   readonly result?: (result: T) => unknown
   /** Overrides the recorder's timeout, in milliseconds. */
@@ -108,11 +110,11 @@ export function recorder(options: RecorderOptions = {}): Recorder {
     const idle = [first]
     return {
       call: async (f, input, run, callOptions = {}) => {
-        requireOptions(`call of ${f}`, callOptions, { key: true, result: true, timeMs: true, timeoutMs: true })
+        requireOptions(`call of ${f}`, callOptions, { key: true, final: true, result: true, timeMs: true, timeoutMs: true })
         const timeoutMs = resolveTimeout(`call of ${f}`, callOptions) ?? defaultTimeoutMs
         const call = recordedCall(f, input, callOptions.key)
         const process = idle.shift() ?? names.allocate(first)
-        push(process, 'invoke', call, call.input)
+        push(process, 'invoke', call, call.input, callOptions.final)
         const result = await withTimeout(run, timeoutMs, f).catch((error: unknown) => {
           const outcome: unknown = classifyError(error, call, options)
           complete(process, outcome === 'fail' ? 'fail' : 'info', call, call.input)
@@ -137,10 +139,16 @@ export function recorder(options: RecorderOptions = {}): Recorder {
     }
   }
 
-  function push(process: number | string, type: HistoryEvent['type'], { f, input, key }: RecordedCall, value: Value): void {
+  function push(
+    process: number | string,
+    type: HistoryEvent['type'],
+    { f, input, key }: RecordedCall,
+    value: Value,
+    isFinal = false,
+  ): void {
     // A recorded result is never an echo. Only a number that equals its argument could be mistaken for one.
     const looksLikeEcho = type === 'ok' && typeof value === 'number' && value === input
-    const optional = { ...(key !== undefined && { key }), ...(looksLikeEcho && { observed: true }) }
+    const optional = { ...(key !== undefined && { key }), ...(looksLikeEcho && { observed: true }), ...(isFinal && { final: true }) }
     events.push({ index: events.length, process, type, f, value, ...optional, time: clock() })
   }
 }

@@ -5,7 +5,7 @@ import type { ConsistencyResult, LevelName, Spec } from '../../properties/index.
 import { operationsOf } from '../../properties/operation.ts'
 import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
 import { requireSameFields } from '../formats/porcupine-json.ts'
-import { checkWithTimes } from '../reading/time-requirements.ts'
+import { checkWithTimes, withDefaultVersions } from '../reading/time-requirements.ts'
 import { type FileCheck, type FileCheckResult, isStartKnown, withInitial } from './pass.ts'
 
 export function checkInMemory(check: FileCheck, levels: readonly LevelName[]): FileCheckResult {
@@ -13,7 +13,7 @@ export function checkInMemory(check: FileCheck, levels: readonly LevelName[]): F
   const history = [...check.events]
   const start = survey.resolveStart(check.reading.initial, check.isInitialExplicit, check.reading.deleted)
   const { spec, initial } = start
-  const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
+  const [reading, options] = [withInitial(check.reading, start), withDefaultVersions(open, withInitial(check.options, start))]
   open.requireFor(spec, reading, true)
   const operations = operationsOf(history, spec, reading)
   survey.updateResults.requireNoFailure()

@@ -9,6 +9,7 @@ import { withAmbiguity } from '../../properties/decision.ts'
 import type { ConsistencyResult, HistoryEvent, Value } from '../../properties/index.ts'
 import { isCustomSpec } from '../../properties/specs/index.ts'
 import { taggedKeyValue } from '../../properties/specs/tagged.ts'
+import { describeUnusedVersions } from '../../properties/verify.ts'
 import { isRowFormat } from '../formats/formats.ts'
 import { type ReadContext, ReadNotes } from '../formats/read-notes.ts'
 import { uncheckedTagsId } from '../formats/row-versions.ts'
@@ -68,7 +69,7 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
   return linkDeprecatedMembers('FileVerdict', {
     ...found,
     results: found.results.map((result, i) => (doubts[i] ? withAmbiguity(result, doubts[i]) : result)),
-    warnings: [...notes.warnings, ...warnings, ...found.warnings, ...warnOfSkippedReads(path, options, found, streams, notes)],
+    warnings: [...notes.warnings, ...warnings, ...found.warnings, ...warnOfSkippedReads(path, options, found, streams, notes), ...describeUnusedVersions(options, levels)],
   })
 }
 

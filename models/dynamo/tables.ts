@@ -75,12 +75,17 @@ const twoWriters: Table = {
     ...readGuarantees,
     // Without repair, a writer can read an unacknowledged version, and then get a timestamp that is not later than that version's.
     'no stale read': { ...noStaleRead, scope: 'with writers that do not read first' },
+    'reads own writes': {
+      property: 'readYourWrites',
+      variants: [{ constants: { check: 'sessions', writes: 2, context: true, readers: 0 } }],
+      labels: guaranteeLabels,
+    },
   },
   expect: {
     'clocks that agree': ['kept', 'kept', 'kept', 'kept'],
     'clocks that are apart': ['broken', 'broken', 'kept', 'broken'],
     'timestamps after the newest of R nodes': ['kept', 'kept', 'kept', 'kept'],
-    'timestamps after the newest, no repair': ['kept', 'kept', 'broken', 'broken'],
+    'timestamps after the newest, no repair': ['kept', 'broken', 'broken', 'broken'],
     'clocks that agree, R = N, no repair': ['kept', 'kept', 'kept', 'kept'],
     'clocks that are apart, R = N, no repair': ['broken', 'broken', 'kept', 'broken'],
   },

@@ -134,7 +134,7 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
       mode: 'async',
       reads: 'sticky',
       failover: 'none',
-      clients: 'ww rr',
+      clients: 'ww',
       check: 'monotonicWrites',
     },
   },

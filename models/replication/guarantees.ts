@@ -5,8 +5,9 @@ import { available, converged, durable } from '../../properties/in-models/conver
 import { canBeServed, unserved } from './availability.ts'
 import type { ReplicationBugs } from './bugs.ts'
 import { currentPrimary, hasEntry, type ReplicationServer, sourceOf, storedEntries, visibleValue } from './server.ts'
-import { nextShipped } from './shipping.ts'
+import { nextShipped, transactionOf } from './shipping.ts'
 import type { ReplicationConstants, ReplicationGuarantee, ReplicationState } from './state.ts'
+import { findMissingDependency, type WriteGuarantee } from './write-guarantees.ts'
 
 /** Returns whether this is one of the four session guarantees (Terry et al. 1994). */
 export function isSessionGuarantee(name: ReplicationGuarantee): boolean {
@@ -22,8 +23,11 @@ export function guaranteeChecks(
     linearizable: ['the client history is linearizable', (s) => s.history.linearizable],
     readYourWrites: ['a client never reads a value older than its own last write', (s) => s.sessions.readYourWrites],
     monotonicReads: ['a client never reads an older value than before', (s) => s.sessions.monotonicReads],
-    monotonicWrites: ["all clients see each client's writes in the order in which it issued them", (s) => s.sessions.monotonicWrites],
-    writesFollowReads: ['a client that sees a write sees nothing older than what the writer had read', (s) => s.sessions.writesFollowReads],
+    monotonicWrites: ['a server executes a write only after the earlier writes of its client', (s) => checkLogs(s, 'monotonicWrites')],
+    writesFollowReads: [
+      'a server executes a write only after the writes that its client had read',
+      (s) => checkLogs(s, 'writesFollowReads'),
+    ],
     durable: [
       'the primary has every write that was acknowledged',
       (s) => {
@@ -56,6 +60,18 @@ export function guaranteeChecks(
       },
     ],
   }
+}
+
+function checkLogs(s: ReplicationState, guarantee: WriteGuarantee): PredicateResult {
+  const clients = s.sessions.accesses.map((accesses) =>
+    accesses.map(({ f, value }) => ({ f, value: typeof value === 'number' ? transactionOf(value) : null })),
+  )
+  for (const [i, { log }] of s.server.entries()) {
+    const executed = log.map(({ id }) => id)
+    const violation = findMissingDependency(guarantee, clients, `server ${i}`, executed)
+    if (violation !== undefined) return violation
+  }
+  return true
 }
 
 /** Returns whether all servers are up, follow the current primary and have nothing left to fetch or execute. */

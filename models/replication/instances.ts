@@ -48,13 +48,17 @@ export const instances: readonly Instance[] = [
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'wr', check: 'readYourWrites' }, expect: 'readYourWrites', depth: 3 },
   { constants: { mode: 'async', reads: 'session-token', failover: 'none', check: 'linearizable' }, expect: 'linearizable', depth: 3 },
 
-  // Reads that go back in time across replicas, and writes observed out of order.
+  // Reads that go back in time across replicas.
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', check: 'monotonicReads' }, expect: 'monotonicReads', depth: 4 },
   { constants: { mode: 'async', reads: 'replica', failover: 'none', check: 'monotonicReads' }, expect: 'monotonicReads', depth: 6 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'replica', failover: 'none', check: 'monotonicReads' }, expect: 'holds', distinct: 15, generated: 19, depth: 6 },
   { constants: { mode: 'sync', reads: 'any-replica', failover: 'none', check: 'monotonicReads' }, expect: 'monotonicReads', depth: 6 },
-  { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'monotonicWrites', depth: 5 },
-  { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'w rw rr', check: 'writesFollowReads' }, expect: 'writesFollowReads', depth: 6 },
+
+  // One log keeps the write guarantees wherever clients read, but a failover can lose the write that a later one depends on.
+  { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'holds', distinct: 525, generated: 1_582, depth: 13 },
+  { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'w rw rr', check: 'writesFollowReads' }, expect: 'holds', distinct: 1_635, generated: 5_101, depth: 14 },
+  { constants: { mode: 'async', clients: 'ww', check: 'monotonicWrites' }, expect: 'monotonicWrites', depth: 4 },
+  { constants: { mode: 'async', clients: 'w rw', check: 'writesFollowReads' }, expect: 'writesFollowReads', depth: 5 },
 
   // Split brain: two primaries acknowledge writes. In the second instance, a replica still follows the old primary.
   { constants: { mode: 'async', failover: 'unfenced', clients: 'w w', check: 'onePrimary' }, expect: 'onePrimary', depth: 4 },
@@ -78,7 +82,7 @@ export const instances: readonly Instance[] = [
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'session-token', failover: 'fenced', clients: 'wr', check: 'readYourWrites' }, expect: 'holds', distinct: 32, generated: 48, depth: 8 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'semi-sync', reads: 'sticky', failover: 'fenced', clients: 'wr', check: 'readYourWrites' }, expect: 'holds', distinct: 34, generated: 46, depth: 9 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', shipping: 'statement', reads: 'primary', failover: 'none', clients: 'w', check: 'convergence' }, expect: 'holds', distinct: 3, generated: 3, depth: 3 },
-  { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'sticky', failover: 'none', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'holds', distinct: 96, generated: 169, depth: 9 },
+  { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'sticky', failover: 'none', clients: 'ww', check: 'monotonicWrites' }, expect: 'holds', distinct: 10, generated: 13, depth: 7 },
 
   { bugs: ['acknowledged-before-replicated'], expect: 'durable', depth: 4 },
   { bugs: ['semi-sync-timeout'], expect: 'durable', depth: 5 },
@@ -90,7 +94,7 @@ export const instances: readonly Instance[] = [
   { bugs: ['token-dropped-on-failover'], expect: 'readYourWrites', depth: 5 },
   { bugs: ['sticky-rerouted'], expect: 'readYourWrites', depth: 6 },
   { bugs: ['non-deterministic-statement'], expect: 'convergence', depth: 3 },
-  { bugs: ['applied-out-of-order'], expect: 'monotonicWrites', depth: 9 },
+  { bugs: ['applied-out-of-order'], expect: 'monotonicWrites', depth: 5 },
   { constants: { check: 'noDivergence', clients: 'w' }, bugs: ['rejoin-without-truncating'], expect: 'noDivergence', depth: 5 },
   { constants: { clients: 'w rr', check: 'monotonicReads' }, bugs: ['sticky-rerouted'], expect: 'monotonicReads', depth: 7 },
   { constants: { shipping: 'log' }, bugs: ['non-deterministic-statement'], expect: 'holds', distinct: 3, generated: 3, depth: 3 },

@@ -34,6 +34,11 @@ export function executedBy(
   return { ...entry, value: entry.value + 10 * replica }
 }
 
+/** Returns the ID of the transaction that wrote `value`, whichever server executed it. */
+export function transactionOf(value: number): number {
+  return value % 10
+}
+
 /** Returns how many replicas must have received a write (or, in `sync` mode, executed it) before it is acknowledged. */
 export function acksNeeded({ mode, acks, servers }: Pick<ReplicationConstants, 'mode' | 'acks' | 'servers'>): number {
   return mode === 'async' ? 0 : mode === 'sync' ? servers - 1 : acks

@@ -30,13 +30,8 @@ const requirements: Partial<Record<ReplicationGuarantee, readonly [operations: s
   linearizable: ['a read, as in "w r"', /r/],
   readYourWrites: ['a client that reads after it writes, as in "wr"', /wr/],
   monotonicReads: ['a client that reads twice, as in "w rr"', /rw*r/],
-  monotonicWrites: ['a client that writes twice and one that observes the order, as in "ww rr"', /wr*w/, /[wr]r/],
-  writesFollowReads: [
-    'a write, a client that writes after reading it, and one that observes the order, as in "w rw rr"',
-    /w.*w/,
-    /rw/,
-    /[wr]r/,
-  ],
+  monotonicWrites: ['a client that writes twice, as in "ww"', /wr*w/],
+  writesFollowReads: ['a write, and a client that writes after reading it, as in "w rw"', /w.*w/, /rw/],
   onePrimary: ['two writes, as in "w w"', /w.*w/],
 }
 

@@ -55,7 +55,7 @@ function table(about: string, source: string, systems: Readonly<Record<string, r
 
 export const tables: Readonly<Record<string, Table>> = {
   systems: table(
-    'The guarantees of 23 data stores, with the CAP class (CP, AP or CA) commonly attributed to each',
+    'The guarantees of 23 data stores, most as of 2010, with the CAP class (CP, AP or CA) commonly attributed to each',
     "Cattell, Scalable SQL and NoSQL Data Stores, SIGMOD Record 39(4), 2010, and the systems' documentation; dba.stackexchange.com/questions/73044 for MySQL Cluster under partition; unsourced: failover of PNUTS, ScaleDB under partition, disks of Bigtable",
     {
       'Redis (CP)': ['serial flushed async group none leader', 'last last fresh kept grouped yes yes C -'],
@@ -93,6 +93,7 @@ export const tables: Readonly<Record<string, Table>> = {
       'Redis with Sentinel and WAIT 1': ['serial flushed both group elected leader', 'kept last fresh kept grouped no yes - -'],
       'MongoDB, w: majority': ['locks flushed both record elected leader', 'kept last fresh kept halves no yes - -'],
       'MongoDB, w: majority, j: true': ['locks synced both record elected leader', 'kept kept fresh kept halves no yes - -'],
+      'MongoDB 8.3, with transactions': ['mvcc synced both all elected leader', 'kept kept fresh kept whole no yes - -'],
       'Cassandra, QUORUM': ['none flushed both record peers quorum', 'kept last regular lost halves no no - -'],
       'Riak, allow_mult': ['mvcc flushed both record peers quorum stand-ins', 'kept last regular kept halves yes yes - A'],
       'Voldemort, 2 reads and 2 writes': ['mvcc flushed both record peers quorum', 'kept last regular kept halves no no - -'],

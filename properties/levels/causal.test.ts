@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest'
 import { parseColumns, problemOf } from '../testing/levels-histories.ts'
 import { checkCausalConvergence, checkCausalMemory, checkWeakCausal } from './causal.ts'
 import { checkPram } from './pram.ts'
+import type { Level } from './problem.ts'
 import { checkSequential } from './sequential.ts'
-import { checkMonotonicReads, checkMonotonicWrites, checkReadYourWrites } from './session-guarantees.ts'
-import { checkWritesFollowReads } from './writes-follow-reads.ts'
+import { checkMonotonicReads, checkMonotonicWrites, checkReadYourWrites, checkWritesFollowReads } from './session-guarantees.ts'
 
-const levels = {
+const levels: Readonly<Record<string, Level['decide']>> = {
   SC: checkSequential,
   CM: checkCausalMemory,
   CCv: checkCausalConvergence,
@@ -22,7 +22,7 @@ const levels = {
 function satisfied(text: string): string {
   const problem = problemOf(parseColumns(text))
   return Object.entries(levels)
-    .filter(([, decide]) => decide(problem).verdict === 'holds')
+    .filter(([, decide]) => decide(problem, { versions: 'sequential' }).verdict === 'holds')
     .map(([name]) => name)
     .join(' ')
 }
@@ -33,7 +33,7 @@ describe('the histories of figure 3 of Bouajjani et al. (POPL 2017)', () => {
     ['(b) is CCv but not CM', 'CCv CC MR MW RYW WFR', 'A: wz1 wx1 wy1\nB: wx2 rz0 ry1 rx2'],
     ['(c) is CC but neither CM nor CCv', 'CC MW RYW WFR MR', 'A: wx1\nB: wx2 rx1 rx2'],
     ['(d) is all but sequentially consistent', 'CM CCv CC PRAM MR MW RYW WFR', 'A: wx1 ry0 wy1 rx1\nB: wx2 ry0 wy2 rx2'],
-    ['(e) is not even CC', 'PRAM MR MW RYW WFR', 'A: wx1 wy1\nB: . . ry1 wx2\nC: . . . . rx2 rx1'],
+    ['(e) is not even CC', 'PRAM MW RYW WFR', 'A: wx1 wy1\nB: . . ry1 wx2\nC: . . . . rx2 rx1'],
   ])('%s', (_, expected, text) => {
     expect(satisfied(text).split(' ').sort()).toEqual(expected.split(' ').sort())
   })
@@ -45,13 +45,13 @@ describe('litmus tests', () => {
     ['independent reads of independent writes', 'CM CCv CC PRAM MR MW RYW WFR', 'A: wx1\nB: wy1\nC: . rx1 ry0\nD: . ry1 rx0'],
     ['message passing without the message', 'MR RYW WFR', 'A: wx1 wy1\nB: . . ry1 rx0'],
     ['a reply is visible before the write that caused it', 'PRAM MR MW RYW', 'A: wx1\nB: . rx1 wy1\nC: . . . ry1 rx0'],
-    ['a causal cycle', 'PRAM MR MW RYW', 'A: rx1 wy1\nB: ry1 wx1'],
+    ['a causal cycle', 'PRAM', 'A: rx1 wy1\nB: ry1 wx1'],
     ['two observers that disagree on the order of writes', 'CM CC PRAM MR MW RYW WFR', 'A: wx1\nB: wx2\nC: . rx1 rx2\nD: . rx2 rx1'],
     ['a non-monotonic read', 'CC MW RYW WFR', 'A: wx1\nB: wx2\nC: . rx1 rx2 rx1'],
     ['a process misses its own write', 'MR MW WFR', 'A: wx1 rx0'],
-    ['writes seen out of order', 'MR RYW WFR', 'A: wx1 wx2\nB: . . rx2 rx1'],
+    ['writes seen out of order', 'RYW WFR', 'A: wx1 wx2\nB: . . rx2 rx1'],
     ['a crashed write that was seen late', 'SC CM CCv CC PRAM MR MW RYW WFR', 'A: wx1?\nB: rx0 rx0 rx1'],
-    ['a crashed write before an earlier one of its session', 'MR RYW WFR', 'A: wx1 wx2?\nB: rx2 rx1'],
+    ['a crashed write before an earlier one of its session', 'RYW WFR', 'A: wx1 wx2?\nB: rx2 rx1'],
   ])('%s', (_, expected, text) => {
     expect(satisfied(text).split(' ').sort()).toEqual(expected.split(' ').sort())
   })
@@ -91,7 +91,7 @@ describe('litmus tests', () => {
         "circle": "causal cycle: process A read 1 from x before it wrote 1 to y; process A wrote 1 to y before process B read 1 from y (reads-from); process B read 1 from y before it wrote 1 to x; process B wrote 1 to x before process A read 1 from x (reads-from)",
         "convergence": "no order explains these operations: process A wrote 1 to x before process B wrote 2 to x, because process A read 2 from x after the first write; process B wrote 2 to x before process A wrote 1 to x, because process B read 1 from x after the first write",
         "message": "reordered writes: process B read 0 from x, the initial value, after it had read 1 from y, but process A wrote 1 to x, and then wrote 1 to y",
-        "order": "reordered writes: process B read 1 from x after it had read 2 from x, but process A wrote 1 to x, and then wrote 2 to x",
+        "order": "reordered writes: process B read 1 from x, an older value, after it had read 2 from x, but process A wrote 1 to x, and then wrote 2 to x",
         "own": "stale read: process A read 0 from x, the initial value, after it had written 1 to x",
         "pram": "stale read: process B read 0 from x, the initial value, although a write precedes the read: process A wrote 1 to x before it wrote 1 to y; process A wrote 1 to y before process B read 1 from y (reads-from); process B read 1 from y before it read 0 from x",
         "thin": "thin-air read: process A read 7 from x, which had never been written",

@@ -21,7 +21,7 @@ describe.each(['eventual', 'no-lost-writes'] as const)('the final reads of %s', 
   ]
 
   it('exempt the other reads, which the note counts', () => {
-    expect(check(...staleRead('x'), ['x', 'read', 2]).verdict).toBe('violated')
+    expect(check(...staleRead('x'), ['x', 'final read', 1], ['x', 'read', 2]).verdict).toBe('violated')
     expect(check(...staleRead('x'), ['x', 'final read', 2])).toMatchObject({
       verdict: 'holds',
       decision: { note: expect.stringContaining('1 read not checked, because others are marked as final') },

@@ -1,12 +1,22 @@
 /** Selects the reads that show the final state of each object, and accounts for what they leave unchecked. */
+import { keyOf } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
 import { describeObject, formatCount } from './phrases.ts'
 import { groupByKey, type Problem } from './problem.ts'
 
+export interface FinalObject {
+  readonly operations: readonly Operation[]
+  /** The reads that should agree. Unless the final reads are explicit, these are only the last of each process. */
+  readonly reads: readonly Operation[]
+  /** The reads that can prove a loss. Unless the final reads are explicit, only the very last can, since lag explains the others. */
+  readonly decisiveReads: readonly Operation[]
+}
+
 export interface FinalReads {
   /** The objects that have final reads. */
-  readonly objects: readonly { readonly operations: readonly Operation[]; readonly reads: readonly Operation[] }[]
-  readonly count: number
+  readonly objects: readonly FinalObject[]
+  /** Whether marks or a quiet period say when replication should have finished. */
+  readonly isExplicit: boolean
   /** The reason why the reads cannot confirm a level, although they may refute it. */
   readonly doubt: string | null
   /** Clauses on what was left out, each after a semicolon, to append to a note. */
@@ -18,14 +28,19 @@ export interface FinalReads {
  * marks any read as final, unmarked reads of all objects may be stale, and every updated object needs a marked one.
  * @param isUsable whether a read reveals the contents of its object
  */
-export function findFinalReads(problem: Problem, quietNs = 0, isUsable: (read: Operation) => boolean = () => true): FinalReads {
+export function findFinalReads(
+  problem: Problem,
+  quietNs: number | undefined,
+  isUsable: (read: Operation) => boolean = () => true,
+): FinalReads {
   const isRead = ({ f }: Operation): boolean => problem.spec.observers.has(f)
   const isMarked = problem.operations.some(({ isFinal }) => isFinal !== undefined)
+  const isExplicit = isMarked || quietNs !== undefined
   const isExempt = (read: Operation): boolean => read.isFinal === false
   const hasResult = (operation: Operation): boolean => isRead(operation) && operation.completion === 'ok' && operation.output !== undefined
   const all = Array.from(groupByKey(problem.operations), (operations) => ({
     operations,
-    reads: listQuietOperations(problem, operations, quietNs).filter((read) => hasResult(read) && !isExempt(read) && isUsable(read)),
+    reads: listQuietOperations(problem, operations, quietNs ?? 0).filter((read) => hasResult(read) && !isExempt(read) && isUsable(read)),
   }))
   const objects = all.filter(({ reads }) => reads.length > 0)
   const unreadUpdates = all.flatMap(({ operations, reads }) =>
@@ -34,16 +49,37 @@ export function findFinalReads(problem: Problem, quietNs = 0, isUsable: (read: O
   const exempt = problem.operations.filter((read) => hasResult(read) && isExempt(read)).length
   const [unread] = isMarked ? unreadUpdates : []
   const missing = unread === undefined ? 'no read' : `no final read of ${describeObject(unread)}`
-  const when = `after the last write completed${quietNs > 0 ? ' and the quiet period had passed' : ''}`
+  const when = `after the last write completed${quietNs ? ' and the quiet period had passed' : ''}`
   return {
-    objects,
-    count: objects.reduce((sum, { reads }) => sum + reads.length, 0),
+    objects: objects.map(({ operations, reads }) => ({
+      operations,
+      reads: isExplicit ? reads : keepLastReads(reads, (read) => `${read.process} ${queryOf(read)}`),
+      decisiveReads: isExplicit ? reads : keepLastReads(dropBeforeLastWholeRead(reads), queryOf),
+    })),
+    isExplicit,
     doubt: objects.length === 0 || unread !== undefined ? `${missing} began ${when}${isMarked ? ' and returned a value' : ''}` : null,
     unchecked: [
       exempt > 0 ? `; ${formatCount(exempt, 'read')} not checked, because others are marked as final` : '',
       unreadUpdates.length > 0 ? `; ${formatCount(unreadUpdates.length, 'key')} not checked, for lack of a read ${when}` : '',
     ].join(''),
   }
+}
+
+/** Identifies what a read asks of its object. Only reads with the same query are comparable. */
+export function queryOf({ f, input }: Operation): string {
+  return `${f} ${keyOf(input)}`
+}
+
+/** Returns the read of each group that began last, in invocation order. */
+export function keepLastReads(reads: readonly Operation[], groupOf: (read: Operation) => string): Operation[] {
+  const lastReads = new Map(reads.map((read) => [groupOf(read), read]))
+  return [...lastReads.values()].sort((a, b) => a.call - b.call)
+}
+
+/** A read without an argument shows the whole object, so it supersedes earlier reads of any part. */
+function dropBeforeLastWholeRead(reads: readonly Operation[]): readonly Operation[] {
+  const last = reads.findLastIndex(({ input }) => input === null)
+  return reads.slice(Math.max(0, last))
 }
 
 function listQuietOperations({ spec }: Problem, operations: readonly Operation[], quietNs: number): Operation[] {

@@ -2,15 +2,13 @@
 import { boundedStaleness } from './bounded-staleness.ts'
 import { checkCausalConvergence, checkCausalMemory } from './causal.ts'
 import { delivery } from './delivery.ts'
-import { checkEventual } from './eventual.ts'
+import { checkEventual, checkNoLostWrites } from './final-state.ts'
 import { kAtomic } from './k-atomic.ts'
-import { checkNoLostWrites } from './no-lost-writes.ts'
 import { checkPram } from './pram.ts'
 import type { Level } from './problem.ts'
 import { checkRegular, checkSafe } from './regular.ts'
 import { checkSequential } from './sequential.ts'
-import { checkMonotonicReads, checkMonotonicWrites, checkReadYourWrites } from './session-guarantees.ts'
-import { checkWritesFollowReads } from './writes-follow-reads.ts'
+import { checkMonotonicReads, checkMonotonicWrites, checkReadYourWrites, checkWritesFollowReads } from './session-guarantees.ts'
 
 export type { Level, LevelOptions } from './problem.ts'
 
@@ -91,7 +89,7 @@ const list: readonly Level[] = [
   },
   {
     name: 'eventual',
-    about: 'after the last write has completed and a quiet period has passed, all reads agree',
+    about: 'the final reads agree, and reflect every acknowledged write',
     source: 'Terry et al. 1995; Vogels 2009',
     decide: checkEventual,
   },
@@ -99,7 +97,7 @@ const list: readonly Level[] = [
     name: 'no-lost-writes',
     about: 'no acknowledged write is missing from the final reads',
     source: 'Jepsen (set, set-full)',
-    decide: (problem) => checkNoLostWrites(problem),
+    decide: checkNoLostWrites,
   },
   {
     name: 'at-least-once',

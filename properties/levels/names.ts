@@ -22,3 +22,10 @@ export const levelNames = [
 
 /** The name of a consistency level, such as `linearizable` or `causal`. */
 export type LevelName = (typeof levelNames)[number]
+
+export const sessionLevels: readonly LevelName[] = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads']
+
+export const finalStateLevels: readonly LevelName[] = ['eventual', 'no-lost-writes']
+
+/** The levels to which the option `versions` applies. */
+export const writeOrderLevels: readonly LevelName[] = [...sessionLevels, ...finalStateLevels]

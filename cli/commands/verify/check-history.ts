@@ -10,7 +10,7 @@ import { BroadcastHistoryError } from '../../../histories/verdicts/infer-workloa
 import type { LevelName, Spec, WorkloadName } from '../../../properties/index.ts'
 import { isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { workloads } from '../../../properties/isolation/workloads/index.ts'
-import { levelNames } from '../../../properties/levels/names.ts'
+import { finalStateLevels, levelNames, writeOrderLevels } from '../../../properties/levels/names.ts'
 import { loadSpec } from './load-spec.ts'
 import { defaultTimeMs, flagOf, type VerifyFlags } from './options.ts'
 
@@ -89,14 +89,19 @@ async function checkOperations(
       'bad-option',
       `--level ${flags.level}: applies only to transactions (--model ${transactionModels.join(' or ')}), not to ${spec?.name}`,
     )
-  rejectFlags(flags, ['versions', 'anomalies', 'graph'], 'transaction histories')
+  rejectFlags(flags, ['anomalies', 'graph'], 'transaction histories')
   rejectFlags(flags, ['negativeBalances'], '--level invariant')
-  const { delta, quiet } = flags
+  if (!levels.some((level) => writeOrderLevels.includes(level)))
+    rejectFlags(flags, ['versions'], `transaction histories, session guarantees, ${finalStateLevels.join(' and ')}`)
+  const { delta, quiet, versions } = flags
+  if (versions === 'linearizable')
+    throw new UserError('bad-option', '--versions linearizable: applies only to transaction histories; use real-time or sequential')
   const { verifyFile } = await import('../../../histories/verdicts/verify-file.ts')
   return verifyFile(path, {
     ...pick(flags, ['format', 'map', 'ties', 'timeUnit', 'independent', 'renumber', 'stream', 'algorithm', 'initial', 'k']),
     ...(delta && { deltaNs: delta * nanosecondsIn.ms }),
-    ...(quiet && { quietNs: quiet * nanosecondsIn.ms }),
+    ...(versions && { versions }),
+    ...(quiet !== undefined && { quietNs: quiet * nanosecondsIn.ms }),
     ...(spec && { spec }),
     reading: pick(flags, ['fail', 'nil', 'neverWritten', 'deleted']),
     limits: limitsOf(flags),
@@ -167,7 +172,7 @@ function rejectFlags(flags: VerifyFlags, names: readonly (keyof VerifyFlags)[], 
 const levelsByOption = {
   k: ['k-atomic', 'bounded-staleness'],
   delta: ['bounded-staleness'],
-  quiet: ['eventual'],
+  quiet: finalStateLevels,
 } as const satisfies Partial<Record<keyof VerifyFlags, readonly LevelName[]>>
 
 /** @throws UserError `bad-option` if `--k`, `--delta` or `--quiet` does not apply to the chosen level */

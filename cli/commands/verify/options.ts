@@ -87,7 +87,7 @@ export const historyOptions: OptionTable<HistoryFlags> = {
     failReading,
   ),
   delta: what('--delta <duration>', 'maximum staleness of a read, such as 20ms (bounded-staleness)', duration),
-  quiet: what('--quiet <duration>', 'time after the last write by which reads must converge (eventual)', duration),
+  quiet: what('--quiet <duration>', 'time after the last write by which reads must converge (eventual, no-lost-writes)', duration),
   algorithm: {
     ...execution(
       '--algorithm <name>',

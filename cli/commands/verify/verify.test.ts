@@ -452,7 +452,7 @@ export default defineSpec<number>({
     ],
     [
       ['--quiet', '1s', '--level', 'k-atomic'],
-      'error: --quiet: applies only to --level eventual, not to k-atomic; remove --quiet, or change the level',
+      'error: --quiet: applies only to --level eventual or no-lost-writes, not to k-atomic; remove --quiet, or change the level',
     ],
     [['--k', '0', '--level', 'k-atomic'], 'Expected a whole number of at least 1.'],
     [

@@ -63,7 +63,8 @@ export function checkQuorum(history: readonly HistoryEvent<Value>[], property: s
   if (property === 'convergence') return checkConvergence(history)
   if (property === 'noResurrection') return checkNoResurrection(history)
   const level = levels[property] ?? 'linearizable'
-  const { verdict } = verifyOperations(operationsOf(history, register), register, { level })
+  // Timestamps order the writes of a quorum store, and they need not follow real time.
+  const { verdict } = verifyOperations(operationsOf(history, register), register, { level, versions: 'sequential' })
   const reads = history.filter(({ type, f }) => type === 'ok' && f === 'read').map(({ process, value }) => `${process} read ${value}`)
   const acknowledged = history.filter(({ type, f }) => type === 'ok' && f === 'write').map(({ value }) => value ?? 'a deletion')
   const writes = acknowledged.length === 0 ? 'no write was acknowledged' : `${acknowledged.join(' and ')} acknowledged`

@@ -1,4 +1,6 @@
 /** Checks replication guarantees against the client history and the servers' final logs. */
+import { groupsOf } from '../../../core/groups.ts'
+import { findMissingDependency } from '../../../models/replication/write-guarantees.ts'
 import { durable, type HistoryEvent, type LevelName, register, type Value, verify } from '../../../properties/index.ts'
 import type { OperationResult } from '../../../servers/operation-result.ts'
 import { shortenClientNames } from '../client-names.ts'
@@ -9,12 +11,12 @@ const levels: Readonly<Record<string, LevelName>> = {
   linearizable: 'linearizable',
   readYourWrites: 'read-your-writes',
   monotonicReads: 'monotonic-reads',
-  monotonicWrites: 'monotonic-writes',
-  writesFollowReads: 'writes-follow-reads',
 }
 
 export const checkableProperties: readonly string[] = [
   ...Object.keys(levels),
+  'monotonicWrites',
+  'writesFollowReads',
   'durable',
   'onePrimary',
   'available',
@@ -72,6 +74,14 @@ export function checkReplication(history: readonly HistoryEvent<Value>[], proper
     case 'durable': {
       const durability = durable(acknowledged, (id) => logs.every(({ log }) => log.includes(id)))
       return found(durability === true ? undefined : String(durability))
+    }
+    case 'monotonicWrites':
+    case 'writesFollowReads': {
+      const clients = [...groupsOf(history, ({ process }) => process).values()].map((events) =>
+        // A client's last write may have been executed although it is still pending.
+        events.filter(({ type }, i) => type === 'ok' || i === events.length - 1),
+      )
+      return found(logs.flatMap(({ server, log }) => findMissingDependency(property, clients, server, log) ?? [])[0])
     }
     case 'onePrimary':
       return found(findSplitBrain(acknowledged, logs))

@@ -242,8 +242,14 @@ function refusalsOf(
   }))
 }
 
-/** Plans final reads of the primaries' logs, for the properties that concern stored data. */
+/** Plans final reads of the servers' logs, for the properties that concern stored data. */
 function finalLogReads(property: string, { servers }: ModelState, of: number, acknowledged: readonly number[]): readonly PlannedStep[] {
+  if (property === 'monotonicWrites' || property === 'writesFollowReads') {
+    return servers.flatMap(({ isUp, log }, server) => {
+      const executed = log.map(({ id }) => id)
+      return isUp && executed.length > 0 ? [logReadStep(server, executed, of)] : []
+    })
+  }
   const leaders = [...servers.keys()].filter((i) => servers[i]?.role === 'primary' && servers[i]?.isUp)
   const newest = Math.max(...servers.map(({ epoch }) => epoch))
   const looked = property === 'onePrimary' ? leaders : property === 'durable' ? leaders.filter((i) => servers[i]?.epoch === newest) : []

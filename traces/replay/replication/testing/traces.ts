@@ -11,6 +11,7 @@ const traces: Readonly<Record<string, readonly [constants: Readonly<Record<strin
   'a stale read': [{ ...pair, mode: 'async', reads: 'any-replica', ...oneReader, check: 'linearizable' }],
   'reads that go backwards over two replicas': [{ mode: 'async', reads: 'replica', ...oneReader, check: 'monotonicReads' }],
   'an acknowledged write that a failover loses': [{ ...pair, mode: 'async', clients: 'w', check: 'durable' }],
+  'a write whose predecessor a failover loses': [{ ...pair, mode: 'async', clients: 'ww', check: 'monotonicWrites' }],
   'two sides that accept writes': [{ ...pair, mode: 'async', failover: 'unfenced', clients: 'w w', check: 'onePrimary' }],
   'two sides that accept writes, each with a replica': [{ mode: 'semi-sync', failover: 'unfenced', clients: 'w w', check: 'onePrimary' }],
   'a read of a write that has too few acknowledgements': [{ ...pair, mode: 'wait', clients: 'w r r', check: 'linearizable' }],

@@ -1,0 +1,270 @@
+/**
+ * Checks the state in which a history ends. `no-lost-writes` requires that it reflects every acknowledged update, as Jepsen's set tests do.
+ * `eventual` also requires that the final reads agree (Terry et al. 1995; Vogels, Eventually consistent, 2009). A read reflects the updates
+ *
+ * - of a register, if its value is not older than an acknowledged write, as write-order.ts defines it;
+ * - of a set or log that only grows, if it contains every acknowledged element;
+ * - of any other object, if some order of the updates produces its result. A wrong result need not be a loss, so only `eventual` applies.
+ *
+ * Indeterminate updates may take effect at any time, so a difference that they can explain is not a violation.
+ */
+import { groupsOf } from '../../core/groups.ts'
+import { isList, keyOf, showValue, type Value } from '../../core/value.ts'
+import type { Decision, Violated } from '../decision.ts'
+import { checkLinearizable } from '../linearizability/linearizable.ts'
+import type { Operation } from '../spec.ts'
+import { isCustomSpec } from '../specs/index.ts'
+import { countOrigins, isAcknowledgedWrite, listOperations } from './access-graph.ts'
+import { type FinalObject, type FinalReads, findFinalReads, keepLastReads, queryOf } from './final-reads.ts'
+import { describeAccess, describeCall, describeObject, formatCount } from './phrases.ts'
+import { inapplicable, keyName, type LevelOptions, type Problem } from './problem.ts'
+import { toRegisterProblem } from './register-access.ts'
+import { createWriteOrder, realTimeAssumption } from './write-order.ts'
+
+const lossAlgorithm = 'acknowledged writes against final reads'
+const eventualAlgorithm = 'comparison of the reads after the last change'
+const markingHint = 'if replicas were still catching up, read again later, and mark those reads as final or set --quiet'
+
+/** Checks the final reads of one object. Returns null if they pass. */
+type ObjectCheck = (object: FinalObject) => Decision | null
+
+export function checkNoLostWrites(rawProblem: Problem, options: LevelOptions = {}): Decision {
+  const registers = toRegisterProblem(rawProblem, lossAlgorithm)
+  const isRegister = !('verdict' in registers)
+  const problem = isRegister ? registers : rawProblem
+  const obstacle = isRegister ? null : explainWhyNotCollection(problem)
+  if (obstacle !== null) return inapplicable(lossAlgorithm, obstacle)
+  const finals = findFinalReads(problem, options.quietNs, (read) => isRegister || listsElements(read))
+  const failure = checkFinalState(finals, lossAlgorithm, [isRegister ? createRegisterCheck(problem, options) : findLostElement])
+  return failure ?? { verdict: 'holds', algorithm: lossAlgorithm, witness: null, note: describeKeptWrites(problem, finals, isRegister) }
+}
+
+export function checkEventual(problem: Problem, options: LevelOptions = {}): Decision {
+  if (problem.spec.observers.size === 0) return inapplicable(eventualAlgorithm, `${problem.spec.name} has no read-only operation`)
+  const finals = findFinalReads(problem, options.quietNs)
+  const findLostWrite = createRegisterCheck(problem, options)
+  const registers = new Set(finals.objects.filter(({ operations }) => !('verdict' in toRegisterProblem({ ...problem, operations }, ''))))
+  // A custom specification may give `add` any meaning, such as keeping only the ten largest elements.
+  const isCollection = !isCustomSpec(problem.spec) && explainWhyNotCollection(problem) === null
+  const checkAgreement: ObjectCheck = (object) => findDisagreement(problem, object, registers.has(object), finals.isExplicit)
+  const checkContents: ObjectCheck = (object) => {
+    if (registers.has(object)) return findUnwrittenRead(problem, object) ?? findLostWrite(object)
+    return isCollection && object.decisiveReads.every(listsElements)
+      ? findLostElement(object)
+      : findUnreachableState(problem, object, options)
+  }
+  const failure = checkFinalState(finals, eventualAlgorithm, [checkAgreement, checkContents])
+  if (failure !== null) return failure
+  const count = finals.objects.reduce((sum, { reads }) => sum + reads.length, 0)
+  const note = count === 1 ? 'only 1 final read follows the last writes' : `${formatCount(count, 'read')} after the last writes agree`
+  return { verdict: 'holds', algorithm: eventualAlgorithm, witness: null, note: `${note}${finals.unchecked}` }
+}
+
+/** Runs the checks on every object. Returns a violation if there is one, or else the reason why there is no verdict, or else null. */
+function checkFinalState(finals: FinalReads, algorithm: string, checks: readonly ObjectCheck[]): Decision | null {
+  let undecided: Decision | null = finals.doubt === null ? null : inapplicable(algorithm, finals.doubt)
+  for (const object of finals.objects) {
+    for (const check of checks) {
+      const decision = check(object)
+      if (decision?.verdict === 'violated') return { ...decision, algorithm }
+      undecided ??= decision
+    }
+  }
+  return undecided && { ...undecided, algorithm }
+}
+
+function createRegisterCheck(problem: Problem, { versions }: LevelOptions): ObjectCheck {
+  const { spec } = problem
+  const order = createWriteOrder(problem, versions)
+  const nodesByKey = groupsOf(order.graph.nodes, ({ operation }) => keyName(operation))
+  return ({ decisiveReads }) => {
+    const nodes = nodesByKey.get(keyName(decisiveReads[0] as Operation)) ?? []
+    const floor = order.createFloor()
+    for (const write of nodes.filter(isAcknowledgedWrite)) floor.raise(write)
+    const decisive = new Set(decisiveReads)
+    for (const read of nodes) {
+      // A value that was never written does not indicate a lost write.
+      if (!decisive.has(read.operation) || countOrigins(read) === 0) continue
+      const staleness = floor.findStaleness(read)
+      if (staleness === undefined) continue
+      const { newer, evidence, assumesRealTime } = staleness
+      const result = `${describeAccess(spec, read.operation)}, ${read.candidates === 0 ? 'the initial value' : 'an overwritten value'}`
+      const loss = `lost write: ${describeAccess(spec, newer.operation)}, which was acknowledged, but at the end ${result}`
+      return createViolation(read.operation, listOperations([...evidence, newer, read]), assumesRealTime ? loss + realTimeAssumption : loss)
+    }
+    return null
+  }
+}
+
+function findUnwrittenRead({ spec, initial, neverWritten }: Problem, { operations, reads }: FinalObject): Violated | null {
+  if (neverWritten === 'ignored') return null
+  const written = new Set([keyOf(initial)])
+  for (const operation of operations) {
+    const { writes } = spec.access?.(operation) ?? {}
+    if (writes !== undefined) written.add(keyOf(writes))
+  }
+  const read = reads.find(({ output }) => !written.has(keyOf(output)))
+  if (read === undefined) return null
+  return createViolation(read, [read], `thin-air read: ${describeAccess(spec, read)}, which had never been written`)
+}
+
+const additions = new Set(['add', 'append'])
+
+/** Returns null if the history is one of sets or logs that only grow and are read whole. */
+function explainWhyNotCollection({ spec, operations }: Problem): string | null {
+  const other = operations.find(({ f }) => !spec.observers.has(f) && !additions.has(f))
+  if (other !== undefined) return `${other.f} is neither an addition to a set or log nor a register write, so it may remove data`
+  // The value of a counter or a string does not reveal which additions it includes.
+  const reads = operations.filter(({ f, completion, output }) => spec.observers.has(f) && completion === 'ok' && output !== undefined)
+  return reads.length > 0 && !reads.some(listsElements) ? 'no read returned a list of elements' : null
+}
+
+/** Whether a read returned a whole collection. The `get` of a log returns one entry, which may itself be a list. */
+function listsElements({ input, output }: Operation): boolean {
+  return isList(output) && typeof input !== 'number'
+}
+
+function findLostElement({ operations, decisiveReads }: FinalObject): Violated | null {
+  const acknowledged = operations.filter(({ f, completion }) => additions.has(f) && completion === 'ok')
+  for (const read of decisiveReads.filter(listsElements)) {
+    const elements = elementsOf(read)
+    const lost = acknowledged.filter(({ input }) => !elements.has(keyOf(input)))
+    const [first] = lost
+    if (first === undefined) continue
+    const others = lost.length === 1 ? '' : ` (${lost.length - 1} more missing)`
+    const sentence = `lost write: process ${first.process} added ${showValue(first.input)} to ${describeObject(first)}, which was acknowledged, but it is missing from the final read by process ${read.process}${others}`
+    return createViolation(read, [first, read], sentence)
+  }
+  return null
+}
+
+/** Searches for an order of the updates that explains the last reads. Results of updates are ignored, since they may be stale. */
+function findUnreachableState({ spec, initial, budget }: Problem, object: FinalObject, { versions }: LevelOptions): Decision | null {
+  const updates = object.operations.filter((operation) => !spec.observers.has(operation.f) && !isRefused(operation))
+  const search = (reads: readonly Operation[]): Decision => {
+    // The search takes only an order of intervals, so without real time, all acknowledged updates overlap until the last one returns.
+    const lastReturn = updates.reduce((last, update) => (update.completion === 'ok' ? Math.max(last, update.return) : last), 0)
+    const relaxed = updates.map((update) => ({
+      ...update,
+      output: undefined,
+      return: versions === 'sequential' ? Math.max(update.return, lastReturn) : update.return,
+    }))
+    return checkLinearizable(renumber([...relaxed, ...reads]), spec, initial, budget, { evidence: 'any' }).decision
+  }
+  const reads = keepLastReads(object.decisiveReads, queryOf)
+  const decision = search(reads)
+  if (decision.verdict !== 'violated') return decision.verdict === 'holds' ? null : decision
+  const last = reads.at(-1) as Operation
+  if (search([]).verdict !== 'holds')
+    return inapplicable(eventualAlgorithm, `the updates of ${describeObject(last)} conflict, so ${spec.name} defines no final state`)
+  const results = reads.length === 1 ? `process ${last.process}'s ${describeCall(last)}` : `the last reads of ${describeObject(last)}`
+  const assumption = versions === 'sequential' || spec.addition ? '' : realTimeAssumption
+  return createViolation(last, [...updates, ...reads], `wrong final state: no order of the updates explains ${results}${assumption}`)
+}
+
+/** Whether an update reported that it changed nothing. */
+function isRefused({ f, completion, output }: Operation): boolean {
+  return completion === 'fail' || (output === false && singleElementUpdates.has(f))
+}
+
+/** Gives the operations consecutive IDs and distinct event indexes, without changing which of them overlap. */
+function renumber(operations: readonly Operation[]): Operation[] {
+  const copies = operations.toSorted((a, b) => a.call - b.call).map((operation, id) => ({ ...operation, id }))
+  const events = copies.flatMap((copy) => (['call', 'return'] as const).map((end) => ({ copy, end, time: copy[end] })))
+  const ordered = events.filter(({ time }) => Number.isFinite(time)).sort((a, b) => a.time - b.time)
+  for (const [index, { copy, end }] of ordered.entries()) copy[end] = index
+  return copies
+}
+
+function findDisagreement(
+  { spec }: Problem,
+  { operations, reads }: FinalObject,
+  isRegister: boolean,
+  isExplicit: boolean,
+): Decision | null {
+  const indeterminate = operations.filter(({ f, completion }) => completion === 'info' && !spec.observers.has(f))
+  const view = createReadKey(spec.operations, indeterminate)
+  const firsts = new Map<string, { readonly read: Operation; readonly saw: string }>()
+  for (const read of reads) {
+    // The value of an indeterminate write may appear at any time.
+    if (isRegister && indeterminate.some((change) => isSameValue(spec.access?.(change).writes, read.output))) continue
+    const query = queryOf(read)
+    const saw = view(read)
+    const first = firsts.get(query)
+    if (first === undefined) firsts.set(query, { read, saw })
+    if (first === undefined || first.saw === saw) continue
+    if (!isRegister && indeterminate.length > 0 && !(isList(read.output) && indeterminate.every(({ f }) => singleElementUpdates.has(f))))
+      return inapplicable(eventualAlgorithm, `indeterminate updates may explain why reads of ${describeObject(read)} disagree`)
+    const results = `process ${read.process} read ${showValue(read.output)} from ${describeObject(read)} and process ${first.read.process} read ${showValue(first.read.output)}`
+    if (!isExplicit)
+      return {
+        verdict: 'unknown',
+        algorithm: eventualAlgorithm,
+        limit: 'ambiguous',
+        reached: `in their last reads, ${results}; ${markingHint}`,
+      }
+    return createViolation(
+      read,
+      [first.read, read],
+      `divergent reads: ${results}, although the last write had completed before both reads started`,
+    )
+  }
+  return null
+}
+
+/** Updates that affect only whether their argument is an element of the collection. */
+const singleElementUpdates = new Set(['add', 'append', 'insert', 'remove'])
+
+/** Returns a function that maps a read to a comparison key. Lists omit the arguments of indeterminate updates, and sets are sorted. */
+function createReadKey(names: Readonly<Record<string, unknown>>, open: readonly Operation[]): (read: Operation) => string {
+  const isSet = Object.hasOwn(names, 'add')
+  const floating = new Set(open.map(({ input }) => keyOf(input)))
+  return ({ output }) => {
+    if (!isList(output)) return keyOf(output)
+    const elements = output.map((element) => keyOf(element)).filter((name) => !floating.has(name))
+    return (isSet ? elements.sort() : elements).join()
+  }
+}
+
+function describeKeptWrites({ spec }: Problem, finals: FinalReads, isRegister: boolean): string {
+  const isWrite = (operation: Operation): boolean =>
+    isRegister ? spec.access?.(operation).writes !== undefined : additions.has(operation.f)
+  const isWholeRead = ({ f, output }: Operation): boolean => spec.observers.has(f) && isList(output)
+  const counts = { writes: 0, reads: 0, stale: 0 }
+  for (const { operations, decisiveReads } of finals.objects) {
+    const completed = operations.filter(({ completion }) => completion === 'ok')
+    const acknowledged = completed.filter(isWrite)
+    counts.writes += acknowledged.length
+    counts.reads += decisiveReads.length
+    if (!isRegister) counts.stale += countStale(acknowledged, completed.filter(isWholeRead))
+  }
+  const stale = counts.stale === 0 ? '' : `; ${counts.stale} of them temporarily missing from a read that began after the acknowledgement`
+  return `${formatCount(counts.writes, 'acknowledged write')}, none lost in ${formatCount(counts.reads, 'final read')}${stale}${finals.unchecked}`
+}
+
+/** Counts the elements that were missing from a read that began after their addition was acknowledged. */
+function countStale(acknowledged: readonly Operation[], reads: readonly Operation[]): number {
+  const byReturn = [...acknowledged].sort((a, b) => a.return - b.return)
+  const stale = new Set<string>()
+  for (const read of reads) {
+    const elements = elementsOf(read)
+    for (const { input, return: end } of byReturn) {
+      if (end > read.call) break
+      const name = keyOf(input)
+      if (!elements.has(name)) stale.add(name)
+    }
+  }
+  return stale.size
+}
+
+function elementsOf({ output }: Operation): ReadonlySet<string> {
+  return new Set(isList(output) ? output.map((element) => keyOf(element)) : [])
+}
+
+function createViolation(failing: Operation, core: readonly Operation[], sentence: string): Violated {
+  return { verdict: 'violated', algorithm: eventualAlgorithm, sentence, failing, core }
+}
+
+function isSameValue(a: Value | undefined, b: Value | undefined): boolean {
+  return a !== undefined && b !== undefined && keyOf(a) === keyOf(b)
+}
