@@ -97,11 +97,11 @@ export const classifyText: (text: string) => OutcomeSignal = memoizeByText((text
 })
 
 /** The words of each status: its number, or the name of S3's error. */
-const httpStatusPatterns = {
+const httpStatusPatterns: Readonly<Record<409 | 412 | 'ConditionalRequestConflict', RegExp>> = {
   409: /\b(?:409|conditional ?request ?conflict)\b/,
   412: /\b(?:412|precondition ?failed)\b/,
   ConditionalRequestConflict: /\bconditional ?request ?conflict\b/,
-} as const
+}
 
 /** Whether a status or a result has the HTTP status code, as `409`, `"409 Conflict"` and `{status: 409}` do. */
 export function hasHttpStatus(status: Value, code: 409 | 412 | 'ConditionalRequestConflict'): boolean {
