@@ -69,7 +69,13 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
   return linkDeprecatedMembers('FileVerdict', {
     ...found,
     results: found.results.map((result, i) => (doubts[i] ? withAmbiguity(result, doubts[i]) : result)),
-    warnings: [...notes.warnings, ...warnings, ...found.warnings, ...warnOfSkippedReads(path, options, found, streams, notes), ...describeUnusedVersions(options, levels)],
+    warnings: [
+      ...notes.warnings,
+      ...warnings,
+      ...found.warnings,
+      ...warnOfSkippedReads(path, options, found, streams, notes),
+      ...describeUnusedVersions(options, levels),
+    ],
   })
 }
 

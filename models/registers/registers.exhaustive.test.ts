@@ -38,8 +38,8 @@ describe.each(monitoredModels.map((one) => ({ ...one, name: one.model.name })))(
       if (strategy === 'bfs') expect(property).toBe(model.bugs[bug]?.violates)
       const events = historyAlong(program(model, { bugs: [bug] }), violations[0]?.trace.steps ?? [], 'ops')
       const level = levels[property] as LevelName
-      expect(verify(events, spec, { level }).verdict, strategy).toBe('violated')
-      if (strategy === 'bfs') expect(verify(events.slice(0, -1), spec, { level }).verdict).toBe('holds')
+      expect(verify(events, spec, { level, versions: 'sequential' }).verdict, strategy).toBe('violated')
+      if (strategy === 'bfs') expect(verify(events.slice(0, -1), spec, { level, versions: 'sequential' }).verdict).toBe('holds')
     }
   })
 
@@ -52,7 +52,7 @@ describe.each(monitoredModels.map((one) => ({ ...one, name: one.model.name })))(
       const violated = new Set(run.checkState(states.at(-1) ?? []).flatMap(({ property, kind }) => (kind === 'always' ? [property] : [])))
       const events = historyAlong(filled, steps, 'ops')
       for (const [property, level] of Object.entries(levels)) {
-        const { verdict } = verify(events, spec, { level })
+        const { verdict } = verify(events, spec, { level, versions: 'sequential' })
         // A monitor treats a history with nothing to check as valid.
         const expected = verdict === 'unknown' ? 'holds' : verdict
         expect(violated.has(property) ? 'violated' : 'holds').toBe(expected)
