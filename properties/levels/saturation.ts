@@ -83,20 +83,6 @@ export function saturate(history: RegisterHistory, rules: SaturationRules): Satu
   }
 }
 
-/** Sorts the operations by program order and reads-from, or returns a cycle in those relations. */
-export function causalOrder(history: RegisterHistory): Omit<Saturation, 'forced'> {
-  const graph = new PrecedenceGraph(history, readsFollow)
-  const order = graph.topologicalOrder()
-  return order === null ? { order: [], contradiction: graph.findCycle() } : { order, contradiction: null }
-}
-
-/** Returns a shortest path of program-order and reads-from edges, or an empty list if there is none. */
-export function causalPath(history: RegisterHistory, from: number, to: number): readonly PrecedenceEdge[] {
-  return new PrecedenceGraph(history, readsFollow).path(from, to, 0) ?? []
-}
-
-const readsFollow: SaturationRules = { follows: () => true, forces: () => false, antidependencies: false, depth: 'direct' }
-
 /** The writes to one key in one chain, in program order. */
 interface ChainWrites {
   readonly chain: number
