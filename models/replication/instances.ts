@@ -57,8 +57,8 @@ export const instances: readonly Instance[] = [
   // One log keeps the write guarantees wherever clients read, but a failover can lose the write that a later one depends on.
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'holds', distinct: 525, generated: 1_582, depth: 13 },
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'w rw rr', check: 'writesFollowReads' }, expect: 'holds', distinct: 1_635, generated: 5_101, depth: 14 },
-  { constants: { mode: 'async', clients: 'ww', check: 'monotonicWrites' }, expect: 'monotonicWrites', depth: 4 },
-  { constants: { mode: 'async', clients: 'w rw', check: 'writesFollowReads' }, expect: 'writesFollowReads', depth: 5 },
+  { constants: { mode: 'async', clients: 'ww', check: 'monotonicWrites' }, expect: 'monotonicWrites', depth: 5 },
+  { constants: { mode: 'async', clients: 'w rw', check: 'writesFollowReads' }, expect: 'writesFollowReads', depth: 6 },
 
   // Split brain: two primaries acknowledge writes. In the second instance, a replica still follows the old primary.
   { constants: { mode: 'async', failover: 'unfenced', clients: 'w w', check: 'onePrimary' }, expect: 'onePrimary', depth: 4 },
@@ -94,7 +94,7 @@ export const instances: readonly Instance[] = [
   { bugs: ['token-dropped-on-failover'], expect: 'readYourWrites', depth: 5 },
   { bugs: ['sticky-rerouted'], expect: 'readYourWrites', depth: 6 },
   { bugs: ['non-deterministic-statement'], expect: 'convergence', depth: 3 },
-  { bugs: ['applied-out-of-order'], expect: 'monotonicWrites', depth: 5 },
+  { bugs: ['applied-out-of-order'], expect: 'monotonicWrites', depth: 6 },
   { constants: { check: 'noDivergence', clients: 'w' }, bugs: ['rejoin-without-truncating'], expect: 'noDivergence', depth: 5 },
   { constants: { clients: 'w rr', check: 'monotonicReads' }, bugs: ['sticky-rerouted'], expect: 'monotonicReads', depth: 7 },
   { constants: { shipping: 'log' }, bugs: ['non-deterministic-statement'], expect: 'holds', distinct: 3, generated: 3, depth: 3 },
