@@ -84,7 +84,9 @@ export function describeAnomaly(context: ExplanationContext, anomaly: Anomaly): 
           `${phrases.read(first)}, and ${phrases.verb(second)} ${phrases.value(second)}.`,
           `${phrases.read(third, 'also read')}, and ${phrases.verb(fourth)} ${phrases.value(fourth)}.`,
         ],
-        conclusion: 'Both updated the same version, so one update was lost.',
+        conclusion: phrases.isList(first)
+          ? "Both read the same list before they appended to it, so one of them missed the other's append."
+          : 'Both updated the same version, so one update was lost.',
       }
     case 'fractured-read':
       return {
