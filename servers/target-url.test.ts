@@ -38,6 +38,20 @@ it.each([
   expect({ ...client, password: client.password }).toMatchObject(expected)
 })
 
+it.each([
+  ['sslmode=required', 'unknown sslmode required; expected one of'],
+  ['sslrootcert=/missing.pem', 'cannot read sslrootcert /missing.pem (ENOENT)'],
+  ['sslrootcert=system&sslmode=require', 'needs sslmode=verify-full'],
+  ['connect_timeout=soon', 'whole number of seconds'],
+])('rejects a PostgreSQL URL with %s', (query, message) => {
+  expect(() => parsePostgresUrl(`postgres://db?${query}`)).toThrow(message)
+})
+
+it('warns of a parameter that another one overrides', () => {
+  expect(parseInnodbUrl('mysql://db?ssl=true&ssl-mode=REQUIRED').warnings).toEqual([expect.stringContaining('ssl-mode')])
+  expect(parsePostgresUrl('postgres://db?dbname=a&database=b').warnings).toEqual([expect.stringContaining('database')])
+})
+
 it('rejects libpq parameters that select another server', () => {
   expect(() => parsePostgresUrl('postgres:///shop?service=staging')).toThrow('service is not supported')
 })
@@ -47,6 +61,8 @@ it.each([
   ['mariadb://[::1]?user=ada&password=123', { user: 'ada', password: '123', host: '::1', port: 3306 }],
   ['mysql://ada@localhost?socket=/run/my.sock', { socketPath: '/run/my.sock' }],
   ['mysql://db?ssl-mode=REQUIRED', { ssl: { rejectUnauthorized: false } }],
+  ['mysql://db', { ssl: { rejectUnauthorized: false }, isTlsOptional: true }],
+  ['mysql://db?ssl-mode=DISABLED&allowPublicKeyRetrieval=true', { allowPublicKeyRetrieval: true }],
   ['mysql://db?ssl=true', { ssl: { verifyIdentity: true } }],
   ['mysql://db?ssl={"minVersion":"TLSv1.3"}', { ssl: { minVersion: 'TLSv1.3' } }],
 ])('mysql2 gets every part of %s', (url, config) => {

@@ -2,6 +2,7 @@
  * Parses the URL given with --target. Client libraries silently ignore parts that they do not support and fall back to defaults, so every
  * part is checked here.
  */
+import { readFileSync } from 'node:fs'
 import { UserError } from '../core/errors.ts'
 import { hasUnescapedPassword, redactUrl } from '../core/redact.ts'
 
@@ -66,13 +67,29 @@ export function parseTargetUrl(text: string, { schemes, defaultScheme, example }
  * @param tlsRemedy Instructions for enabling TLS, or null if the connection already uses it.
  * @throws UserError `bad-option` if an unsupported parameter requests TLS, since ignoring it would send the password unencrypted
  */
-export function checkParameters({ parameters }: TargetUrl, supported: readonly string[], tlsRemedy: string | null): readonly string[] {
+export function checkParameters(
+  { parameters }: Pick<TargetUrl, 'parameters'>,
+  supported: readonly string[],
+  tlsRemedy: string | null,
+): readonly string[] {
   // A name without a value may be the rest of a password that contains an unescaped `&`.
   const ignored = [...parameters].filter(([name, value]) => !supported.includes(name) && value !== '')
   const tls = ignored.find(([name, value]) => /ssl|tls/i.test(name) && !isSwitchedOff(value))
   if (tls !== undefined && tlsRemedy !== null)
     throw new UserError('bad-option', `--target: the parameter ${tls[0]} is not supported; to use TLS, ${tlsRemedy}`)
   return ignored.map(([name]) => `The parameter ${name} of --target has no effect.`)
+}
+
+/**
+ * Reads the certificate or key that a parameter names.
+ * @throws UserError `bad-option`
+ */
+export function readParameterFile(url: string, name: string, path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw urlError(url, `cannot read ${name} ${path} (${(error as NodeJS.ErrnoException).code}); give the path of a readable PEM file`)
+  }
 }
 
 export function isSwitchedOff(value: string): boolean {

@@ -114,18 +114,42 @@ export function connectTo({ port }: { readonly port: number }): Promise<Connecti
   return connect({ host: '127.0.0.1', port, user: 'root', connectTimeout: privateTimeoutMs })
 }
 
+export interface InnodbConfig extends ConnectionOptions {
+  /** Whether to connect without TLS if the server cannot negotiate it. */
+  readonly isTlsOptional?: boolean
+  /** Whether a login without TLS may ask the server for its RSA key. Older versions of mysql2 always do. */
+  readonly allowPublicKeyRetrieval?: boolean
+}
+
+/** The configurations whose server has no TLS. It logs each abandoned handshake, so it is asked only once. */
+const configsWithoutTls = new WeakSet<InnodbConfig>()
+
 /**
  * Opens a mysql2 connection that returns rows as arrays and accepts multiple statements.
  *
  * @throws ResponseTimeoutError on timeout, otherwise the driver's error
  */
-export async function connect(options: ConnectionOptions): Promise<Connection> {
+export async function connect(config: InnodbConfig): Promise<Connection> {
+  const { isTlsOptional, ssl, ...options } = config
+  if (ssl === undefined || configsWithoutTls.has(config)) return connectOnce(options)
+  try {
+    return await connectOnce({ ...options, ssl })
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (!isTlsOptional || (code !== 'HANDSHAKE_NO_SSL_SUPPORT' && code !== 'HANDSHAKE_SSL_ERROR')) throw error
+    if (code === 'HANDSHAKE_NO_SSL_SUPPORT') configsWithoutTls.add(config)
+    return connectOnce(options)
+  }
+}
+
+async function connectOnce(config: InnodbConfig): Promise<Connection> {
   const mysql = await loadClient()
-  const connection = await mysql
-    .createConnection({ ...options, rowsAsArray: true, multipleStatements: true })
-    .catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'ETIMEDOUT' ? new ResponseTimeoutError(options.connectTimeout ?? 0) : error
-    })
+  const options = { ...config, rowsAsArray: true, multipleStatements: true }
+  // Versions of mysql2 that lack this option would print a warning if they could enumerate it.
+  Object.defineProperty(options, 'allowPublicKeyRetrieval', { enumerable: false })
+  const connection = await mysql.createConnection(options).catch((error: NodeJS.ErrnoException) => {
+    throw error.code === 'ETIMEDOUT' ? new ResponseTimeoutError(options.connectTimeout ?? 0) : error
+  })
   // A lost connection is reported by the next query instead.
   connection.on('error', () => {})
   return connection

@@ -6,11 +6,12 @@ import { createRequire } from 'node:module'
 import { arch, platform } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import type { Client } from 'pg'
+import type { Client, ClientConfig } from 'pg'
 import { findProgram, findUnprivilegedUser, listVersionDirectories, type RunAsUser } from '../../io/programs.ts'
 import { requireClient } from '../require-installed.ts'
 import { type DatabaseServer, ServerError, type ServerSandbox } from '../server-sandbox.ts'
 import { ResponseTimeoutError, targetTimeoutMs } from '../timeout.ts'
+import type { PostgresTls } from './postgres-tls.ts'
 
 export interface PostgresPrograms {
   readonly initdb: string
@@ -78,6 +79,8 @@ export async function startPostgres(
     args: ['-D', data, '-p', String(port), '-k', '', ...settings],
     folder,
     owner,
+    // A standby connects to its primary with libpq, which reads these variables.
+    env: { PGSSLMODE: 'disable', PGSSLNEGOTIATION: 'postgres' },
     segmentNote: join(data, 'postmaster.pid'),
     isReady: async () => {
       const client = await connectTo(port)
@@ -110,15 +113,36 @@ export async function makeTemplate(sandbox: ServerSandbox, { initdb }: PostgresP
 
 /** Connects to a private server. It has no TLS, whatever `PGSSLMODE` asks for. */
 export async function connectTo(port: number): Promise<Client> {
-  return connect({ host: '127.0.0.1', port, user: 'postgres', database: 'postgres', ssl: false })
+  return connect({ host: '127.0.0.1', port, user: 'postgres', database: 'postgres', ssl: false, sslnegotiation: 'postgres' })
 }
+
+export type PostgresConfig = ClientConfig & Pick<PostgresTls, 'fallbackSsl'>
 
 /**
  * Opens a node-postgres connection.
  *
  * @throws ResponseTimeoutError on timeout, otherwise the driver's error
  */
-export async function connect(config: ConstructorParameters<typeof Client>[0]): Promise<Client> {
+export async function connect({ fallbackSsl, ...config }: PostgresConfig): Promise<Client> {
+  try {
+    return await connectOnce(config)
+  } catch (error) {
+    if (fallbackSsl === undefined || error instanceof ResponseTimeoutError) throw error
+    return connectOnce({ ...config, ssl: fallbackSsl }).catch((second: Error) => {
+      throw combineErrors(error as Error, second)
+    })
+  }
+}
+
+/** Explains why the attempts with and without TLS both failed. Where TLS is optional, its absence is not the cause. */
+function combineErrors(first: Error, second: Error): Error {
+  const lacksTls = ({ message }: Error): boolean => message.includes('does not support SSL')
+  if (lacksTls(second)) return first
+  if (lacksTls(first) || first.message === second.message) return second
+  return new Error(`${first.message}; then ${second.message}`, { cause: first })
+}
+
+async function connectOnce(config: ClientConfig): Promise<Client> {
   const pg = await loadClient()
   const client = new pg.default.Client(config)
   // A lost connection is reported by the next query instead.
@@ -128,7 +152,11 @@ export async function connect(config: ConstructorParameters<typeof Client>[0]): 
   } catch (error) {
     // After a failed login, node-postgres can leave the socket open, which would keep the process alive.
     client.connection.stream.destroy()
-    throw (error as Error).message === 'timeout expired' ? new ResponseTimeoutError(targetTimeoutMs) : error
+    const { message, code = '' } = error as NodeJS.ErrnoException
+    if (message === 'timeout expired') throw new ResponseTimeoutError(config.connectionTimeoutMillis ?? targetTimeoutMs)
+    if (/SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/.test(code))
+      throw new Error(`${message}; set sslrootcert to the certificate of the server's authority`, { cause: error })
+    throw error
   }
   return client
 }

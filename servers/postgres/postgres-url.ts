@@ -1,12 +1,12 @@
 /** Turns the URL of --target into options for node-postgres. */
-import type { ClientConfig } from 'pg'
 import { checkParameters, parseTargetUrl, urlError } from '../target-url.ts'
 import { targetTimeoutMs } from '../timeout.ts'
+import type { PostgresConfig } from './postgres-server.ts'
+import { readPostgresTls, tlsParameters } from './postgres-tls.ts'
 
-/** The query parameters that node-postgres reads, besides user, password, host and port. */
+/** The query parameters that are left to node-postgres, besides user, password, host and port. */
 const driverParameters: readonly string[] = [
-  ...['ssl', 'sslmode', 'sslcert', 'sslkey', 'sslrootcert', 'sslnegotiation', 'uselibpqcompat'],
-  ...['options', 'application_name', 'fallback_application_name', 'client_encoding'],
+  ...['sslnegotiation', 'options', 'application_name', 'fallback_application_name', 'client_encoding'],
   ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'query_timeout'],
 ]
 
@@ -18,10 +18,15 @@ const replacements: Readonly<Record<string, string>> = { hostaddr: 'host', servi
  *
  * @throws UserError `bad-option` if the URL is invalid
  */
-export function parsePostgresUrl(text: string): { readonly config: ClientConfig; readonly warnings: readonly string[] } {
-  const configFor = (connectionString: string): ClientConfig => ({ connectionString, connectionTimeoutMillis: targetTimeoutMs })
+export function parsePostgresUrl(text: string): { readonly config: PostgresConfig; readonly warnings: readonly string[] } {
   // The two notations of node-postgres for a Unix socket.
-  if (/^(?:\/(?!\/)|socket:)/.test(text)) return { config: configFor(text), warnings: [] }
+  if (/^(?:\/(?!\/)|socket:)/.test(text)) {
+    const parameters = new Map(new URLSearchParams(text.split('?')[1]))
+    return {
+      config: { connectionString: text, connectionTimeoutMillis: targetTimeoutMs, ssl: false },
+      warnings: checkParameters({ parameters }, [...driverParameters, 'db', 'encoding', 'user', 'password', 'port'], null),
+    }
+  }
   const url = parseTargetUrl(text.replace(/^\/\//, 'postgres://'), {
     schemes: /^(?!mysql|mariadb|redis|valkey|http)/,
     example: 'postgres://USER:PASSWORD@HOST:5432/DATABASE',
@@ -29,11 +34,28 @@ export function parsePostgresUrl(text: string): { readonly config: ClientConfig;
   const { parameters } = url
   for (const [name, replacement] of Object.entries(replacements))
     if (parameters.has(name)) throw urlError(text, `the parameter ${name} is not supported; use ${replacement}`)
-  const usesTls = driverParameters.some((name) => name.startsWith('ssl') && parameters.has(name))
-  const warnings = checkParameters(url, [...driverParameters, 'dbname', 'database'], usesTls ? null : 'add sslmode=verify-full')
+  const tls = readPostgresTls(text, url)
+  const requiresTls = tls.ssl !== false && tls.fallbackSsl === undefined
+  const supported = [...driverParameters, ...tlsParameters, 'connect_timeout']
+  supported.push(parameters.has('dbname') ? 'dbname' : 'database')
+  if (!parameters.has('sslmode')) supported.push('ssl')
+  const warnings = checkParameters(url, supported, requiresTls ? null : 'add sslmode=verify-full')
+  const timeoutSeconds = Number(parameters.get('connect_timeout') || targetTimeoutMs / 1000)
+  if (!Number.isInteger(timeoutSeconds)) throw urlError(text, 'connect_timeout must be a whole number of seconds')
   // node-postgres reads the database only from the path.
   const database = parameters.get('dbname') ?? parameters.get('database') ?? url.path.slice(1)
   const { user, password, host, port } = url
-  const query = new URLSearchParams([...Object.entries({ user, password, host, port }).filter(([, value]) => value !== ''), ...parameters])
-  return { config: configFor(`postgres:///${encodeURI(database)}?${query}`), warnings }
+  const query = new URLSearchParams([
+    ...Object.entries({ user, password, host, port }).filter(([, value]) => value !== ''),
+    // In a connection string, `sslnegotiation` would replace the TLS options.
+    ...[...parameters].filter(([name]) => driverParameters.includes(name) && name !== 'sslnegotiation'),
+  ])
+  const sslnegotiation = parameters.get('sslnegotiation') as PostgresConfig['sslnegotiation']
+  const config: PostgresConfig = {
+    connectionString: `postgres:///${encodeURI(database)}?${query}`,
+    connectionTimeoutMillis: timeoutSeconds * 1000,
+    ...tls,
+    ...(sslnegotiation && { sslnegotiation }),
+  }
+  return { config, warnings }
 }
