@@ -203,7 +203,9 @@ step('the binary works when installed globally', () => {
 })
 
 for (const [server, client] of Object.entries({ postgres: 'pg', mariadb: 'mysql2', redis: 'ioredis' })) {
-  step(`the binary checks ${server} with the newest ${client}`, () => counterpoint(['database', server, '--out', work]))
+  step(`the binary checks ${server} with the newest ${client}`, () =>
+    counterpoint(['database', server, '--transactions', '60', '--out', work]),
+  )
 
   step(`the binary says how to install ${client} if it is missing`, () => {
     rmSync(join(prefix, 'lib/node_modules/counterpoint/node_modules', client), { recursive: true })

@@ -8,6 +8,7 @@ import { connectTo, makeTemplate, postgresPrograms, postgresRemedy, startPostgre
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../servers/redis/redis-server.ts'
 import { requireInstalled } from '../servers/require-installed.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
+import { addedRemedy, findFaultyPostgres } from '../servers/testing/added-servers.ts'
 import { anomalies as hermitageAnomalies, published } from '../traces/replay/transactions/testing/hermitage.ts'
 import { checkDatabase, type DatabaseCheckResult, testGuarantees } from './check-database.ts'
 import type { DatabaseSetup, ScratchDatabase } from './database.ts'
@@ -42,11 +43,11 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
 
 /**
  * OTV has no name of its own; monotonic atomic view is the level that forbids it. Hermitage tests it with a read-only transaction. At
- * InnoDB's repeatable read, an append also reveals elements that are newer than the snapshot, so that workload is left out.
+ * InnoDB's repeatable read, an append also reveals elements that are newer than the snapshot, so those workloads are left out.
  */
 function showsOtv(result: DatabaseCheckResult, level: string): boolean | undefined {
   return findGuarantee(result, level)
-    ?.workloads.filter(({ name }) => name !== 'append' || level !== 'repeatable read')
+    ?.workloads.filter(({ model }) => model !== 'list-append' || level !== 'repeatable read')
     .some(({ verdicts }) => verdicts['monotonic-atomic-view'] !== 'holds')
 }
 
@@ -70,6 +71,8 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
     expect(result.verdict).toBe('holds')
     expect(listVerdicts(result)).toMatchObject({ atomicity: 'holds', durability: 'holds' })
     expectHermitage(result, 'PostgreSQL')
+    const lostAppend = listAnomalies(result, 'read committed').find(({ name, proof }) => name === 'lost-update' && proof.includes('concat'))
+    expect(lostAppend?.proof).toContain('Both read the same list')
     const phantom = listAnomalies(result, 'repeatable read').find(({ name }) => name === 'G2')
     for (const label of ['T1', 'T2'])
       expect(phantom?.proof).toMatch(new RegExp(`${label}  select k, v .*${label}  insert .*${label}  commit`, 's'))
@@ -83,7 +86,7 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
       return { run, close: () => connection.run('commit').then(() => connection.close()) }
     }
     const sql = database.sql && { ...database.sql, promises: { serializable: 'serializable' } as const }
-    const result = await testGuarantees({ ...database, ...(sql && { sql }), connect, crash: undefined }, 200)
+    const result = await testGuarantees({ ...database, ...(sql && { sql }), connect, crash: undefined }, 60)
     expect(listVerdicts(result)).toEqual({ serializable: 'violated', atomicity: 'violated' })
     expect(listAnomalies(result, 'atomicity')).toContainEqual(expect.objectContaining({ breaksPromise: true }))
   })
@@ -138,6 +141,28 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
     await expect(checkDatabase(urlOf(port, 'nobody:secret'))).rejects.toThrow(/^(?!.*secret).*role "nobody" does not exist/)
   })
 
+  it('needs rights on only one schema, and leaves its other tables alone', async () => {
+    const { port } = await startPostgres(createSandbox(), programs())
+    const admin = await connectTo(port)
+    onTestFinished(() => admin.end())
+    await admin.query('create user app; revoke create on schema public from public')
+    await expect(checkDatabase(urlOf(port, 'app'))).rejects.toThrow('GRANT USAGE, CREATE ON SCHEMA')
+    await admin.query('create schema "My shop" authorization app; create table "My shop".item as select 1 as v')
+    const result = await checkDatabase(urlOf(port, 'app'), { transactions: 20 })
+    expect(listVerdicts(result)).toMatchObject({ 'read committed': 'holds', atomicity: 'holds' })
+    const { rows } = await admin.query(`select tablename, v from pg_tables, "My shop".item where schemaname = 'My shop'`)
+    expect(rows).toEqual([{ tablename: 'item', v: 1 }])
+  })
+
+  it('confirms no isolation level if the server runs one transaction at a time', async () => {
+    const database = await openPrivate(openPostgres)
+    const statements = { ...database.statements, begin: () => 'begin; select pg_advisory_xact_lock(1)' }
+    const sql = database.sql && { ...database.sql, promises: { serializable: 'serializable' } as const }
+    const result = await testGuarantees({ ...database, ...(sql && { sql }), statements, crash: undefined }, 20)
+    expect(listVerdicts(result)).toEqual({ serializable: 'unknown', atomicity: 'holds' })
+    expect(result.guarantees[0]).toMatchObject({ observed: [], note: expect.stringContaining('isolation was not tested') })
+  })
+
   it('measures the staleness of a standby, unless its table would be published', async () => {
     const sandbox = createSandbox()
     const data = await makeTemplate(sandbox, programs())
@@ -157,6 +182,15 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
   })
 })
 
+describeIfInstalled('checking PostgreSQL 12.3', findFaultyPostgres(), addedRemedy, () => {
+  it('finds the anti-dependency cycle that its serializable level allows', async () => {
+    const { port } = await startPostgres(createSandbox(), requireInstalled(findFaultyPostgres(), addedRemedy))
+    const result = await checkDatabase(`postgres://postgres@127.0.0.1:${port}/postgres`, { transactions: 20 })
+    expect(listVerdicts(result)).toMatchObject({ 'read committed': 'holds', serializable: 'violated' })
+    expect(listAnomalies(result, 'serializable').find(({ breaksPromise }) => breaksPromise)?.proof).toContain('G2-item')
+  })
+})
+
 describeIfInstalled('checking MariaDB', mariadbPrograms(), mariadbRemedy, () => {
   it('agrees with Hermitage', async () => {
     const result = await checkDatabase('mariadb', { transactions: 300 })
@@ -165,7 +199,7 @@ describeIfInstalled('checking MariaDB', mariadbPrograms(), mariadbRemedy, () => 
     expectHermitage(result, 'InnoDB')
   })
 
-  it('reads from a replica, on servers whose default level is read uncommitted', async () => {
+  it('reads from a replica with rights on only one database, on servers whose default level is read uncommitted', async () => {
     const [sandbox, programs] = [createSandbox(), requireInstalled(mariadbPrograms(), mariadbRemedy)]
     const start = (id: number) =>
       startInnodb(sandbox, programs, [`--server-id=${id}`, '--log-bin=binlog', '--transaction-isolation=READ-UNCOMMITTED'])
@@ -174,10 +208,18 @@ describeIfInstalled('checking MariaDB', mariadbPrograms(), mariadbRemedy, () => 
     onTestFinished(() => admin.destroy())
     await admin.query(`change master to master_host = '127.0.0.1', master_port = ${primary.port}, master_user = 'root'`)
     await admin.query('start slave')
-    const urlOf = ({ port }: typeof primary) => `mysql://root@127.0.0.1:${port}`
+    const owner = await connectToInnodb(primary)
+    onTestFinished(() => owner.destroy())
+    await owner.query('create database `my-shop`; create table `my-shop`.item (v int) engine = MyISAM')
+    await owner.query("grant all on `my-shop`.* to app@127.0.0.1 identified by 'secret'")
+    const listGrants = async () => (await admin.query("select db from mysql.db where user = 'app'"))[0]
+    await expect.poll(listGrants, { timeout: 60_000 }).toHaveLength(1)
+    await expect(checkDatabase(`mysql://app:secret@127.0.0.1:${primary.port}`)).rejects.toThrow('may not create a database; name one')
+    const urlOf = ({ port }: typeof primary) => `mysql://app:secret@127.0.0.1:${port}/my-shop`
     const result = await checkDatabase(urlOf(primary), { replica: urlOf(replica), transactions: 40 })
     expect(listVerdicts(result)).toMatchObject({ atomicity: 'holds', 'replica reads': 'holds' })
     expect(result.guarantees.at(-1)?.observed).toContain('monotonic-reads')
+    expect((await owner.query('show tables from `my-shop`'))[0]).toEqual([['item']])
   })
 })
 

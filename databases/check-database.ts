@@ -15,7 +15,7 @@ import { openRedis } from './open-redis.ts'
 import { openInnodb, openPostgres } from './open-sql.ts'
 import { runOperations, runReplicaReads } from './register-workloads.ts'
 import { TransactionLog } from './transaction-log.ts'
-import { runAppends, runBookings, runCrash, runDisconnections, runTransfers } from './transaction-workloads.ts'
+import { runAppends, runBookings, runCrash, runDisconnections, runTransfers, runUpserts } from './transaction-workloads.ts'
 
 /** The options of `checkDatabase`. */
 export interface DatabaseCheckOptions {
@@ -103,7 +103,9 @@ export async function checkDatabase(target: string, options: DatabaseCheckOption
     .then((database) => testGuarantees(database, transactions, options))
     .catch((error: unknown) => void problems.push(isUserError(error) ? error.message : `${redactUrl(target)}: ${thrownText(error)}`))
   for (const cleanUp of cleanUps)
-    await cleanUp().catch((error: unknown) => problems.push(`the objects named ${name} may remain; remove them: ${thrownText(error)}`))
+    await cleanUp().catch((error: unknown) =>
+      problems.push(`the objects whose names contain ${name} may remain; remove them: ${thrownText(error)}`),
+    )
   // A failure to clean up must not hide a broken promise.
   if (result === undefined || (problems.length > 0 && result.verdict !== 'violated'))
     throw new UserError('bad-option', reword(problems.join('; ')))
@@ -145,8 +147,11 @@ export async function testGuarantees(
       hasFailed = true
       note = options.signal?.aborted ? 'interrupted' : thrownText(error)
     }
+    const isIsolationLevel = database.sql?.promises[name] !== undefined
+    const lacksOverlap = isIsolationLevel && workloads.every(({ overlapping }) => overlapping === 0)
+    if (lacksOverlap) note ??= 'no transactions overlapped, so isolation was not tested; connect directly, or through a larger pool'
     const combine = (level: string): OracleVerdict =>
-      worstVerdict([hasFailed ? 'unknown' : 'holds', ...workloads.map(({ verdicts }) => verdicts[level] ?? 'unknown')])
+      worstVerdict([hasFailed || lacksOverlap ? 'unknown' : 'holds', ...workloads.map(({ verdicts }) => verdicts[level] ?? 'unknown')])
     const observed = Object.keys(workloads[0]?.verdicts ?? {}).filter((level) => combine(level) === 'holds')
     const verdict = combine(promised)
     if (verdict === 'unknown') note ??= 'too few writes took effect, or the check of a history reached its time limit'
@@ -215,6 +220,7 @@ function listTests({ sql, statements, connectReplica, crash }: ScratchDatabase):
             append: runAppends,
             bank: (context, log) => runTransfers(context, log, sql.tables),
             predicate: (context, log) => runBookings(context, log, sql.tables),
+            upsert: (context, log) => runUpserts(context, log, sql.upsert),
           }),
         )
   tests.push(testTransactions('atomicity', 'read committed', allOrNothing, { disconnections: runDisconnections }))

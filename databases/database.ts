@@ -20,6 +20,9 @@ export interface DatabaseStatements {
   read(key: string): string
 }
 
+/** Like `append`, but inserts the row if it is missing. */
+export type UpsertStatement = (key: string, element: number) => string
+
 /** A scratch area on a server. */
 export interface ScratchDatabase {
   /** The product and version. */
@@ -27,7 +30,11 @@ export interface ScratchDatabase {
   readonly warnings: readonly string[]
   readonly statements: DatabaseStatements
   /** Only a SQL database has tables, and isolation levels with the guarantees that its manual gives them. */
-  readonly sql?: { readonly tables: SqlTables; readonly promises: Readonly<Record<string, IsolationLevel>> }
+  readonly sql?: {
+    readonly tables: SqlTables
+    readonly upsert: UpsertStatement
+    readonly promises: Readonly<Record<string, IsolationLevel>>
+  }
   /** Returns sorted keys that were never used before. */
   createKeys(count: number): Promise<string[]>
   connect(): Promise<DatabaseConnection>

@@ -29,6 +29,8 @@ export interface DatabaseWorkload {
   readonly history: History
   /** The number of transactions that committed, or of operations. */
   readonly completed: number
+  /** The number of transactions that began while another was open. Absent for workloads of single operations. */
+  readonly overlapping?: number
   /** By level. `holds` means that this history does not violate it. */
   readonly verdicts: Readonly<Record<string, OracleVerdict>>
   readonly anomalies: readonly DatabaseAnomaly[]
@@ -69,6 +71,7 @@ export function checkTransactions(
     model: isListAppend ? 'list-append' : 'rw-register',
     history,
     completed: result.transactions.committed,
+    overlapping: log.overlapCount,
     verdicts: Object.fromEntries(result.levels.map(({ level, verdict }) => [level, conclude(toOracleVerdict(verdict))])),
     anomalies: proofs.map((evidence) => ({
       name: evidence.name,

@@ -33,13 +33,13 @@ export async function openPostgres(setup: DatabaseSetup): Promise<ScratchDatabas
     postgres.startPostgres(sandbox, requireInstalled(postgres.postgresPrograms(), postgres.postgresRemedy))
   const [primary, standby] = [url, replica].map((one) => (one === undefined ? undefined : parsePostgresUrl(one)))
   const own = primary === undefined ? await startPrivate('postgres', start, setup) : undefined
-  const open = (): ReturnType<typeof postgres.connect> => (own ? postgres.connectTo(own.port) : postgres.connect(primary?.config))
-  const schema = await postgresScratchSchema(open, name, own !== undefined)
-  const sessions = await prepare(schema, setup)
+  const open = (): ReturnType<typeof postgres.connect> => (own ? postgres.connectTo(own.port) : postgres.connect(primary?.config ?? {}))
+  const scratch = await postgresScratchSchema(open, name, own !== undefined)
+  const { schema, sessions } = await prepare(scratch, () => findWritableSchema(open), setup)
   const standbySessions = standby && (await PostgresSessions.start(() => postgres.connect(standby.config), { timeoutMs: targetTimeoutMs }))
   if (standbySessions !== undefined) {
     defer(() => standbySessions.close())
-    await replicateTable(sessions, schema.tables.item, name)
+    await replicateTable(sessions, schema.tables.item)
   }
   return {
     ...describeSchema(schema, () => sessions.connect(), postgresPromises),
@@ -58,12 +58,17 @@ export async function openInnodb(product: 'mariadb' | 'mysql', setup: DatabaseSe
   const [primary, standby] = [url, replica].map((one) => (one === undefined ? undefined : parseInnodbUrl(one)))
   const own =
     primary === undefined ? await startPrivate(product, (sandbox) => innodb.startInnodb(sandbox, findPrograms()), setup) : undefined
+  const sessionOptions = { detectsWaits: false }
   const openSessions = (): Promise<SqlSessions> =>
-    innodbSessions(() => (own ? innodb.connectTo(own) : innodb.connect(primary?.config ?? {})), own ? privateTimeoutMs : targetTimeoutMs)
+    innodbSessions(
+      () => (own ? innodb.connectTo(own) : innodb.connect(primary?.config ?? {})),
+      own ? privateTimeoutMs : targetTimeoutMs,
+      sessionOptions,
+    )
   const server = await queryServerInfo(openSessions)
-  const schema = innodbScratchSchema(openSessions, withVersion(server.product, server.version), name)
-  const sessions = await prepare(schema, setup)
-  const standbySessions = standby && (await innodbSessions(() => innodb.connect(standby.config), targetTimeoutMs))
+  const scratch = innodbScratchSchema(openSessions, withVersion(server.product, server.version), name)
+  const { schema, sessions } = await prepare(scratch, async () => quoteDatabase(primary?.config.database), setup)
+  const standbySessions = standby && (await innodbSessions(() => innodb.connect(standby.config), targetTimeoutMs, sessionOptions))
   if (standbySessions !== undefined) defer(() => standbySessions.close())
   // At repeatable read, writes see rows that are newer than the snapshot, so the level guarantees no more than read committed does.
   const promises: Readonly<Record<string, IsolationLevel>> = {
@@ -93,21 +98,65 @@ async function startPrivate(
   return { port, crash: () => sandbox.restart(server) }
 }
 
-async function prepare(schema: ScratchSchema, { defer }: DatabaseSetup): Promise<SqlSessions> {
+interface PreparedSchema {
+  readonly schema: ScratchSchema
+  readonly sessions: SqlSessions
+}
+
+/** The codes with which PostgreSQL and InnoDB refuse to create a schema for lack of a privilege. */
+const accessDeniedCodes: readonly unknown[] = ['42501', 'ER_DBACCESS_DENIED_ERROR']
+
+/** Creates the tables in a new schema or, if the user may not create one, in the schema that `findParent` returns. */
+async function prepare(schema: ScratchSchema, findParent: () => Promise<string>, setup: DatabaseSetup): Promise<PreparedSchema> {
+  try {
+    return await createTables(schema, setup)
+  } catch (error) {
+    if (!accessDeniedCodes.includes((error as NodeJS.ErrnoException).code)) throw error
+    return createTables(schema.placeIn(await findParent()), setup)
+  }
+}
+
+async function createTables(schema: ScratchSchema, { name, defer }: DatabaseSetup): Promise<PreparedSchema> {
   defer(() => schema.remove())
   const sessions = await schema.prepare()
   defer(() => sessions.close())
   await sessions.query(`alter table ${schema.tables.item} add column list varchar(2000) not null default ''`)
-  await sessions.query(`create index by_value on ${schema.tables.rows} (v)`)
-  return sessions
+  await sessions.query(`create index ${name}_by_value on ${schema.tables.rows} (v)`)
+  return { schema, sessions }
 }
 
-/** Makes an unlogged table reach the standbys, unless it would also reach logical subscribers, which stop at a table that they lack. */
-async function replicateTable(sessions: SqlSessions, table: string, schema: string): Promise<void> {
-  const [publication] = (await sessions.query('select pubname from pg_catalog.pg_publication where puballtables')).flat()
-  if (publication !== undefined)
-    throw new Error(`the publication ${publication} would send schema ${schema} to its subscribers; use another database, or no replica`)
+/** Returns the quoted name of a PostgreSQL schema in which the user may create tables. Those on the search path come first. */
+async function findWritableSchema(open: () => ReturnType<typeof postgres.connect>): Promise<string> {
+  const sessions = await PostgresSessions.start(open, { timeoutMs: targetTimeoutMs })
+  try {
+    const [row] = await sessions.query(`
+      select quote_ident(nspname) from pg_catalog.pg_namespace
+      where has_schema_privilege(oid, 'create') and has_schema_privilege(oid, 'usage') and nspname !~ '^pg_'
+      order by array_position(current_schemas(false), nspname), nspname limit 1`)
+    if (row === undefined)
+      throw new Error('the user may not create tables in any schema; run: GRANT USAGE, CREATE ON SCHEMA public TO the user')
+    return String(row[0])
+  } finally {
+    await sessions.close()
+  }
+}
+
+function quoteDatabase(database: string | undefined): string {
+  if (!database)
+    throw new Error('the user may not create a database; name one in which it may create tables, as in mysql://USER@HOST/DATABASE')
+  return `\`${database.replaceAll('`', '``')}\``
+}
+
+/**
+ * Makes an unlogged table reach the standbys. Throws if it would also reach logical subscribers, which stop at a table that they lack.
+ * The table must be empty, so that they have received nothing by then.
+ */
+async function replicateTable(sessions: SqlSessions, table: string): Promise<void> {
   await sessions.query(`alter table ${table} set logged`)
+  const published = await sessions.query("select pubname, format('%I.%I', schemaname, tablename) from pg_catalog.pg_publication_tables")
+  const [publication] = published.find(([, name]) => name === table) ?? []
+  if (publication !== undefined)
+    throw new Error(`the publication ${publication} would send table ${table} to its subscribers; use another database, or no replica`)
 }
 
 /** Under a server's default of read uncommitted, a final read could see a disconnected transaction that is still rolling back. */
@@ -127,7 +176,13 @@ function describeSchema(
   const nameKeys = createKeyNamer()
   return {
     name: dialect.name,
-    sql: { tables, promises },
+    sql: {
+      tables,
+      promises,
+      upsert: (key, element) =>
+        `insert into ${tables.item} (k, v, list) values ('${key}', 0, ',${element}') ` +
+        `${dialect.onConflict} list = concat(${tables.item}.list, ',${element}')`,
+    },
     connect,
     statements: {
       begin: (level) => dialect.begin({ level, lockTimeoutMs }, tables),

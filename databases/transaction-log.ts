@@ -25,6 +25,9 @@ export class TransactionLog {
   /** In the order of their replies. */
   readonly #logged: LoggedStatement[] = []
   #count = 0
+  /** The number of transactions that the server has begun, and that their clients have not yet asked to end. */
+  #openCount = 0
+  #overlapCount = 0
 
   constructor(statements: DatabaseStatements, level: string) {
     this.#statements = statements
@@ -35,6 +38,11 @@ export class TransactionLog {
     return this.#recorder.history
   }
 
+  /** The number of transactions that the server began while another was open. Waiting in the queue of a pooler does not count. */
+  get overlapCount(): number {
+    return this.#overlapCount
+  }
+
   /** @throws Error if a statement fails for a reason other than a conflict or the crash of the server */
   async transact(client: DatabaseClient, body: TransactionBody): Promise<void> {
     const { begin, end } = this.#statements
@@ -43,7 +51,9 @@ export class TransactionLog {
     let mayHaveCommitted = false
     try {
       await send(begin(this.#level), 'begin')
-      const ending = await body(recorded, send)
+      if (this.#openCount > 0) this.#overlapCount++
+      this.#openCount++
+      const ending = await body(recorded, send).finally(() => this.#openCount--)
       mayHaveCommitted = ending.startsWith('commit')
       if (ending === 'commit' || ending === 'rollback') await send(end(ending, this.#level), ending)
       else {

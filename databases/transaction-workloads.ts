@@ -6,8 +6,10 @@ import type { Json } from '../core/json.ts'
 import { type Random, seeded } from '../core/random.ts'
 import type { RecordedTransaction } from '../histories/recording/transaction-recorder.ts'
 import type { SqlTables } from '../servers/sql/scratch-schema.ts'
-import { clientCount, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
-import type { TransactionEnding, TransactionLog } from './transaction-log.ts'
+import { ResponseTimeoutError, withTimeout } from '../servers/timeout.ts'
+import { clientCount, DatabaseClient, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
+import type { UpsertStatement } from './database.ts'
+import type { TransactionBody, TransactionEnding, TransactionLog } from './transaction-log.ts'
 
 /** The workloads move on to new keys after so many transactions, which keeps lists short and proofs small. */
 const transactionsPerGroup = 20
@@ -87,6 +89,92 @@ export async function runBookings(context: WorkloadContext, log: TransactionLog,
       return 'commit'
     }),
   )
+}
+
+/** The steps of a transaction on the rows `x` and `y`. */
+type Program = readonly `${'read' | 'upsert'} ${'x' | 'y'}`[]
+
+const longPrograms: readonly Program[] = [
+  ['read y', 'upsert x'],
+  ['upsert x', 'read y'],
+  ['read x', 'upsert x'],
+  ['read x', 'read y'],
+]
+const shortPrograms: readonly Program[] = [['read x', 'upsert y'], ['upsert y'], ['read x', 'read y'], ['upsert x', 'upsert y']]
+/** Every combination of one long transaction and two short ones. */
+const rounds = longPrograms.flatMap((long) => shortPrograms.flatMap((first) => shortPrograms.map((second) => ({ long, first, second }))))
+const transactionsPerRound = 3
+/** How long a long transaction first waits for the short ones. Behind a pool of one connection they cannot start, so each timeout halves it. */
+const initialWaitMs = 2000
+
+/**
+ * In each round, a long transaction takes its snapshot, waits while two short ones run, and then uses the same rows, which did not exist
+ * when it began. Clients that run freely seldom fall two versions behind. PostgreSQL 12.3 misses a conflict in that case (Jepsen, 2020).
+ */
+export async function runUpserts(
+  { database, count, onStart }: WorkloadContext,
+  log: TransactionLog,
+  upsert: UpsertStatement,
+): Promise<void> {
+  const { readLists } = database.statements
+  // The new rows sort between existing ones, because at InnoDB's serializable level `begin` locks the gap after the last row.
+  const prefixes = (await database.createKeys(Math.ceil(count / transactionsPerRound) + 1)).slice(0, -1)
+  const longClient = new DatabaseClient(0, database.connect)
+  const shortClient = new DatabaseClient(1, database.connect)
+  let element = 0
+  let waitMs = initialWaitMs
+
+  function createBody(program: Program, prefix: string): TransactionBody {
+    return async (recorded, send) => {
+      for (const step of program) {
+        const [action, row] = step.split(' ')
+        const key = `${prefix}${row}`
+        if (action === 'read') {
+          recordLists(recorded, [key], await send(readLists([key])))
+        } else {
+          recorded.append(key, ++element)
+          await send(upsert(key, element))
+        }
+      }
+      return 'commit'
+    }
+  }
+
+  async function runRound(index: number, prefix: string): Promise<void> {
+    const { long, first, second } = rounds[index % rounds.length] as (typeof rounds)[number]
+    const runShort = (program: Program): Promise<void> => log.transact(shortClient, createBody(program, prefix))
+    let shortTransactions: Promise<void> | undefined
+    let mayBlockOthers = true
+    try {
+      await log.transact(longClient, async (recorded, send) => {
+        shortTransactions = runShort(first).then(() => runShort(second))
+        try {
+          await withTimeout(shortTransactions, waitMs)
+          mayBlockOthers = false
+        } catch (error) {
+          if (!(error instanceof ResponseTimeoutError)) throw error
+          waitMs /= 2
+        }
+        return createBody(long, prefix)(recorded, send)
+      })
+    } finally {
+      // A pool in session mode frees a connection only when its client leaves.
+      if (mayBlockOthers) await longClient.disconnect()
+      await shortTransactions
+    }
+    for (const key of [`${prefix}x`, `${prefix}y`])
+      await log.query(shortClient, readLists([key]), (recorded, reply) => recordLists(recorded, [key], reply))
+    if (mayBlockOthers) await shortClient.disconnect()
+  }
+
+  try {
+    for (const [index, prefix] of prefixes.entries()) {
+      onStart(index * transactionsPerRound)
+      await runRound(index, prefix)
+    }
+  } finally {
+    await Promise.all([longClient.disconnect(), shortClient.disconnect()])
+  }
 }
 
 /** Transactions append to two lists, and half of them lose their connection. A final read must see each whole or not at all. */

@@ -47,7 +47,7 @@ export const defineDatabase: Command = (command, io, end) => {
 const help = `
 Examples:
   counterpoint database postgres
-  counterpoint database mysql://USER:PASSWORD@HOST:3306
+  counterpoint database mysql://USER:PASSWORD@HOST:3306/DATABASE
   counterpoint database redis://HOST:6379 --replica redis://REPLICA:6379
 
 Exit status: 0 no broken promise was observed, 1 a promise was broken,

@@ -75,9 +75,10 @@ export function innodbScratchSchema(connect: () => Promise<SqlSessions>, name: s
     connect,
     // Depending on sql_mode, a server substitutes another engine with only a warning.
     verify: async (sessions) => {
-      const engines = await sessions.query(`select engine from information_schema.tables where table_schema = '${database}'`)
+      const engines = await sessions.query(`select engine from information_schema.tables
+        where table_schema = '${database}' or (table_schema = database() and table_name like '${database}%')`)
       const other = engines.flat().find((engine) => engine !== 'InnoDB')
-      if (other !== undefined) throw new Error(`the server created the tables with the engine ${other}, but a replay needs InnoDB`)
+      if (other !== undefined) throw new Error(`the server created the tables with the engine ${other}, but InnoDB is required`)
     },
   })
 }

@@ -14,11 +14,17 @@ export const plainEnd = 'and no chain no release'
  * Creates a session manager with a separate connection for monitoring lock waits.
  *
  * @param open Opens a new connection.
+ * @param options With `detectsWaits: false`, no statement is reported as blocked, and the user needs no global privilege.
  * @throws Error if the user lacks the privilege to see lock waits
  */
-export async function innodbSessions(open: () => Promise<Connection>, timeoutMs: number): Promise<SqlSessions> {
+export async function innodbSessions(
+  open: () => Promise<Connection>,
+  timeoutMs: number,
+  { detectsWaits = true }: { readonly detectsWaits?: boolean } = {},
+): Promise<SqlSessions> {
   const monitor = await open()
-  const isWaiting = await withTimeout(chooseWaitCheck(monitor), timeoutMs).catch(async (error: unknown) => {
+  const waitCheck = detectsWaits ? chooseWaitCheck(monitor) : Promise.resolve(async () => false)
+  const isWaiting = await withTimeout(waitCheck, timeoutMs).catch(async (error: unknown) => {
     await closeConnection(monitor)
     throw error
   })

@@ -44,6 +44,12 @@ export interface ScratchSchema {
   prepare(): Promise<SqlSessions>
   /** Drops what `prepare` created. */
   remove(): Promise<void>
+  /**
+   * Returns a variant for a user who may not create a schema. It creates only the tables, with its name as their prefix.
+   *
+   * @param parent The quoted name of an existing schema.
+   */
+  placeIn(parent: string): ScratchSchema
 }
 
 /** The isolation levels of the SQL standard. */
@@ -61,20 +67,25 @@ interface ScratchSchemaOptions {
 
 const columns = 'k varchar(9) primary key, v int not null, was int not null default 0'
 
-export function scratchSchema({ dialect, kind, name, connect, verify }: ScratchSchemaOptions): ScratchSchema {
-  const tables: SqlTables = { item: `${name}.item`, rows: `${name}.rows_p` }
-  const where = `${kind} ${name}`
+export function scratchSchema(options: ScratchSchemaOptions, parent?: string): ScratchSchema {
+  const { dialect, kind, name, connect, verify } = options
+  const prefix = parent === undefined ? `${name}.` : `${parent}.${name}_`
+  const tables: SqlTables = { item: `${prefix}item`, rows: `${prefix}rows_p` }
+  const where = parent === undefined ? `${kind} ${name}` : `tables ${tables.item} and ${tables.rows}`
   /** The objects created so far, in order, such as `schema s` and `table s.item`. */
   const created: string[] = []
   return {
     dialect,
     tables,
     where,
+    placeIn: (existing) => scratchSchema(options, existing),
     prepare: async () => {
       const sessions = await connect()
       try {
-        await sessions.query(`create ${where}`)
-        created.push(where)
+        if (parent === undefined) {
+          await sessions.query(`create ${where}`)
+          created.push(where)
+        }
         for (const table of [tables.item, tables.rows]) {
           await sessions.query(dialect.createTable(table, columns))
           created.push(`table ${table}`)

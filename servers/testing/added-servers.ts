@@ -4,7 +4,7 @@ import type { PostgresPrograms } from '../postgres/postgres-server.ts'
 
 /** Returns the path of an executable, or null if it is not installed. */
 export function addedProgram(
-  server: 'postgresql' | 'mysql' | 'valkey' | 'couchdb' | 'consul' | 'garage' | `node${number}` | 'node-latest',
+  server: 'postgresql' | 'postgresql-12.3' | 'mysql' | 'valkey' | 'couchdb' | 'consul' | 'garage' | `node${number}` | 'node-latest',
   program: string,
 ): string | null {
   const file = `/opt/counterpoint/${server}/bin/${program}`
@@ -12,7 +12,16 @@ export function addedProgram(
 }
 
 export function newerPostgres(): PostgresPrograms | null {
-  const [initdb, postgres] = [addedProgram('postgresql', 'initdb'), addedProgram('postgresql', 'postgres')]
+  return findPostgres('postgresql')
+}
+
+/** Returns PostgreSQL 12.3, whose serializable level allows G2-item (Jepsen, 2020). */
+export function findFaultyPostgres(): PostgresPrograms | null {
+  return findPostgres('postgresql-12.3')
+}
+
+function findPostgres(folder: 'postgresql' | 'postgresql-12.3'): PostgresPrograms | null {
+  const [initdb, postgres] = [addedProgram(folder, 'initdb'), addedProgram(folder, 'postgres')]
   return initdb !== null && postgres !== null ? { initdb, postgres } : null
 }
 
