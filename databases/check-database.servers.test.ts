@@ -185,9 +185,9 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
 describeIfInstalled('checking PostgreSQL 12.3', findFaultyPostgres(), addedRemedy, () => {
   it('finds the anti-dependency cycle that its serializable level allows', async () => {
     const { port } = await startPostgres(createSandbox(), requireInstalled(findFaultyPostgres(), addedRemedy))
-    const result = await checkDatabase(`postgres://postgres@127.0.0.1:${port}/postgres`, { transactions: 20 })
+    const result = await checkDatabase(`postgres://postgres@127.0.0.1:${port}/postgres`, { transactions: 60 })
     expect(listVerdicts(result)).toMatchObject({ 'read committed': 'holds', serializable: 'violated' })
-    expect(listAnomalies(result, 'serializable').find(({ breaksPromise }) => breaksPromise)?.proof).toContain('G2-item')
+    expect(listAnomalies(result, 'serializable').find(({ breaksPromise }) => breaksPromise)?.proof).toMatch(/^(write-skew|G2-item)/)
   })
 })
 

@@ -6,7 +6,7 @@ import type { Json } from '../core/json.ts'
 import { type Random, seeded } from '../core/random.ts'
 import type { RecordedTransaction } from '../histories/recording/transaction-recorder.ts'
 import type { SqlTables } from '../servers/sql/scratch-schema.ts'
-import { ResponseTimeoutError, withTimeout } from '../servers/timeout.ts'
+import { ResponseTimeoutError, targetTimeoutMs, withTimeout } from '../servers/timeout.ts'
 import { clientCount, DatabaseClient, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
 import type { UpsertStatement } from './database.ts'
 import type { TransactionBody, TransactionEnding, TransactionLog } from './transaction-log.ts'
@@ -171,6 +171,8 @@ export async function runUpserts(
     for (const [index, prefix] of prefixes.entries()) {
       onStart(index * transactionsPerRound)
       await runRound(index, prefix)
+      // Once transactions are known to overlap, a slow server must not change the schedule.
+      if (index === 0 && log.overlapCount > 0) waitMs = targetTimeoutMs
     }
   } finally {
     await Promise.all([longClient.disconnect(), shortClient.disconnect()])
