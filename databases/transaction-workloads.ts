@@ -92,15 +92,15 @@ export async function runBookings(context: WorkloadContext, log: TransactionLog,
 }
 
 /** The steps of a transaction on the rows `x` and `y`. */
-type Program = readonly `${'read' | 'upsert'} ${'x' | 'y'}`[]
+type UpsertProgram = readonly `${'read' | 'upsert'} ${'x' | 'y'}`[]
 
-const longPrograms: readonly Program[] = [
+const longPrograms: readonly UpsertProgram[] = [
   ['read y', 'upsert x'],
   ['upsert x', 'read y'],
   ['read x', 'upsert x'],
   ['read x', 'read y'],
 ]
-const shortPrograms: readonly Program[] = [['read x', 'upsert y'], ['upsert y'], ['read x', 'read y'], ['upsert x', 'upsert y']]
+const shortPrograms: readonly UpsertProgram[] = [['read x', 'upsert y'], ['upsert y'], ['read x', 'read y'], ['upsert x', 'upsert y']]
 /** Every combination of one long transaction and two short ones. */
 const rounds = longPrograms.flatMap((long) => shortPrograms.flatMap((first) => shortPrograms.map((second) => ({ long, first, second }))))
 const transactionsPerRound = 3
@@ -124,7 +124,7 @@ export async function runUpserts(
   let element = 0
   let waitMs = initialWaitMs
 
-  function createBody(program: Program, prefix: string): TransactionBody {
+  function createBody(program: UpsertProgram, prefix: string): TransactionBody {
     return async (recorded, send) => {
       for (const step of program) {
         const [action, row] = step.split(' ')
@@ -142,7 +142,7 @@ export async function runUpserts(
 
   async function runRound(index: number, prefix: string): Promise<void> {
     const { long, first, second } = rounds[index % rounds.length] as (typeof rounds)[number]
-    const runShort = (program: Program): Promise<void> => log.transact(shortClient, createBody(program, prefix))
+    const runShort = (program: UpsertProgram): Promise<void> => log.transact(shortClient, createBody(program, prefix))
     let shortTransactions: Promise<void> | undefined
     let mayBlockOthers = true
     try {
