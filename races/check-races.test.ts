@@ -98,7 +98,7 @@ describe('checkRaces', () => {
   })
 
   it.each([
-    ['no scheduling point', twice(({ store }) => ++store.count), 'nothing was explored'],
+    ['calls that do nothing', twice(({ store }) => store.count), 'nothing was explored'],
     ['calls that always throw', twice(() => Promise.reject(new Error('typo'))), 'every call fails: first throws typo'],
     ['no observable outcome', twice(async ({ get }) => void (await get())), 'return and store nothing'],
     ['a check that always fails', { ...twice(({ get }) => get()), check: () => false }, 'fails without concurrency'],
@@ -302,4 +302,14 @@ it('does not report an exhaustive search if schedules do not repeat', async () =
   })
   expect(result.notes.join()).toContain('did not repeat')
   expect(result.exhausted).toBe(false)
+})
+
+it('finds a race between plain awaits, and passes its fix with a note although that has no scheduling point', async () => {
+  type Cache = { created: number; key?: unknown }
+  const createKey = async (cache: Cache) => ++cache.created
+  const search = (get: (cache: Cache) => unknown) =>
+    checkRaces({ setup: (): Cache => ({ created: 0 }), calls: { a: get, b: get }, check: ({ created }) => created === 1 })
+  await expect(search(async (cache) => (cache.key ??= await createKey(cache)))).rejects.toThrow('check failed')
+  const { notes } = await search((cache) => (cache.key ??= createKey(cache)))
+  expect(notes).toEqual([expect.stringContaining('No call reached a scheduling point')])
 })

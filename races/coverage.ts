@@ -23,6 +23,7 @@ export class SearchCoverage {
   readonly #offeredFaults: Set<RaceFaultKind> = new Set()
   readonly #reached: Run['reached'] = new Set()
   #hasSkippedTimer = false
+  #hasRequests = false
   #hasSeveralRequests = false
 
   constructor(options: AnyRaceOptions) {
@@ -39,6 +40,7 @@ export class SearchCoverage {
     for (const kind of run.offeredFaults) this.#offeredFaults.add(kind)
     for (const target of run.reached) this.#reached.add(target)
     if (run.trace.some(({ kind, call }) => kind === 'timer' && call >= 0)) this.#reached.add('other')
+    this.#hasRequests ||= run.trace.some(({ kind }) => kind === 'send')
     this.#hasSeveralRequests ||= run.trace.filter(({ kind }) => kind === 'send').length > run.calls.length
     this.#hasSkippedTimer ||= run.hasSkippedTimer
   }
@@ -61,7 +63,9 @@ export class SearchCoverage {
     ]
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
     const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other') && !this.#hasSeveralRequests
-    if (this.#reached.size === 0 || (hasOnlyHandlers && uncontrolled.length > 0))
+    // The fix for a race between plain awaits, such as a shared promise, leaves calls that do real work in one step.
+    const areCallsAtomic = this.#reached.size === 0 && !this.#hasRequests && uncontrolled.length === 0 && (await oracle.findsChange())
+    if ((this.#reached.size === 0 && !areCallsAtomic) || (hasOnlyHandlers && uncontrolled.length > 0))
       throw new Error(
         [
           'checkRaces: nothing was explored, because the calls and their handlers reached no scheduling point, such as a query, a successful request or a timer; check the routes, and wrap unknown clients in controlled().',
@@ -71,9 +75,7 @@ export class SearchCoverage {
     const isShallow = hasOnlyHandlers && check === undefined && observe === undefined
     const warnings = [
       ...gaps,
-      ...(isShallow
-        ? ['No HTTP handler reached a scheduling point, so only the order of whole requests was varied.']
-        : await this.#inspectSerialOrders(oracle)),
+      ...(areCallsAtomic || isShallow ? [describeShallowSearch(areCallsAtomic)] : await this.#inspectSerialOrders(oracle)),
       ...this.assumptions,
       ...oracle.warnings,
     ]
@@ -100,4 +102,10 @@ export class SearchCoverage {
     const [data, remedy] = observe === undefined ? ['data that the search can see', 'check or observe'] : ['what observe returns', 'check']
     return [`No call changed ${data}, and no result depends on the order of the calls; give ${remedy}.`]
   }
+}
+
+function describeShallowSearch(areCallsAtomic: boolean): string {
+  return areCallsAtomic
+    ? 'No call reached a scheduling point, so the calls ran only one after another and all at once; wrap the functions that wait in controlled().'
+    : 'No HTTP handler reached a scheduling point, so only the order of whole requests was varied.'
 }

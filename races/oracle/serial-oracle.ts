@@ -138,13 +138,13 @@ export class SerialOracle {
     const [first] = patterns
     if (first === undefined || patterns.some(({ outcome }) => !first.matches(outcome))) return true
     if (Object.keys(first.outcome.state).some((name) => name !== 'observed')) return true
-    if (this.#options.observe === undefined) return false
+    if (this.#options.observe === undefined && this.#options.check === undefined) return false
     // The calls may preserve the observed value, as they do a total.
     if (this.#hasWrittenAtServer || new Set(this.#operations.values()).size > 1) return true
     const settings = { isSerial: true, omitted: Object.keys(this.#options.calls), limitsObserve: true }
     // `observe` may fail without the data that the calls create.
     const idle = await this.#executor.execute({ choose: () => 0 }, settings).catch(() => this.#options.signal?.throwIfAborted())
-    return idle === undefined || !first.matches(idle.outcome, () => true)
+    return idle === undefined || idle.checkFailure !== null || !first.matches(idle.outcome, () => true)
   }
 
   /**
