@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
+import { assertConsistency } from '../api/assert.ts'
 import { consistent, linearizable } from '../api/fast-check.ts'
 import {
   casRegister,
@@ -163,4 +164,11 @@ describe('a table', () => {
     )
     expect(verifyFile(path).results[0]?.verdict).toBe(verdict)
   })
+})
+
+it('an assertion suggests recording the seeds if they would explain its violation', async () => {
+  const record = recorder()
+  await record.client().call('read', null, () => 100)
+  expect(() => assertConsistency(record, 'read-your-writes', register)).toThrow('if keys had values before the recording began')
+  expect(() => assertConsistency(record, 'read-your-writes', register, { initial: 5 })).toThrow(/^(?!.*if keys had values).*violated/s)
 })

@@ -86,7 +86,9 @@ export class UpdateResults {
     // Only these levels define the value that a write replaces.
     const isOrdered = result.level === 'linearizable' || result.level === 'sequential'
     const ignored = names.filter((f) => !isOrdered || result.verdict !== 'holds' || !suspects.includes(f))
-    const warnings = ignored.map((f) => `The values that ${f} returned, such as ${this.#example(f)}, were not checked.`)
+    const warnings = ignored.map(
+      (f) => `The values that ${f} returned, such as ${this.#example(f)}, were not checked. If they do not matter, record null.`,
+    )
     if (result.verdict !== 'holds' || suspects.length === 0) return { result, warnings }
     const appendModes: readonly AppendResult[] = suspects.includes('append') ? ['previous', 'new'] : ['previous']
     const verdicts: ConsistencyResult['verdict'][] = []

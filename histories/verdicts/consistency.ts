@@ -4,10 +4,12 @@ import { plural } from '../../core/text/quantities.ts'
 import { equal } from '../../core/value.ts'
 import type { ConsistencyResult, History, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
+import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
 import { verifyAndSurvey, verifyOptionNames } from '../../properties/verify.ts'
 import { showConsistency } from '../drawing/show-history.ts'
 import type { Recorder } from '../recording/recorder.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
+import { isStartKnown } from './pass.ts'
 
 /** The name of a consistency level, such as `linearizable` or `causal`. */
 export type ConsistencyLevel = NonNullable<VerifyOptions['level']>
@@ -40,6 +42,8 @@ export interface CallSummary {
   failure: string | null
 }
 
+const seedHint = '\nhint: if keys had values before the recording began, record the writes of those values too, or set initial\n'
+
 /**
  * Checks a history or a recorder. `isEmpty` is set if the history lacks the operations that could decide the level.
  * @throws TypeError if `recorded` is neither
@@ -65,11 +69,15 @@ export function checkRecordedConsistency<S extends Value>(
     warnings: [...result.warnings, ...describePendingCalls(recorded)],
     text: () => {
       const operations = operationsOf(history, spec as unknown as Spec, options.reading)
-      return showConsistency(result, {
+      const report = showConsistency(result, {
         colours: false,
         operations,
         hint: 'raise timeMs or memoryBytes, or check a shorter history',
       })
+      const { reading, ...checking } = verifying
+      if (result.verdict !== 'violated' || reading?.initial !== undefined || isStartKnown(spec as unknown as Spec, checking)) return report
+      const { decision } = reconsiderInitialValue(result, operations, spec as unknown as Spec, checking, history)
+      return decision.verdict === 'unknown' && decision.limit === 'initial' ? report + seedHint : report
     },
     save: () => saveAndDescribe(history, save),
   }
