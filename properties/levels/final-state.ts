@@ -13,7 +13,7 @@ import { isList, keyOf, showValue, type Value } from '../../core/value.ts'
 import type { Decision, Violated } from '../decision.ts'
 import { checkLinearizable } from '../linearizability/linearizable.ts'
 import type { Operation } from '../spec.ts'
-import { isCustomSpec } from '../specs/index.ts'
+import { counter, isCustomSpec, set } from '../specs/index.ts'
 import { countOrigins, isAcknowledgedWrite, listOperations } from './access-graph.ts'
 import { type FinalObject, type FinalReads, findFinalReads, keepLastReads, queryOf } from './final-reads.ts'
 import { describeAccess, describeCall, describeObject, formatCount } from './phrases.ts'
@@ -141,25 +141,51 @@ function findLostElement({ operations, decisiveReads }: FinalObject): Violated |
 /** Searches for an order of the updates that explains the last reads. Results of updates are ignored, since they may be stale. */
 function findUnreachableState({ spec, initial, budget }: Problem, object: FinalObject, { versions }: LevelOptions): Decision | null {
   const updates = object.operations.filter((operation) => !spec.observers.has(operation.f) && !isRefused(operation))
-  const search = (reads: readonly Operation[]): Decision => {
-    // The search takes only an order of intervals, so without real time, all acknowledged updates overlap until the last one returns.
-    const lastReturn = updates.reduce((last, update) => (update.completion === 'ok' ? Math.max(last, update.return) : last), 0)
-    const relaxed = updates.map((update) => ({
-      ...update,
-      output: undefined,
-      return: versions === 'sequential' ? Math.max(update.return, lastReturn) : update.return,
-    }))
-    return checkLinearizable(renumber([...relaxed, ...reads]), spec, initial, budget, { evidence: 'any' }).decision
+  // A counter reaches the same total in every order, so trying others would only multiply the search.
+  const ignoresRealTime = versions === 'sequential' && spec.operations !== counter.operations
+  // The search takes only an order of intervals, so without real time, all acknowledged updates overlap until the last one returns.
+  const lastReturn = updates.reduce((last, update) => (update.completion === 'ok' ? Math.max(last, update.return) : last), 0)
+  const relaxed = updates.map((update) => ({
+    ...update,
+    output: undefined,
+    return: ignoresRealTime ? Math.max(update.return, lastReturn) : update.return,
+  }))
+  /** Returns null if some order explains the reads. */
+  const search = (reads: readonly Operation[]): Decision | null => {
+    const whole = { initial, operations: [...relaxed, ...reads] }
+    for (const part of spec.operations === set.operations ? splitByElement(whole) : [whole]) {
+      const { decision } = checkLinearizable(renumber(part.operations), spec, part.initial, budget, { evidence: 'any' })
+      if (decision.verdict !== 'holds') return decision
+    }
+    return null
   }
   const reads = keepLastReads(object.decisiveReads, queryOf)
   const decision = search(reads)
-  if (decision.verdict !== 'violated') return decision.verdict === 'holds' ? null : decision
+  if (decision?.verdict !== 'violated') return decision
   const last = reads.at(-1) as Operation
-  if (search([]).verdict !== 'holds')
+  if (search([]) !== null)
     return inapplicable(eventualAlgorithm, `the updates of ${describeObject(last)} conflict, so ${spec.name} defines no final state`)
   const results = reads.length === 1 ? `process ${last.process}'s ${describeCall(last)}` : `the last reads of ${describeObject(last)}`
   const assumption = versions === 'sequential' || spec.addition ? '' : realTimeAssumption
   return createViolation(last, [...updates, ...reads], `wrong final state: no order of the updates explains ${results}${assumption}`)
+}
+
+type ObjectHistory = Pick<Problem, 'initial' | 'operations'>
+
+/** Projects a set's history onto each element. They are independent, and one search would try every subset of the concurrent updates. */
+function* splitByElement({ initial, operations }: ObjectHistory): Generator<ObjectHistory> {
+  const groupElements = (elements: Value | undefined): ReadonlyMap<string, readonly Value[]> =>
+    groupsOf(isList(elements) ? elements : [], (element) => keyOf(element))
+  const start = groupElements(initial)
+  const reads = operations.filter(({ f }) => f === 'read').map((read) => ({ read, seen: groupElements(read.output) }))
+  const others = groupsOf(
+    operations.filter(({ f }) => f !== 'read'),
+    ({ input }) => keyOf(input),
+  )
+  for (const element of new Set([...start.keys(), ...others.keys(), ...reads.flatMap(({ seen }) => [...seen.keys()])])) {
+    const projected = reads.map(({ read, seen }) => ({ ...read, output: seen.get(element) ?? [] }))
+    yield { initial: start.get(element) ?? [], operations: [...(others.get(element) ?? []), ...projected] }
+  }
 }
 
 /** Whether an update reported that it changed nothing. */
