@@ -66,6 +66,15 @@ describe('a result that is not plain data', () => {
     const history = await recordCall('write', 1, { ok: false, retry() {} })
     expect(() => verify(history, register)).toThrow('reports a failure')
   })
+
+  it.each([
+    ['a record', { data: null, error: new Error('denied') }],
+    ['a tuple', [new Error('denied'), null]],
+    ['a fetch response', new Response(null, { status: 500 })],
+    ['an instance', Object.assign(new EventTarget(), { statusCode: 500 })],
+  ])('is rejected if its copy would lose the failure in %s', async (_, result) => {
+    await expect(recordCall('write', 1, result)).rejects.toThrow('option `result`')
+  })
 })
 
 describe('generated programs', () => {
