@@ -364,7 +364,7 @@ function reportToMonitor(
     const step = program[old.done]
     if (step?.key && isWrite(step) && now.done > old.done && now.writes.includes(step.key)) {
       if (!writesFrom(program, now.done, step.key)) seen.write(t, step.key, t)
-      // The monitor needs distinct values, so a transaction's drafts of one key count as a single write.
+      // Repeated values would make reads ambiguous, so a transaction's drafts of one key count as a single write.
       else if (!old.writes.includes(step.key)) seen.write(t, step.key, `draft of ${t}`)
     }
     if (now.status === 'committed') seen.commit(t)
