@@ -69,6 +69,15 @@ it.each([
   expect(message).toMatch(/^noFailure is violated: node 1 throws Error.*0 calls and 0 faults.*at 70 ms/s)
 })
 
+it('catches the exception of a tick before Node does, even if nextTick was saved earlier', async () => {
+  const { nextTick } = process
+  const onUncaught = vi.fn()
+  process.on('uncaughtExceptionMonitor', onUncaught)
+  onTestFinished(() => void process.off('uncaughtExceptionMonitor', onUncaught))
+  expect(await findFailure({ start: () => setTimeout(nextTick, 1, throwError) })).toMatchObject({ property: 'noFailure' })
+  expect(onUncaught).not.toHaveBeenCalled()
+})
+
 const savedSetTimeout = setTimeout
 
 it.each([

@@ -28,6 +28,8 @@ const creator = Symbol('creator')
 
 interface AsyncResource {
   [creator]?: Incarnation
+  /** The function that a tick calls. */
+  callback: (...args: unknown[]) => void
   close(): void
 }
 
@@ -124,12 +126,22 @@ export class Sandbox {
       const node = currentNode()
       if (node === undefined) return
       if (type === 'PROMISE') resource[creator] = node
-      else if (type === 'TickObject') this.#ticks++
+      else if (type === 'TickObject') this.#guardTick(node, resource)
       // The handle of a `dgram.Socket` has no descriptor until it is bound, but must still be closed.
       else if (type === 'UDPWRAP') this.#deferred.push(() => resource.close())
     }
     const hook = createHook({ init }).enable()
     patches.onRestore(() => hook.disable())
+  }
+
+  /**
+   * Counts a tick, and catches its exception, after which Node would postpone the other ticks to a later turn of the event loop. A patch of
+   * `process.nextTick` would not last, because Vitest resets that function whenever it reports progress.
+   */
+  #guardTick(node: Incarnation, tick: AsyncResource): void {
+    const { callback } = tick
+    tick.callback = (...args) => runGuarded(node, () => callback(...args))
+    this.#ticks++
   }
 
   #findObserver(): RealIoObserver | undefined {
@@ -206,11 +218,6 @@ function describeEscape(node: Incarnation, what: string): UserError {
 
 /** Turns the uncaught errors of nodes into violations, before the test runner's listeners see them. */
 function catchNodeErrors(patches: Patches): void {
-  // After an exception in a tick, Node would postpone the other ticks to a later turn of the event loop.
-  for (const target of new Set([process, realProcess]))
-    simulateMethods(patches, target, {
-      nextTick: (node, callback: (...args: unknown[]) => void, ...args: unknown[]) => nextTick(runGuarded, node, () => callback(...args)),
-    })
   patches.replace(realProcess as NodeJS.EventEmitter, 'emit', (original) => (name, ...args) => {
     const promise: AsyncResource | undefined = name === 'unhandledRejection' ? args[1] : name === 'rejectionHandled' ? args[0] : undefined
     const node = name === 'uncaughtException' ? currentNode() : promise?.[creator]
