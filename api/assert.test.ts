@@ -96,8 +96,9 @@ describe('a common mistake gets a remedy', () => {
   })
 
   it('if a recorded result is not plain data', async () => {
-    const client = recorder().client()
-    await expect(client.call('write', 1, () => new Map())).rejects.toThrow('the option `result`')
+    const record = recorder()
+    await record.client().call('read', null, () => new Map())
+    expect(() => assertions.assertLinearizable(record, register)).toThrow('the option `result`')
   })
 
   it('if an unknown option resembles no other', () => {

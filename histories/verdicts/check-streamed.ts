@@ -67,7 +67,7 @@ export function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canH
   if (hasStalled(result)) return 'stalled'
   open.requireFor(start.spec, check.reading, result.verdict === 'holds' || result.decision === nothingChecked)
   survey.updateResults.requireNoFailure()
-  if (result.verdict === 'holds' && check.reading.deleted !== 'initial' && resolveStart().spec !== start.spec) {
+  if (result.verdict === 'holds' && check.reading.deleted !== 'initial' && resolveStart().spec.operations !== start.spec.operations) {
     start = resolveStart()
     result = countedPass(reopen().events)
     if (hasStalled(result)) return 'stalled'

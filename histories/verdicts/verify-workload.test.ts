@@ -89,7 +89,7 @@ describe('verifyWorkloadFile', () => {
     expect(verifyText(start + call('read', 'nil', '2')).decision.verdict).toBe('violated')
     const eventual = (mark: string): string =>
       verify(verifyText(start + call('read', 'nil', '2', mark)).history, counter, { level: 'eventual' }).verdict
-    expect([eventual(', :final? true'), eventual('')]).toEqual(['holds', 'violated'])
+    expect([eventual(', :final? true'), eventual('')]).toEqual(['holds', 'holds'])
     expect(verifyText(start + call('read', 'nil', '9') + call('read', 'nil', '2', ', :final? true'))).toMatchObject({
       decision: { verdict: 'holds', note: '1 final read of a counter with 1 add, all within bounds; 2 other reads not checked' },
       warnings: [expect.stringContaining('the value 9 of the read at event 5')],

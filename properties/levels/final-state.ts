@@ -167,7 +167,8 @@ function findUnreachableState({ spec, initial, budget }: Problem, object: FinalO
     return inapplicable(eventualAlgorithm, `the updates of ${describeObject(last)} conflict, so ${spec.name} defines no final state`)
   const results = reads.length === 1 ? `process ${last.process}'s ${describeCall(last)}` : `the last reads of ${describeObject(last)}`
   const assumption = versions === 'sequential' || spec.addition ? '' : realTimeAssumption
-  return createViolation(last, [...updates, ...reads], `wrong final state: no order of the updates explains ${results}${assumption}`)
+  const sentence = `wrong final state: no order of the updates explains ${results}, given the initial value ${showValue(initial)}`
+  return createViolation(last, [...updates, ...reads], sentence + assumption)
 }
 
 type ObjectHistory = Pick<Problem, 'initial' | 'operations'>
