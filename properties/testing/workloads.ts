@@ -31,6 +31,7 @@ import {
   versionedKeyValue,
   zookeeper,
 } from '../specs/index.ts'
+import { resolveLockExpiry } from '../specs/lock.ts'
 import { firstScriptValue, type PlantedStep, type Workload, withoutValue } from './planted.ts'
 
 const [u1, u2, u3] = [firstScriptValue + 1, firstScriptValue + 2, firstScriptValue + 3]
@@ -371,18 +372,22 @@ export const workloads: readonly Workload[] = [
       'a release by one who never held it': [forged('release', 'u1', null)],
     },
   }),
-  workloadFor(fencedLock, {
-    calls: [['acquire', null], ['release', null], (n) => ['use', n % 9]],
-    answer: (state, [f], n) => (f === 'acquire' ? (state as { granted: number }).granted + 1 + (n % 3) : null),
-    scripts: {
-      'a token that is not greater': [
-        real('acquire'),
-        real('release'),
-        { call: ['acquire', null], client: 1, says: ({ script }) => ({ output: script[0]?.output }) },
-      ],
-      'the use of an old token': [real('use', u2), forged('use', u1, null, 1)],
+  // The references and monitors cannot look ahead for a `use`, so all checkers get the lock that may expire.
+  workloadFor(
+    resolveLockExpiry(fencedLock as unknown as Spec, () => true),
+    {
+      calls: [['acquire', null], ['release', null], (n) => ['use', n % 9]],
+      answer: (state, [f], n) => (f === 'acquire' ? (state as { granted: number }).granted + 1 + (n % 3) : null),
+      scripts: {
+        'a token that is not greater': [
+          real('acquire'),
+          real('release'),
+          { call: ['acquire', null], client: 1, says: ({ script }) => ({ output: script[0]?.output }) },
+        ],
+        'the use of an old token': [real('use', u2), forged('use', u1, null, 1)],
+      },
     },
-  }),
+  ),
   workloadFor(lease, {
     calls: [(n) => ['acquire', 10 + (n % 40)], (n) => ['renew', 10 + (n % 40)], ['release', null], (n) => ['acquire', 5 + (n % 9)]],
     scripts: {
