@@ -8,9 +8,7 @@ import { withDeprecatedConstants, withDeprecatedDeclarations } from './language/
 import { type Bug, type ErasedSpec, isModel, type Model, type ModelSpec, type RefinedModel, type Variant } from './language/model.ts'
 import { requireRecord } from './language/program.ts'
 import type { PropertyRecord } from './language/properties.ts'
-import { assumeNoSavedBuiltIns } from './language/saved-built-ins.ts'
 import type { Layout } from './language/state.ts'
-import { callerFile, isBundledModelFile } from './language/strict-members.ts'
 import { refinement } from './refinement.ts'
 
 /**
@@ -64,7 +62,7 @@ export function defineModel<
       ),
     }),
   ])
-  const model: Model = {
+  return {
     '~counterpoint': 'model',
     name: spec.name,
     about: spec.about ?? '',
@@ -83,7 +81,6 @@ export function defineModel<
       ...(spec.refines && { properties: withRefinementProperty(spec, spec.refines) }),
     },
   }
-  return isBundledModelFile(callerFile(defineModel)) ? assumeNoSavedBuiltIns(model) : model
 }
 
 /** Validates the required fields at run time, for models that were not type-checked. */

@@ -39,7 +39,6 @@ export {
   type StepProperty,
 } from './language/properties.ts'
 export { roleOf } from './language/roles.ts'
-export { assumeNoSavedBuiltIns } from './language/saved-built-ins.ts'
 export {
   type FinalVerdict,
   type FinishedSearch,

@@ -29,7 +29,6 @@ import {
   simulation,
 } from './index.ts'
 import { loadWithWrappers } from './language/model-scope.ts'
-import { assumeNoSavedBuiltIns } from './language/saved-built-ins.ts'
 import type { Slot } from './language/slots.ts'
 import { anyReads, listReads, listWrites, recordReads, recordWrites, setReads, setWrites } from './testing/ordinary-code.ts'
 import { referenceExplore } from './testing/reference.ts'
@@ -186,7 +185,7 @@ function modelOf(subject: Subject, extend: (on: Untyped) => object, parts: objec
     ...parts,
   })
   // As on the command line. Searching the libraries for each of these models would take far longer than checking it.
-  return assumeNoSavedBuiltIns(model)
+  return model
 }
 
 const explorers: Readonly<Record<string, (model: Model) => boolean>> = {

@@ -5,10 +5,9 @@ import { shiftAccess } from '../language/collections.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import type { Program } from '../language/program.ts'
 import { type PredicateResult, requirePredicateResult, type StepProperty, violationMessage } from '../language/properties.ts'
-import { isSameVerdict, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
-import { SemanticsCheck } from '../memo/semantics-check.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import type { SlotValues } from './slot-values.ts'
 import type { StepFailure } from './step-checks.ts'
@@ -59,15 +58,13 @@ export class ActionPropertyChecker {
       slots: 2 * count,
       domainOf: (slot) => values.familyOf[slot % count] as number,
       termOf: (slot, id) => values.termOf(slot % count, id),
-      isDistinct: (slot, term) => memo.probes.isDistinct(slot % count, term),
       sameBefore: (slot, value, part) => values.sameBefore(slot % count, value, part),
       ...pairValues,
     })
     memo.probes.dependents.push(this.#probes)
     const tracker = new Tracker(pairValues, this.#probes, memo.tracker.missing, count)
     const direct = memo.direct && createDirectAccess(pairValues, tracker, count)
-    const semantics = memo.semantics && new SemanticsCheck(memo.semantics.findings, pairValues, tracker, count)
-    const pairContext: MemoContext = { ...memo, probes: this.#probes, tracker, direct, semantics, runs: 0 }
+    const pairContext: MemoContext = { ...memo, probes: this.#probes, tracker, direct, runs: 0 }
     const afterAccess = shiftAccess(tracker, count)
     const [before, after] = [this.#pair.subarray(0, count), this.#pair.subarray(count)]
     this.#memoize = (label, check, kind) => {
@@ -83,7 +80,6 @@ export class ActionPropertyChecker {
       const route = {
         tier: memo.tiers.forFunction(),
         agree: Object.is,
-        isEquivalent: isSameVerdict,
         evaluate: predicate ? () => predicate(before, after) : null,
       }
       return new MemoizedFunction(pairContext, new MemoPolicy(true), nameModelFunction(label, program), run, Object.is, route)

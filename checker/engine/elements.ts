@@ -157,9 +157,9 @@ class ElementAccess implements SlotAccess {
     this.#access.set(slot, value)
   }
 
-  operate(slot: number, operation: string, argument: unknown, original?: unknown): void {
+  operate(slot: number, operation: string, argument: unknown): void {
     const bit = this.#sets.get(slot)?.of(argument)
-    if (bit === undefined) this.#access.operate(slot, operation, argument, original)
+    if (bit === undefined) this.#access.operate(slot, operation, argument)
     else this.#access.set(bit.slot, operation === 'add')
   }
 

@@ -8,14 +8,13 @@ import { nameModelFunction } from '../language/blame.ts'
 import { Combinations } from '../language/combinations.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import { initialValues, type Program } from '../language/program.ts'
-import { findSavedBuiltIns } from '../language/saved-built-ins.ts'
+import { needsRealObjects } from '../language/real-objects.ts'
 import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
-import { isSameVerdict, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
 import type { RecordedEffect } from '../memo/recorded-effect.ts'
-import { createSemanticsCheck } from '../memo/semantics-check.ts'
 import type { DirectAccess } from '../memo/state-access.ts'
 import { Tiers } from '../memo/tiers.ts'
 import { Tracker } from '../memo/tracking.ts'
@@ -77,25 +76,22 @@ export class Machine {
       terms: this.values.terms,
       termOf: (slot, id) => this.values.termOf(slot, id),
       answer: (slot, query, argument, value) => this.values.answer(slot, query, argument, value),
-      isDistinct: (slot, term) => this.values.isEncoded(slot, term) || this.memo.semantics?.isAliased(term) === true,
+      isEncoded: (slot, term) => this.values.isEncoded(slot, term),
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
     const tracker = new Tracker(this.values, probes)
     const catches = hasCatch(given)
     const tiers = new Tiers(memoize, this)
     const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
-    // Only `checkPurity` permits extra calls of model functions.
-    const semantics = checkPurity ? createSemanticsCheck(given, this.values, tracker) : null
     this.memo = {
       tiers,
       probes,
       tracker,
       direct,
-      semantics,
       isDirect: false,
       checkPurity,
       hasCatch: catches,
-      savedBuiltIns: findSavedBuiltIns(given),
+      needsRealObjects: needsRealObjects(given),
       runs: 0,
     }
     this.memoizes = tiers.memoizes
@@ -190,7 +186,7 @@ export class Machine {
       memo.runs++
       return run()
     }
-    const route = { tier: memo.tiers.forFunction(), agree: Object.is, isEquivalent: isSameVerdict, evaluate }
+    const route = { tier: memo.tiers.forFunction(), agree: Object.is, evaluate }
     return new MemoizedFunction(memo, new MemoPolicy(true), nameModelFunction(name, this.program), counted, Object.is, route)
   }
 

@@ -2,10 +2,9 @@ import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'
 import { type PredicateResult, requirePredicateResult, type StepProperty, violationMessage } from '../language/properties.ts'
-import { accessOf, isSameVerdict, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { accessOf, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
-import { SemanticsCheck } from '../memo/semantics-check.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import type { SlotValues } from './slot-values.ts'
 
@@ -146,15 +145,13 @@ function createStepCheck(
     slots: 2,
     domainOf: () => 0,
     termOf: (_, id) => slotValues.termOf(member, id),
-    isDistinct: (_, term) => memo.probes.isDistinct(member, term),
     sameBefore: () => -1,
     ...values,
   })
   memo.probes.dependents.push(probes)
   const tracker = new Tracker(values, probes, memo.tracker.missing, after)
   const direct = memo.direct && createDirectAccess(values, tracker, after)
-  const semantics = memo.semantics && new SemanticsCheck(memo.semantics.findings, values, tracker, after)
-  const pairContext: MemoContext = { ...memo, probes, tracker, direct, semantics, runs: 0 }
+  const pairContext: MemoContext = { ...memo, probes, tracker, direct, runs: 0 }
   const run = (): PredicateResult => {
     memo.runs++
     const access = accessOf(pairContext)
@@ -166,7 +163,7 @@ function createStepCheck(
     `property ${name} of model ${program.model.name}`,
     run,
     Object.is,
-    { tier: memo.tiers.forFunction(), agree: Object.is, isEquivalent: isSameVerdict },
+    { tier: memo.tiers.forFunction(), agree: Object.is },
   )
   return { property: name, family: property.slot, sentence: property.sentence, predicate, probes, stateProbes: new PairMap() }
 }

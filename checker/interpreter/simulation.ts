@@ -24,7 +24,7 @@ import { findObjects } from '../language/object-contents.ts'
 import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
 import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
 import { type LivenessProperty, type PredicateResult, requirePredicateResult, violationMessage } from '../language/properties.ts'
-import { findSavedBuiltIns, forgetSavedBuiltIns } from '../language/saved-built-ins.ts'
+import { needsRealObjects } from '../language/real-objects.ts'
 import { seedSlot } from '../language/search-hooks.ts'
 import type { FlatSlot, StateObject } from '../language/state.ts'
 import type { PropertyKind, Trace, TraceStep } from '../language/trace.ts'
@@ -105,7 +105,6 @@ type EffectResult = { readonly after: State; readonly effects: readonly Effect[]
  * const firstSteps = initialStates().flatMap(transitions)
  */
 export function simulation(program: Program): Simulation {
-  forgetSavedBuiltIns(program.model)
   const { shape, cellCodec } = program
   const { slots } = shape
   let reads = new Set<number>()
@@ -206,7 +205,7 @@ export function simulation(program: Program): Simulation {
   const call = <T>(what: string, run: () => T, isSame: (one: T, other: T) => boolean = Object.is): T => {
     reads = new Set()
     try {
-      return proxyWrappers.run(() => callModel({ ...findSavedBuiltIns(program), isNative: true, run, rollBack: () => {}, isSame }))
+      return proxyWrappers.run(() => callModel({ isCloning: needsRealObjects(program), isNative: true, run, rollBack: () => {}, isSame }))
     } catch (error) {
       throw blameModel(error, nameModelFunction(what, program))
     }

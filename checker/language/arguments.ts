@@ -5,7 +5,6 @@
 
 import { isPlainContainer, isSorted } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
-import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 import { errorWithCallers, pickAmongEqual } from './call.ts'
 import { contentsOf, isObject } from './object-contents.ts'
@@ -47,14 +46,11 @@ export function bindArgument(element: unknown, locate: (value: object) => CellPa
   }
   const members = Object.entries(element as object).map(([name, member]) => [name, bindArgument(member, locate, reveal)] as const)
   const isList = Array.isArray(element)
-  const names = originalKeysOf(element)
   return {
     key: `(${members.map(([, { key }]) => key).join()})`,
     resolve: (cell) => {
       const entries = members.map(([name, member]) => [name, member.resolve(cell)] as const)
-      const argument = Object.freeze(isList ? entries.map(([, member]) => member) : Object.fromEntries(entries))
-      if (names !== undefined) originalKeys.set(argument, names)
-      return argument
+      return Object.freeze(isList ? entries.map(([, member]) => member) : Object.fromEntries(entries))
     },
   }
 }
@@ -80,20 +76,6 @@ export function containsPart(value: unknown, locate: (value: object) => CellPath
   return locate(value) !== undefined || Object.values(value).some((member) => containsPart(member, locate))
 }
 
-const originalKeys: WeakMap<object, readonly string[]> = new WeakMap()
-
-/** Returns the keys of an argument as the model created them, or `undefined` if sorting has changed neither it nor an object inside it. */
-export function originalKeysOf(value: unknown): readonly string[] | undefined {
-  return isObject(value) ? originalKeys.get(value) : undefined
-}
-
-/** Records the key order of `source` for its sorted copy. */
-function inheritKeys(copy: unknown, source: unknown): void {
-  if (copy === source || !isObject(copy) || !isObject(source) || View.of(source) !== undefined) return
-  originalKeys.set(copy, originalKeysOf(source) ?? Object.keys(source))
-  for (const [name, member] of Object.entries(copy)) inheritKeys(member, Reflect.get(source, name))
-}
-
 /** Deeper values may be circular, which `plain` reports. */
 const sortedDepthMax = 8
 
@@ -103,9 +85,8 @@ export function sortKeys<T>(value: T, depth: number = 0): T {
   if (View.of(value) !== undefined || !Object.isExtensible(value) || !isPlainContainer(value)) return value
   const record = value as Record<string, unknown>
   const names = Object.keys(record)
-  for (const name of names) if (originalKeysOf(sortKeys(record[name], depth + 1))) getOrMake(originalKeys, record, () => names)
+  for (const name of names) sortKeys(record[name], depth + 1)
   if (Array.isArray(value) || isSorted(names)) return value
-  getOrMake(originalKeys, record, () => names)
   for (const name of names.toSorted()) {
     const descriptor = Object.getOwnPropertyDescriptor(record, name) as PropertyDescriptor
     if (Reflect.deleteProperty(record, name)) Object.defineProperty(record, name, descriptor)
@@ -116,7 +97,6 @@ export function sortKeys<T>(value: T, depth: number = 0): T {
 /** Validates and freezes an argument that contains no part of a cell, keeping its identity. */
 export function staticArgument(value: unknown, path: string, reveal?: Reveal): Json {
   const copy = plain(sortKeys(value), path, reveal)
-  inheritKeys(copy, value)
   // The keys of a frozen constant cannot be sorted.
   return copy !== value && isDeeplyFrozen(value) && value !== 0 ? (value as Json) : copy
 }
@@ -134,10 +114,6 @@ const definitions = new WeakMap<object, Error>()
 
 export function recordDefinition(over: object): void {
   definitions.set(over, errorWithCallers('bad-model', ''))
-}
-
-export function findDefinition(over: object): Error | undefined {
-  return definitions.get(over)
 }
 
 /** Returns the argument for the current call. `bindings` has one entry for each of the equal elements that `over` listed. */

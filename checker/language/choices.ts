@@ -18,17 +18,18 @@ interface EffectRun {
   /** The candidates of the `choose` call that aborted the effect, or `null`. */
   offered: readonly unknown[] | null
   readonly reveal: Reveal | undefined
-  readonly prepare: (candidate: unknown) => unknown
   /** Set if the arguments are labels; see `labelChoices`. */
   classes: Classifier | null
 }
+
+type Chooser = (from: Iterable<unknown>) => unknown
 
 /** The limit on choices per step, which stops an endless loop. */
 const choicesMax = 100
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const key: unique symbol = Symbol.for('counterpoint.choosing') as never
-const shared = globalThis as { [key]?: { run: EffectRun | null } }
+const shared = globalThis as { [key]?: { run: EffectRun | null; chooser?: Chooser | undefined } }
 shared[key] ??= { run: null }
 /** Holds the effect that is currently running. */
 const running = shared[key]
@@ -41,7 +42,8 @@ const running = shared[key]
  * then: (s, i) => { s.guess[i] = choose(['heads', 'tails']) }
  */
 export function choose<const T>(from: Iterable<T>): T {
-  const { run } = running
+  const { run, chooser } = running
+  if (chooser !== undefined) return chooser(from) as T
   if (run === null) return fail('bad-operation', 'choose(...) selects the outcome of a step and can be called only in `then`')
   const labelled = run.classes !== null && domainOf(from) === undefined ? new LabelledArguments(from, run.classes) : null
   if (run.offered === null && run.next < run.args.length) {
@@ -50,9 +52,20 @@ export function choose<const T>(from: Iterable<T>): T {
   }
   if (run.args.length >= choicesMax)
     fail('bad-model', `a step calls choose(...) more than ${choicesMax} times; bound the loop, or split it into several steps`)
-  run.offered ??= labelled?.labels ?? elementsOf(from, run)
+  run.offered ??= labelled?.labels ?? elementsOf(from)
   if (calls.current !== null) calls.current.isAborted = true
   throw stopped
+}
+
+/** Runs an effect once, with `chooser` in place of `choose`. */
+export function withChooser(chooser: Chooser, effect: () => void): void {
+  const outer = running.chooser
+  running.chooser = chooser
+  try {
+    effect()
+  } finally {
+    running.chooser = outer
+  }
 }
 
 /** Lets the running effect choose among any values, which steps then name by their labels. */
@@ -65,15 +78,15 @@ export function isInPlainEffect(): boolean {
   return running.run !== null && running.run.classes !== null
 }
 
-function elementsOf(from: Iterable<unknown>, { prepare }: EffectRun): readonly unknown[] {
-  return domainOf(from) === undefined ? [...from].map((element) => prepare(element)) : membersOf(from)
+function elementsOf(from: Iterable<unknown>): readonly unknown[] {
+  return domainOf(from) === undefined ? [...from].map((element) => sortKeys(element)) : membersOf(from)
 }
 
 /** Returns the element of `from` that has the chosen value, so that the effect gets the object itself and not a copy. */
 function findChosen(from: Iterable<unknown>, chosen: unknown, run: EffectRun): unknown {
   if (typeof chosen !== 'object' || chosen === null) return chosen
   const key = canonicalKey(chosen)
-  const equal = [...new Set(elementsOf(from, run))].filter((element) => canonicalKey(revealed(element, 'choose(...)', run.reveal)) === key)
+  const equal = [...new Set(elementsOf(from))].filter((element) => canonicalKey(revealed(element, 'choose(...)', run.reveal)) === key)
   if (equal.length < 2) return equal[0] ?? chosen
   const ambiguity = errorWithCallers('bad-model', ambiguityText('choose(...)', 'choose(s.list.keys())'))
   return pickAmongEqual(equal, () => ambiguity)
@@ -84,18 +97,11 @@ const stopped = new Error('choose(...) restarts `then` for each element; do not 
 
 /**
  * Runs an effect, answering its `choose` calls with `args` from index `first` on.
- * @param prepare maps a candidate to the object that the effect receives
  * @returns the candidates of the next choice, or `null` if the effect completed
  */
-export function withChoices(
-  args: readonly unknown[],
-  first: number,
-  effect: () => void,
-  reveal?: Reveal,
-  prepare: EffectRun['prepare'] = sortKeys,
-): readonly unknown[] | null {
+export function withChoices(args: readonly unknown[], first: number, effect: () => void, reveal?: Reveal): readonly unknown[] | null {
   const outer = running.run
-  const run: EffectRun = { args, next: first, offered: null, reveal, prepare, classes: null }
+  const run: EffectRun = { args, next: first, offered: null, reveal, classes: null }
   running.run = run
   try {
     effect()

@@ -5,14 +5,12 @@
 import { syncBuiltinESMExports } from 'node:module'
 import timers, { setTimeout } from 'node:timers'
 import { DiagnosticLog, logMistakes, mistakeWrappers } from './mistakes.ts'
-import { isModel, type Model } from './model.ts'
+import type { Model } from './model.ts'
 import { proxyWrappers } from './native-functions.ts'
-import { forgetSavedBuiltIns } from './saved-built-ins.ts'
 import type { Wrappers } from './wrappers.ts'
 
 /** Runs a check of a model with all wrappers, and records its mistakes for `Program.warnings`. */
 export function watchCheck<Y, R>(model: Model, checksPurity: boolean, run: Generator<Y, R, void>): Generator<Y, R, void> {
-  if (isModel(model)) forgetSavedBuiltIns(model)
   // A TLA+ specification has no JavaScript of its own. An invalid model is rejected by `run`.
   return model?.spec?.tlc === undefined ? iterateWithWrappers(run, new DiagnosticLog(checksPurity)) : run
 }

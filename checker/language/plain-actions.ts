@@ -6,13 +6,11 @@ import { type Classifier, findReachable, isReference } from '../values/classes.t
 import { ObjectSnapshot } from '../values/snapshot.ts'
 import { LabelledArguments } from '../values/summary.ts'
 import { type Action, checkEffectResult, generatedInfoOf, markGenerated, requireList } from './actions.ts'
-import { findDefinition } from './arguments.ts'
 import { fail } from './call.ts'
 import { labelChoices } from './choices.ts'
 import { domainOf } from './collections.ts'
 import { heapKey, type PlainHeap } from './plain-heap.ts'
 import type { Property } from './properties.ts'
-import type { RunningAction } from './slot-boundary.ts'
 import type { CellSlot } from './slots.ts'
 import type { Layout, StateObject } from './state.ts'
 
@@ -36,7 +34,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
       if (action.fair === 'each') warnOfChangingUnit(name, element as object, findHeap(s))
       return element
     }
-    findHeap(s).slots.receive(source.slot, label)
+    findHeap(s).slots.receive(label)
     return label
   }
   const count = each === null ? 1 : 2
@@ -58,7 +56,6 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
   )
   /** Retained, because repeating the effect may undo its change. */
   let isEachChanged = false
-  const running: RunningAction = { name, definition: over === null ? undefined : findDefinition(over), locations: new Map() }
   const listMessages: ActionFunction = (s, ...args) => {
     findHeap(s).slots.decodesMessages = false
     return over?.(s, ...args)
@@ -72,7 +69,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
     when: when && describeAs(when, withArguments(when)),
     then: (s, ...args) => {
       const heap = findHeap(s)
-      heap.slots.action = running
+      heap.slots.isInEffect = true
       labelChoices(classes)
       const result = effect(s, ...args)
       isEachChanged ||= hasObjects && snapshots.get(each.find(args[0]))?.isIntact === false

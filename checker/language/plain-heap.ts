@@ -94,7 +94,7 @@ export class PlainHeap implements FieldOwner {
   /** In a step property, the heaps of both states. */
   step: readonly [before: PlainHeap, after: PlainHeap] | null = null
   readonly fields: PlainFields
-  /** An effect sets its `action` before it uses the state, which permits writes. */
+  /** An effect sets `isInEffect` before it uses the state, which permits writes. */
   readonly slots: SlotBoundary
   readonly forms: FormTable
   readonly #access: TermAccess
@@ -119,7 +119,7 @@ export class PlainHeap implements FieldOwner {
     const term = array === noTerm ? this.#access.get(slot) : array
     if (term < 0) return this.forms.terms.primitives[~term]
     try {
-      if (this.slots.action !== null) this.#load(slot, term)
+      if (this.slots.isInEffect) this.#load(slot, term)
       else if (this.step !== null) this.#loadInStep(slot, ...this.step)
       else if (!this.#tryBorrow(slot, term)) this.#loadReadOnly(slot)
     } catch (error) {
@@ -131,7 +131,7 @@ export class PlainHeap implements FieldOwner {
   }
 
   write(slot: number, value: unknown): void {
-    if (this.slots.action === null) fail('bad-operation', `assigns ${this.fields.names[slot]}; only \`then\` may change the state`)
+    if (!this.slots.isInEffect) fail('bad-operation', `assigns ${this.fields.names[slot]}; only \`then\` may change the state`)
     // The old value is needed too, because other fields may refer to its objects.
     const field = this.#load(slot, this.#access.get(slot))
     field.value = value
@@ -171,7 +171,6 @@ export class PlainHeap implements FieldOwner {
           'impure',
           `it is impure, because two runs on one state give ${fields[i]?.name} different values; keep counters and other variables in the state`,
         )
-    if (this.#decoder?.objects.length) this.slots.reportSharing(encoder)
     let isChanged = false
     for (let i = 0; i < fields.length; i++) {
       const { slot, term } = fields[i] as LoadedField

@@ -2,7 +2,6 @@
 
 import { CellCodec } from '../values/cell-codec.ts'
 import type { ValueRegistry } from '../values/registry.ts'
-import { isCollection } from './collections.ts'
 import { PlainFields } from './plain-heap.ts'
 import type { AccumulatorSlot, AnyOf, CellSlot, CompositeSlot, FamilySlot, Slot, SlotAccess } from './slots.ts'
 import { type SlotNode, StateObjects } from './state-view.ts'
@@ -51,29 +50,18 @@ export interface PlainStateOptions {
   readonly registry: ValueRegistry
   /** The prototype of the object that `state` returned. */
   readonly prototype: object
-  /** See `ModelSpec.valueSemantics`. */
-  readonly valueSemantics: boolean
   readonly warnings: Set<string>
 }
 
-function createPlainFields(
-  slots: readonly FlatSlot[],
-  layout: Layout,
-  { prototype, valueSemantics, ...rules }: PlainStateOptions,
-): PlainFields {
+function createPlainFields(slots: readonly FlatSlot[], layout: Layout, { prototype, ...rules }: PlainStateOptions): PlainFields {
   const slotsByName = new Map<string, number>()
-  const watched = new Map<number, string>()
   const inboxes = new Set<number>()
-  const monitors = new Set<number>()
   for (const [at, { family, slot }] of slots.entries()) {
     if (slot.kind === 'cell' && slot.isPlain) slotsByName.set(family, at)
     // The parts of a network are not in the layout.
     else if (!(family in layout) && slot.kind === 'accumulator') inboxes.add(at)
-    else if (!valueSemantics && family in layout && (slot.kind === 'cell' || isCollection(slot.type) || slot.type.isModelCode))
-      watched.set(at, family)
-    if (slot.kind === 'accumulator' && slot.type.isModelCode) monitors.add(at)
   }
-  return new PlainFields({ ...rules, watched, inboxes, monitors, codec: new CellCodec(rules.registry) }, prototype, slotsByName)
+  return new PlainFields({ ...rules, inboxes, codec: new CellCodec(rules.registry) }, prototype, slotsByName)
 }
 
 /**

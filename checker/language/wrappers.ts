@@ -11,8 +11,6 @@ export class Wrappers {
   readonly #list: () => readonly WrappedFunction[]
   /** By original. Reusing a wrapper preserves its identity, and the optimized code that calls it. */
   readonly #cache: WeakMap<BuiltIn, BuiltIn> = new WeakMap()
-  /** By wrapper. */
-  readonly #originals: WeakMap<object, BuiltIn> = new WeakMap()
   #installed: (readonly [owner: object, name: string, original: BuiltIn])[] = []
   #users = 0
 
@@ -27,7 +25,6 @@ export class Wrappers {
       const original = Reflect.get(owner, name) as BuiltIn | undefined
       if (typeof original !== 'function') continue
       const wrapper = getOrMake(this.#cache, original, () => wrap(original))
-      this.#originals.set(wrapper, original)
       if (Reflect.set(owner, name, wrapper)) this.#installed.push([owner, name, original])
     }
   }
@@ -38,21 +35,6 @@ export class Wrappers {
     for (const [owner, name, original] of this.#installed)
       if (Reflect.get(owner, name) === this.#cache.get(original)) Reflect.set(owner, name, original)
     this.#installed = []
-  }
-
-  /** The wrappers that are in place. */
-  get installed(): unknown[] {
-    return this.#installed.map(([, , original]) => this.#cache.get(original))
-  }
-
-  /** Returns the name of a function if it is the original of an installed wrapper. */
-  findName(value: unknown): string | undefined {
-    return this.#installed.find(([, , original]) => original === value)?.[1]
-  }
-
-  /** Returns the original of a wrapper, whether or not it is installed, and any other value unchanged. */
-  unwrap(value: object): object {
-    return this.#originals.get(value) ?? value
   }
 
   run<T>(compute: () => T): T {

@@ -13,7 +13,6 @@ export class AccessPath {
   readonly id: number
   readonly slot: number
   readonly path: readonly string[]
-  readonly parent: AccessPath | null
   /** The probe ID for each kind of read, or -1 before the first such read. */
   peek: number = unknown
   keys: number = unknown
@@ -30,7 +29,6 @@ export class AccessPath {
   constructor(slot: number, path: readonly string[] = [], parent: AccessPath | null = null) {
     this.#count = parent === null ? { places: 0 } : parent.#count
     this.id = this.#count.places++
-    this.parent = parent
     this.slot = slot
     this.path = path
   }

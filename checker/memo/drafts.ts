@@ -34,8 +34,6 @@ export interface DraftReads {
   wasPeeked(place: AccessPath): boolean
   keys(place: AccessPath): void
   whole(place: AccessPath): void
-  /** Returns the keys of a record in the order in which the function sees them. */
-  arrange(names: string[]): string[]
   /** Records the read of a member that the current value does not have. */
   missing(place: AccessPath, name: string, value: object): void
 }
@@ -51,8 +49,6 @@ export class Drafts {
   readonly touched: DraftNode[] = []
   /** Counts runs, so that a draft from an earlier run can be rejected. */
   run = 0
-  /** The objects that were assigned to a cell or to a part of one, or sent, in this run. */
-  readonly stored: object[] = []
   readonly #terms: TermTable
 
   constructor(reads: DraftReads, terms: TermTable) {
@@ -63,7 +59,6 @@ export class Drafts {
   /** Invalidates all drafts for a new run. */
   clear(): void {
     this.run++
-    this.stored.length = 0
     if (this.parts.size > 0) this.parts = new Map()
     this.touched.length = 0
   }
@@ -234,7 +229,7 @@ class DraftNode extends View {
   protected keys(): string[] {
     this.requireCurrent()
     this.drafts.reads.keys(this.place)
-    return this.drafts.reads.arrange(Object.getOwnPropertyNames(this.copy))
+    return Object.getOwnPropertyNames(this.copy)
   }
 
   #look(key: string): void {
@@ -263,7 +258,6 @@ class DraftNode extends View {
     if (this.isArray && key !== 'length' && Number.isNaN(Number(key)))
       fail('not-plain-data', `assigns "${key}" of an array, but only its elements are stored; use a record for named members`)
     this.#noteAssigned(key)
-    if (typeof value === 'object' && value !== null) this.drafts.stored.push(value)
     Reflect.set(this.copy, key, this.drafts.partOf(value)?.copy ?? value)
   }
 

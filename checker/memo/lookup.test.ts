@@ -15,7 +15,7 @@ function createLookup(values: readonly Json[]): { readonly lookup: Lookup; reado
     domainOf: () => 0,
     terms,
     termOf,
-    isDistinct: () => false,
+    isEncoded: () => false,
     answer: () => null,
     sameBefore: () => -1,
   })

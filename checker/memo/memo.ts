@@ -16,12 +16,9 @@ import { isUserError, UserError } from '../../core/errors.ts'
 import { poll, throwIfHalted } from '../../core/halt.ts'
 import { blameModel } from '../language/blame.ts'
 import { type CallHost, callModel } from '../language/call.ts'
-import type { SavedBuiltIns } from '../language/saved-built-ins.ts'
 import { recordFailedCall } from './failed-call.ts'
-import { commonRanks, reverseRank } from './permutations.ts'
 import type { Probes } from './projections.ts'
 import type { CoarseSlots } from './read-set.ts'
-import type { CheckedFunction, SemanticsCheck } from './semantics-check.ts'
 import type { DirectAccess, StateAccess } from './state-access.ts'
 import { cacheMismatchError, type ReleasableCache, type Tier, type Tiers } from './tiers.ts'
 import type { Tracker } from './tracking.ts'
@@ -32,15 +29,15 @@ export interface MemoContext {
   readonly tiers: Tiers
   readonly probes: Probes
   readonly tracker: Tracker
-  /** If `null`, the tracker serves direct runs too. Replaced during a shadow run. */
+  /** If `null`, the tracker serves direct runs too. */
   direct: DirectAccess | null
-  readonly semantics: SemanticsCheck | null
   /** Whether the running function must access the state through `direct` instead of `tracker`. */
   isDirect: boolean
   readonly checkPurity: boolean
   /** Whether the model's code visibly catches errors. Every input is then checked for writes to frozen objects, not only a sample. */
   readonly hasCatch: boolean
-  readonly savedBuiltIns: SavedBuiltIns
+  /** Whether functions get no proxies; see `needsRealObjects`. */
+  readonly needsRealObjects: boolean
   /** The number of calls of model functions. */
   runs: number
 }
@@ -104,8 +101,6 @@ export interface DirectRoute<T> {
   readonly tier: Tier
   /** Whether two results mean the same in a state, even if one is from a tracked run and the other from a direct one. */
   readonly agree: (one: T, other: T, state: Int32Array) => boolean
-  /** Like `agree`, but ignores differences that cannot change a verdict. Defaults to `agree`. */
-  readonly isEquivalent?: (one: T, other: T, state: Int32Array) => boolean
   /** A front end's replacement for the function. */
   readonly evaluate?: ((state: Int32Array) => T) | null
 }
@@ -137,7 +132,6 @@ export class MemoizedFunction<T> implements ReleasableCache {
   readonly #coarse: Set<number> = new Set()
   readonly #frontPolicy: MemoPolicy = new MemoPolicy(true, frontMissRateMax)
   #entries: FunctionEntries<T> | null = null
-  #subject: CheckedFunction<T> | null = null
   #isWatched = false
   /** The state of the current direct run. */
   #state: Int32Array | null = null
@@ -165,7 +159,8 @@ export class MemoizedFunction<T> implements ReleasableCache {
     this.#policy = useful
     this.#where = where
     this.#host = {
-      ...memo.savedBuiltIns,
+      isNative: memo.needsRealObjects,
+      isCloning: memo.needsRealObjects,
       run,
       rollBack: () => accessOf(memo).rollBack(),
       isSame: (a, b) => (memo.isDirect && route !== null ? route.agree(a, b, this.#state as Int32Array) : isEquivalent(a, b)),
@@ -193,7 +188,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
     const { probes, tracker, checkPurity } = this.#memo
     const policy = this.#policy
     if (!policy.on) {
-      const result = this.#runChecked(state, checkPurity && policy.isSampled(), everySlot)
+      const result = this.#runTracked(state, checkPurity && policy.isSampled(), everySlot)
       reads.push(...tracker.reads)
       return result
     }
@@ -245,7 +240,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
   /** Runs the function, caches its result, and returns the new leaf. */
   #addEntry(entries: FunctionEntries<T>, state: Int32Array): number {
     const { probes, tracker, checkPurity } = this.#memo
-    const result = this.#runChecked(state, checkPurity && this.#policy.isSampled(), this.#coarse)
+    const result = this.#runTracked(state, checkPurity && this.#policy.isSampled(), this.#coarse)
     const reads = probes.internReadSet(tracker.reads)
     for (const slot of probes.slotsOf(reads)) this.slots.add(slot)
     const leaf = entries.results.push({ result, reads }) - 1
@@ -271,7 +266,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
   #runBothWays(state: Int32Array, route: DirectRoute<T>): T {
     // Counts the input, which `isEarly` depends on.
     this.#policy.isSampled()
-    const result = this.#runChecked(state, true, everySlot)
+    const result = this.#runTracked(state, true, everySlot)
     const direct = this.#memo.tiers.bypass(() => this.#runDirect(state, route))
     if (!route.agree(result, direct, state)) throw cacheMismatchError(this.#where)
     return result
@@ -291,7 +286,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
           memo.isDirect = true
           this.#state = state
           memo.direct.begin(state)
-          return this.#checkSemantics(state, callModel(this.#host), memo.direct)
+          return callModel(this.#host)
         }
       } catch {
         throwIfHalted()
@@ -300,54 +295,12 @@ export class MemoizedFunction<T> implements ReleasableCache {
         memo.isDirect = false
       }
     }
-    return this.#runChecked(state, false, everySlot)
-  }
-
-  /** Passes the run that has just ended to the semantics check, and returns its result. */
-  #checkSemantics(state: Int32Array, result: T, access: StateAccess): T {
-    const { semantics, tiers } = this.#memo
-    const route = this.#route
-    if (semantics === null || route === null || !access.hasObjects || tiers.isBypassed) return result
-    this.#subject ??= { where: this.#where, runWith: this.#runWith.bind(this), isEquivalent: route.isEquivalent ?? route.agree }
-    semantics.check(this.#subject, state, result, access)
-    return result
-  }
-
-  #runWith(access: DirectAccess, state: Int32Array): T {
-    const memo = this.#memo
-    const { direct, isDirect } = memo
-    memo.direct = access
-    memo.isDirect = true
-    this.#state = state
-    try {
-      access.begin(state)
-      return memo.tiers.bypass(() => callModel(this.#host))
-    } finally {
-      memo.direct = direct
-      memo.isDirect = isDirect
-    }
-  }
-
-  /** Adds the reads that the function makes on permuted keys and elements, so that the semantics check holds for every cache hit too. */
-  #readPermuted(rank: number): void {
-    const { tracker, tiers } = this.#memo
-    tracker.rollBack()
-    tracker.rank = rank
-    try {
-      tiers.bypass(() => callModel(this.#host))
-    } catch {
-      // The shadow run fails too, and warns.
-      throwIfHalted()
-    }
-  }
-
-  #runChecked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
-    this.#memo.tiers.countTrackedRun()
-    return this.#checkSemantics(state, this.#runTracked(state, twice, coarse), this.#memo.tracker)
+    return this.#runTracked(state, false, everySlot)
   }
 
   #runTracked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
     const { tracker } = this.#memo
+    this.#memo.tiers.countTrackedRun()
     if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))) {
       this.#isWatched = true
       const error = this.#watch(state)
@@ -372,16 +325,9 @@ export class MemoizedFunction<T> implements ReleasableCache {
   }
 
   #attempt(state: Int32Array, coarse: CoarseSlots): T {
-    const { tracker, semantics } = this.#memo
-    tracker.begin(state, coarse)
+    this.#memo.tracker.begin(state, coarse)
     try {
-      const result = callModel(this.#host)
-      if (semantics === null) return result
-      const extra = semantics.extraReads.get(this.#where)
-      if (extra !== undefined) tracker.readSlots(extra)
-      if (tracker.longestList > 1) this.#readPermuted(reverseRank)
-      if (tracker.longestList > 2) for (const rank of commonRanks) this.#readPermuted(rank)
-      return result
+      return callModel(this.#host)
     } catch (error) {
       const blamed = blameModel(error, this.#where, () => this.#describeMissing(state))
       throw recordFailedCall(blamed, state, this.#memo.tracker)
@@ -414,11 +360,6 @@ export class MemoizedFunction<T> implements ReleasableCache {
       `${this.#where} is impure: ${what} (does it use random numbers, the clock, or variables outside the state?)`,
     )
   }
-}
-
-/** Whether two results of a predicate are equal, or are both failures with any message. */
-export function isSameVerdict(one: unknown, other: unknown): boolean {
-  return Object.is(typeof one === 'string' ? false : one, typeof other === 'string' ? false : other)
 }
 
 /** Returns the access through which the running function must reach the state. */

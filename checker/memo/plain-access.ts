@@ -13,8 +13,6 @@ import { PairMap } from '../../core/pair-map.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { calls, rethrow, verifyAfterCall } from '../language/call.ts'
 import { type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
-import { checkedMonitorOf } from '../language/monitors.ts'
-import { isObject } from '../language/object-contents.ts'
 import type { StateObject, StateShape } from '../language/state.ts'
 import { View } from '../language/view.ts'
 import { noTerm, setMember, type TermTable } from '../values/terms.ts'
@@ -53,11 +51,10 @@ class ReusedList<T> {
   }
 }
 
-type SentObject = readonly [argument: unknown, term: number, original: unknown]
+type SentObject = readonly [argument: unknown, term: number]
 
 class PlainAccess implements DirectAccess {
   readonly isWatching: boolean = false
-  hasObjects = false
   readonly terms: TermAccess
   readonly #values: TrackedValues
   readonly #tracker: Tracker
@@ -80,8 +77,6 @@ class PlainAccess implements DirectAccess {
   readonly #written: ReusedList<number> = new ReusedList()
   readonly #termWrites: ReusedList<readonly [slot: number, value: number]> = new ReusedList()
   #hasAssigned = false
-  /** The frozen objects that cells received copies of. */
-  readonly #adopted: ReusedList<object> = new ReusedList()
   /** The objects in the effect's copies, and the same as a set that is filled on demand. */
   #parts: object[] = []
   #partSet: Set<object> | null = null
@@ -131,7 +126,6 @@ class PlainAccess implements DirectAccess {
     }
     this.#state = state
     this.#run++
-    this.hasObjects = false
     this.rollBack()
   }
 
@@ -145,7 +139,6 @@ class PlainAccess implements DirectAccess {
     this.#termWrites.length = 0
     this.#operations.length = 0
     this.#sent.length = 0
-    this.#adopted.length = 0
     this.#parts = []
     this.#partSet = null
   }
@@ -164,7 +157,6 @@ class PlainAccess implements DirectAccess {
   }
 
   wrapArguments(args: readonly unknown[]): readonly unknown[] {
-    this.hasObjects ||= isObject(args[0]) || isObject(args[1])
     return args
   }
 
@@ -173,7 +165,6 @@ class PlainAccess implements DirectAccess {
     const term = this.#readTerm(slot)
     if (term < 0) return this.#terms.primitives[~term]
     if (this.#values.isEncoded(slot, term)) giveUp()
-    this.hasObjects = true
     if (this.#writing) {
       this.#copier.created = this.#parts
       this.#written.push(slot)
@@ -191,12 +182,10 @@ class PlainAccess implements DirectAccess {
     this.#hasAssigned = true
     if (this.#cellIn[slot] !== this.#attempt) this.#written.push(slot)
     const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && !this.#isPart(value) && !View.of(value)
-    this.hasObjects ||= isObject(value)
-    if (isConstant) this.#adopted.push(value)
     this.#keep(slot, isConstant ? this.#adopt(value) : value)
   }
 
-  operate(slot: number, operation: string, argument: unknown, original: unknown = argument): void {
+  operate(slot: number, operation: string, argument: unknown): void {
     if (!this.#writing) giveUp()
     const term = this.#encode(argument, noTerm)
     const key = term < 0 ? -2 * term - 1 : 2 * term
@@ -206,18 +195,11 @@ class PlainAccess implements DirectAccess {
       id = this.#values.operation(slot, operation, plain(argument, 'value', this.reveal))
       known.set(slot, key, id)
     }
-    this.hasObjects ||= term > 0
-    if (term > 0) this.#sent.push([argument, term, original])
+    if (term > 0) this.#sent.push([argument, term])
     this.#operations.push([slot, id])
   }
 
   query(slot: number, query: string, argument: unknown): Json {
-    const answer = this.#answer(slot, query, argument)
-    this.hasObjects ||= isObject(answer) || checkedMonitorOf(this.#values.slotAt(slot)) !== null
-    return answer
-  }
-
-  #answer(slot: number, query: string, argument: unknown): Json {
     const term = this.#encode(argument, noTerm)
     let id = this.#argumentIds.get(term)
     if (id === undefined) {
@@ -258,12 +240,6 @@ class PlainAccess implements DirectAccess {
     }
     const operations = this.#operations.length === 0 ? emptyEffect.operations : this.#operations.toArray()
     return { writes, operations, altered: emptyEffect.altered }
-  }
-
-  /** Includes the cells that the effect has only read. */
-  get storedObjects(): readonly unknown[] {
-    if (!this.#writing) return []
-    return [...this.#written.toArray().map((slot) => this.#cells[slot]), ...this.#adopted.toArray(), ...this.#sent.toArray()]
   }
 
   /** Misses changes in place. That can only cause an error, and the tracker then decides. */

@@ -5,7 +5,7 @@
  * Invariants:
  * - Probe `i` is the whole slot `i`, for every slot. Probes of parts follow, and IDs never change.
  * - A probe's value is a non-negative integer, which is equal in two states exactly if the projection is equal. As an exception, `peek`
- *   also separates the terms that are `isDistinct`. A term may become so later, which only causes cache misses.
+ *   also separates the terms that are `isEncoded`.
  * - Except for `equals`, that value depends only on the value ID of the probe's slot, so it can be cached per family.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -67,7 +67,7 @@ export interface ProbeContext {
   readonly terms: TermTable
   readonly termOf: (slot: number, id: number) => number
   /** Whether `peek` must tell a term from all others of its kind, because a function can, without reading its members. */
-  readonly isDistinct: (slot: number, term: number) => boolean
+  readonly isEncoded: (slot: number, term: number) => boolean
   /** Evaluates a query. `argument` and `value` are IDs. */
   readonly answer: (slot: number, query: string, argument: number, value: number) => Json
   /** Returns an earlier value ID of the slot for which the query has the same result, or -1 if none is recorded. */
@@ -102,10 +102,6 @@ export class Probes {
 
   termOf(slot: number, id: number): number {
     return this.#context.termOf(slot, id)
-  }
-
-  isDistinct(slot: number, term: number): boolean {
-    return this.#context.isDistinct(slot, term)
   }
 
   /** Frees the cached values of probes. They are recomputed to the same numbers unless a term has become distinct, so other caches remain valid. */
@@ -233,7 +229,7 @@ export class Probes {
   }
 
   #createKeyFunction(slot: number, part: ReadPart): Probe['keyOf'] {
-    const { answer, terms, termOf, isDistinct } = this.#context
+    const { answer, terms, termOf, isEncoded } = this.#context
     if (part.kind === 'query') return (id) => canonicalKey(answer(slot, part.name, part.argument, id))
     if (part.kind === 'is') return (id) => Number(id === part.value)
     if (part.kind === 'keeps') {
@@ -247,7 +243,7 @@ export class Probes {
       const term = termAt(id)
       if (kind === 'whole') return term
       if (term <= 0) return kind === 'peek' ? term : noTerm
-      if (kind === 'peek' && isDistinct(slot, term)) return String(term)
+      if (kind === 'peek' && isEncoded(slot, term)) return String(term)
       // Lists are keyed by their length, as odd numbers. Records get even numbers.
       if (terms.isList(term)) return 2 * terms.length(term) + 1
       return kind === 'peek' ? 2 : 2 * terms.names(term)

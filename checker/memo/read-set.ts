@@ -9,7 +9,7 @@ import { AccessPath, noSlot } from './access-path.ts'
 import type { Probes, Query } from './projections.ts'
 import type { StepPaths } from './step-identity.ts'
 
-export type ReadKind = 'peek' | 'keys' | 'whole'
+type ReadKind = 'peek' | 'keys' | 'whole'
 
 /** The slots that are tracked as a whole for a function. */
 export interface CoarseSlots {
@@ -79,29 +79,6 @@ export class ReadSet {
   /** @param probe negative if it has no ID yet */
   has(probe: number): boolean {
     return probe >= 0 && this.#seen.has(probe)
-  }
-
-  /** Whether the read set determines the result of a read. */
-  covers(kind: ReadKind, place: AccessPath): boolean {
-    if (this.#coversOwn(kind, place)) return true
-    if (this.step === null) return false
-    // Objects that a step leaves unchanged are read on only one side of it.
-    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) {
-      const probe = (outer.twin && outer.equalities?.get(outer.twin)) ?? -1
-      if (this.has(probe) && this.#table.value(probe, this.#state) === 1) return this.#coversOwn(kind, this.step.twinOf(place))
-    }
-    return false
-  }
-
-  /** Whether the read set determines the answer to a query. */
-  coversQuery(slot: number, query: Query): boolean {
-    return this.#seen.has(slot) || this.#seen.has(this.#table.of(slot, query))
-  }
-
-  #coversOwn(kind: ReadKind, place: AccessPath): boolean {
-    if (this.#seen.has(place.slot) || this.has(place[kind])) return true
-    for (let outer: AccessPath | null = place; outer !== null; outer = outer.parent) if (this.has(outer.whole)) return true
-    return false
   }
 
   #addPart(slot: number, probe: number): void {

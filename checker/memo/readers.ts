@@ -12,8 +12,6 @@ export interface ReaderReads {
   miss(place: AccessPath, name: string, value: object): void
   /** Returns the reader for a member, on its first use in a run. */
   open(place: AccessPath, value: object): Reader
-  /** Returns the keys of a record in the order in which the function sees them. */
-  arrange(names: string[]): string[]
   rejectWrite(reader: Reader): never
 }
 
@@ -64,7 +62,7 @@ export class Reader extends View {
   protected keys(): string[] {
     this.requireCurrent()
     this.reads.look('keys', this.place)
-    return this.reads.arrange(Object.getOwnPropertyNames(this.value))
+    return Object.getOwnPropertyNames(this.value)
   }
 
   protected write(): void {

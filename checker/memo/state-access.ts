@@ -9,12 +9,8 @@ import type { Tracker } from './tracking.ts'
 export interface StateAccess extends SlotAccess {
   readonly isWatching: boolean
   readonly isTouched: boolean
-  hasObjects: boolean
-  readonly storedObjects: readonly unknown[]
   readonly reveal: Reveal
   readonly locate: Tracker['locate']
-  /** Replaces `sortKeys` for the elements that `over` and `choose` list. */
-  readonly prepareArgument?: (element: unknown) => unknown
   rollBack(): void
   write(): void
   finish(): RecordedEffect

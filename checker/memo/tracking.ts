@@ -14,10 +14,8 @@ import { type Json, plain, type Reveal, revealed } from '../../core/json.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { calls, fail } from '../language/call.ts'
 import type { DecodedAccess } from '../language/codecs.ts'
-import { fifoKind, isCollection, type SlotAccess, type TermAccess } from '../language/collections.ts'
+import type { SlotAccess, TermAccess } from '../language/collections.ts'
 import { DecodedCells, isHiddenCell, storeOrEncode } from '../language/decoded-cells.ts'
-import { checkedMonitorOf } from '../language/monitors.ts'
-import { isObject } from '../language/object-contents.ts'
 import type { FlatSlot } from '../language/state.ts'
 import { probedByTools } from '../language/strict-members.ts'
 import { View } from '../language/view.ts'
@@ -25,9 +23,7 @@ import type { CellCodec } from '../values/cell-codec.ts'
 import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
-import { hasInsertionOrder } from './key-orders.ts'
 import { describeMissing, type MissingMember } from './missing-members.ts'
-import { permute } from './permutations.ts'
 import type { Probes, Query } from './projections.ts'
 import { type CoarseSlots, ReadSet } from './read-set.ts'
 import { Reader, type ReaderReads } from './readers.ts'
@@ -91,18 +87,6 @@ export class Tracker implements SlotAccess {
   #stepIdentity: StepIdentity | null = null
   /** Whether the function tried to change an argument or an element in this run. Only a watching run detects it. */
   hasChangedConstant = false
-  /** Whether the run has received or stored an object, or listed a collection. Plain fields do not count. */
-  hasObjects = false
-  /** The largest number of keys or elements that the run has listed at once, if they would have an insertion order in JavaScript. */
-  longestList = 0
-  /** Permutes such lists until the next `begin`. See `permute`. */
-  rank = 0
-  /** Whether shadow runs repeat the runs. Any use of a custom monitor then reads all of it, as it does there, and `writes` is kept. */
-  isShadowed = false
-  /** Whether any use of an object in a cell reads the whole cell. */
-  readsWholeCells = false
-  /** The paths that the last effect assigned or deleted, and its operations (see `pathOfOperation`). Permuted runs do not count. */
-  writes: readonly AccessPath[] = []
   #decodedCells: DecodedCells | null = null
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
@@ -125,7 +109,6 @@ export class Tracker implements SlotAccess {
       look: (kind, place) => this.readSet.addPath(kind, place),
       miss: (place, name, value) => this.#miss(place, name, value),
       open: (place, value) => this.#open(place, value),
-      arrange: (names) => this.#arrangeKeys(names),
       rejectWrite: (reader) => this.#rejectWrite(reader),
     }
     this.#parts = new Drafts(
@@ -134,7 +117,6 @@ export class Tracker implements SlotAccess {
         wasPeeked: ({ peek }) => this.readSet.has(peek),
         keys: (place) => this.readSet.addPath('keys', place),
         whole: (place) => this.readSet.addPath('whole', place),
-        arrange: (names) => this.#arrangeKeys(names),
         missing: (place, name, value) => this.#miss(place, name, value),
       },
       values.terms,
@@ -150,9 +132,6 @@ export class Tracker implements SlotAccess {
   begin(state: Int32Array, coarse: CoarseSlots, watching: boolean = false): void {
     this.#state = state
     this.hasChangedConstant = false
-    this.hasObjects = false
-    this.longestList = 0
-    this.rank = 0
     this.#watching = watching
     this.readSet.begin(state, coarse)
     this.rollBack()
@@ -195,24 +174,8 @@ export class Tracker implements SlotAccess {
     return this.readSet.probes
   }
 
-  /** Whether the read set determines the answer to a query. `argument` must be plain data. */
-  coversQuery(slot: number, name: string, argument: unknown): boolean {
-    return this.readSet.coversQuery(slot, { kind: 'query', name, argument: this.#values.argument(argument as Json) })
-  }
-
-  /** Adds the slots with these names to the read set. */
-  readSlots(names: ReadonlySet<string>): void {
-    for (const slot of this.#state.keys()) if (names.has(this.#values.slotAt(slot).name)) this.readSet.addSlot(slot)
-  }
-
-  /** Returns the path that stands for an operation in `writes`. */
-  pathOfOperation([slot, operation]: readonly [number, number]): AccessPath {
-    return this.readSet.rootPathOf(slot).member(String(operation))
-  }
-
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
   finish(): RecordedEffect {
-    if (this.isShadowed && this.rank === 0) this.writes = this.#listWrites()
     const writes = this.#wholeWrites.filter(([slot, id]) => id !== this.#state[slot] || !this.readSet.has(slot))
     const operations = [...this.#operations]
     const altered: number[] = []
@@ -246,11 +209,6 @@ export class Tracker implements SlotAccess {
     return (
       this.#assigned.size + this.#operations.length + this.#wholeWrites.length > 0 || this.#parts.isTouched || this.#decodedCells !== null
     )
-  }
-
-  /** The objects that the effect has assigned to cells or to parts of them, or sent. Valid until the next run. */
-  get storedObjects(): readonly object[] {
-    return this.#parts.stored
   }
 
   /** Whether an object is a part of the state or was stored in it. */
@@ -301,7 +259,6 @@ export class Tracker implements SlotAccess {
 
   /** Returns the arguments to pass to the function. A watching run wraps them in proxies. */
   wrapArguments(args: readonly unknown[]): readonly unknown[] {
-    this.hasObjects ||= isObject(args[0]) || isObject(args[1])
     return this.#watching
       ? args.map((argument) => (View.of(argument) ? argument : this.#wrapIfWatching(argument as Json, 'argument')))
       : args
@@ -330,8 +287,6 @@ export class Tracker implements SlotAccess {
       this.readSet.addSlot(slot)
       return value
     }
-    this.hasObjects = true
-    if (this.readsWholeCells) this.readSet.addSlot(slot)
     if (this.#values.isEncoded(slot, this.termOf(slot, this.#state[slot] as number))) return this.#decode(slot, value)
     if (calls.current?.isCloning) return this.#decode(slot, this.#values.cellCodec.encode(structuredClone(value), 'value'))
     return this.#writing ? this.#draft(slot, value) : this.#reader(slot, value)
@@ -340,22 +295,18 @@ export class Tracker implements SlotAccess {
   set(slot: number, value: unknown): void {
     this.#requireWritable(slot, 'assigns')
     this.#assigned.add(value)
-    this.#noteStored(value)
     const constant = this.#constantOf(value)
     this.#drafts.set(slot, constant === undefined ? value : this.#parts.adopt(constant))
   }
 
-  operate(slot: number, operation: string, argument: unknown, original: unknown = argument): void {
+  operate(slot: number, operation: string, argument: unknown): void {
     this.#requireWritable(slot, `calls ${operation} on`)
     const given = plain(argument, `${this.#values.nameOf(slot)}.${operation}(...)`, this.reveal)
-    this.#noteStored(original)
-    this.#readMonitor(slot)
     this.#operations.push([slot, this.#values.operation(slot, operation, given)])
   }
 
   query(slot: number, query: string, argument: unknown): Json {
     const asked = plain(argument, `${this.#values.nameOf(slot)}.${query}(...)`, this.reveal)
-    this.#readMonitor(slot)
     if (query === 'where') for (const name of Object.keys(asked as object)) this.patterns.set(name, slot)
     const given = this.#values.argument(asked)
     const before = this.#state[slot] as number
@@ -365,42 +316,16 @@ export class Tracker implements SlotAccess {
       !this.#operations.some(([at, operation]) => at === slot && this.#values.affects(operation, part))
     ) {
       this.readSet.addQuery(slot, part)
-      return this.#present(slot, this.#values.answer(slot, query, given, before))
+      return this.#answer(slot, query, given, before)
     }
     this.readSet.addSlot(slot)
     let value = before
     for (const [at, operation] of this.#operations) if (at === slot) value = this.#values.apply(slot, operation, value)
-    return this.#present(slot, this.#values.answer(slot, query, given, value))
+    return this.#answer(slot, query, given, value)
   }
 
-  /** Returns the answer to a query as the function receives it. */
-  #present(at: number, answer: Json): Json {
-    if (!isObject(answer)) return answer
-    const { slot } = this.#values.slotAt(at)
-    const isSorted = slot.kind === 'accumulator' && slot.type !== fifoKind && isCollection(slot.type) && (answer as Json[]).length > 1
-    this.hasObjects = true
-    return this.#wrapIfWatching(isSorted ? this.#arrange(answer as Json[]) : answer, this.#values.nameOf(at))
-  }
-
-  #arrangeKeys(names: string[]): string[] {
-    return hasInsertionOrder(names) ? this.#arrange(names) : names
-  }
-
-  #arrange<T>(items: T[]): T[] {
-    this.longestList = Math.max(this.longestList, items.length)
-    return this.rank === 0 ? items : permute(items, this.rank)
-  }
-
-  #readMonitor(slot: number): void {
-    if (!this.isShadowed || checkedMonitorOf(this.#values.slotAt(slot)) === null) return
-    this.hasObjects = true
-    this.readSet.addSlot(slot)
-  }
-
-  #noteStored(value: unknown): void {
-    if (!isObject(value)) return
-    this.hasObjects = true
-    this.#parts.stored.push(value)
+  #answer(slot: number, query: string, argument: number, value: number): Json {
+    return this.#wrapIfWatching(this.#values.answer(slot, query, argument, value), this.#values.nameOf(slot))
   }
 
   #decode(slot: number, data: Json): unknown {
@@ -463,15 +388,6 @@ export class Tracker implements SlotAccess {
   #requireWritable(slot: number, what: string): void {
     if (this.#writing) return
     fail('bad-operation', `${what} ${this.#values.nameOf(slot)}; only \`then\` may change the state`)
-  }
-
-  #listWrites(): AccessPath[] {
-    const paths = this.#operations.map((operation) => this.pathOfOperation(operation))
-    for (const [slot, draft] of this.#drafts)
-      if (this.#opened.get(slot) !== draft || draft === undefined) paths.push(this.readSet.rootPathOf(slot))
-    for (const { place, assigned } of this.#parts.touched)
-      if (place.slot !== noSlot) for (const key of assigned) paths.push(place.member(key))
-    return paths
   }
 
   #rejectWrite({ place: { slot }, value }: Reader): never {

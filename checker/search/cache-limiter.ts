@@ -15,8 +15,6 @@ interface MemoryLimit {
 export class CacheLimiter {
   /** Discards any copy of the caches that a strategy keeps. Called before each eviction. */
   dropCopy: () => void = () => {}
-  /** Called by `trim`, which evicts the caches if it returns `true`. */
-  claimEviction: () => boolean = () => false
   readonly #space: Space
   readonly #checker: StatePropertyChecker
   readonly #limit: MemoryLimit
@@ -35,7 +33,6 @@ export class CacheLimiter {
    * between expansions, because eviction invalidates the offsets of successor lists.
    */
   trim(): void {
-    if (this.claimEviction()) this.#evict()
     const { cacheReviewBytes, cacheBytesMax } = this.#space.machine.settings
     if (cacheUsage.bytes - this.#reviewedAt <= cacheReviewBytes) return
     this.#reviewedAt = cacheUsage.bytes

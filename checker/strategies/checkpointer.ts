@@ -80,7 +80,6 @@ export class Checkpointer {
       fairSteps: machine.actions.fairSteps,
       modelRuns: machine.memo.runs,
       ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
-      ...(machine.memo.semantics !== null && { valueSemantics: machine.memo.semantics.findings.save() }),
       registeringSteps: machine.given.registry.steps,
       warnings: machine.given.tlc === null ? [...new Set([...this.#savedWarnings, ...machine.given.warnings()])] : [],
       findings: this.encodeFindings(),

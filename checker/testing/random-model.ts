@@ -6,7 +6,6 @@
 import fc from 'fast-check'
 import type { Model } from '../index.ts'
 import * as language from '../index.ts'
-import { assumeNoSavedBuiltIns } from '../language/saved-built-ins.ts'
 import { setAmong } from '../language/slots.ts'
 import { type Code, code, oneOf, type SlotName, slotNames, text } from './random-code.ts'
 import { type Grammar, grammar } from './random-grammar.ts'
@@ -44,7 +43,7 @@ function isRecord(value: unknown): boolean {
 
 export function compile(source: string): Model {
   const names = { ...language, setAmong, num, isRecord }
-  return assumeNoSavedBuiltIns(new Function(...Object.keys(names), `'use strict'; return ${source}`)(...Object.values(names)) as Model)
+  return new Function(...Object.keys(names), `'use strict'; return ${source}`)(...Object.values(names)) as Model
 }
 
 const optional = (arbitrary: Code, [present, absent]: readonly [number, number]): Code =>

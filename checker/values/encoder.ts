@@ -71,11 +71,6 @@ export class GraphEncoder {
     return this.#objects.length > this.#objectTerms.length
   }
 
-  /** Returns the field that holds an object, if any does. */
-  findOwner(value: object): string | undefined {
-    return this.#owners[this.#objects.indexOf(value)]
-  }
-
   /** @param fields in the order of the state. They must include every field that shares an object with one of them. */
   encodeFields(fields: readonly FieldValue[]): number[] {
     const { stack } = this.#terms

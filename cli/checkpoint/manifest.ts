@@ -39,14 +39,6 @@ const found = z.array(
     nth: count.nullable(),
   }),
 )
-const strings = z.array(z.string())
-const changes = z.array(z.object({ where: z.string(), location: z.string(), field: z.string() }))
-const groups = z.array(z.tuple([z.string(), z.array(z.string())]))
-const aliasClass = z.object({
-  places: z.array(z.object({ path: strings, isTarget: z.boolean(), changes })),
-  shared: strings,
-  stored: strings,
-})
 const checkpoint = z.object({
   levels: counts.min(1),
   generated: count,
@@ -60,14 +52,6 @@ const checkpoint = z.object({
   fairSteps: z.array(z.object({ action: count, args: z.array(z.custom<Json>()) })),
   modelRuns: count,
   symmetry: z.enum(['verified', 'trusted']).optional(),
-  valueSemantics: z
-    .object({
-      warnings: z.array(z.tuple([z.string(), z.string()])),
-      aliases: z.array(aliasClass),
-      extraReads: groups.optional(),
-      gaps: groups.optional(),
-    })
-    .optional(),
   registeringSteps: z
     .array(z.object({ state: z.record(z.string(), z.custom<Json>()), action: z.string(), args: z.array(z.custom<Json>()) }))
     .optional(),

@@ -27,7 +27,6 @@ import type {
   PropertyBuilder,
   PropertyRecord,
 } from '../../checker/internal.ts'
-import { assumeNoSavedBuiltIns } from '../../checker/internal.ts'
 import { plain } from '../../core/json.ts'
 import { deprecatedConstantsOf } from '../../models/deprecated.ts'
 import { explainGuard } from '../drawing/internal-state.ts'
@@ -163,7 +162,7 @@ export function defineCluster<const C extends ConstantDecls, State, Memory, Extr
       noFailure: noFailure(on as PropertyBuilder<InternalLayout>, spec.nodeCount(c)),
     }),
   })
-  return assumeNoSavedBuiltIns(model)
+  return model
 }
 
 const sharedBudgets: ConstantDecls = {
