@@ -63,6 +63,7 @@ const checkerLayers = [
   'search',
   'liveness',
   'strategies',
+  'audit',
 ]
 
 /** These folders use no files, processes, network or terminal. Their tests obey the layer table; other tests may import any folder. */

@@ -108,6 +108,11 @@ export function callModel<T>(host: CallHost<T>): T {
   }
 }
 
+/** Calls a model function whose writes cannot be discarded, so that it must not be repeated. It gets real objects from the start. */
+export function callOnce<T>(run: () => T): T {
+  return callModel({ isNative: true, isCloning: true, run, rollBack: () => {}, isSame: () => true })
+}
+
 function attempt<T>(call: ModelCall, host: CallHost<T>): T {
   call.repeatWith = null
   for (;;) {

@@ -55,6 +55,8 @@ export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
   /** Computes the initial value. It is lazy so that an error can name the slot. */
   readonly initial: () => Json
   readonly handle: (access: SlotAccess, slot: number) => object
+  /** For a bag, fifo or set, the initial elements as the model listed them. @hidden */
+  readonly elements?: Iterable<unknown>
   /** For a set, the expected elements. The engine stores each in a separate slot. */
   readonly among?: readonly Json[]
   readonly codec?: SetCodec
@@ -251,7 +253,7 @@ export type Contents<T> = Iterable<T> | ((index: Id) => Iterable<T>)
  * actions: (on) => ({ run: on.action({ over: (s) => s.jobs, then: (s, job) => s.jobs.remove(job) }) })
  */
 export function bag<T>(initial: Iterable<T> = []): AccumulatorSlot<BagView<T>, BagDraft<T>> {
-  return accumulator(bagKind, () => sorted(elementsOf(initial)), bagHandle)
+  return { ...accumulator(bagKind, () => sorted(elementsOf(initial)), bagHandle), elements: initial }
 }
 /**
  * Creates a family of `count` bags.
@@ -271,7 +273,7 @@ export function bags<T>(count: number, initial: Contents<T> = []): FamilySlot<Fa
  * actions: (on) => ({ run: on.action({ over: (s) => s.jobs.front, then: (s) => { s.jobs.shift() } }) })
  */
 export function fifo<T>(initial: Iterable<T> = []): AccumulatorSlot<FifoView<T>, FifoDraft<T>> {
-  return accumulator(fifoKind, () => elementsOf(initial), fifoHandle)
+  return { ...accumulator(fifoKind, () => elementsOf(initial), fifoHandle), elements: initial }
 }
 /**
  * Creates a family of `count` fifos.
@@ -290,7 +292,7 @@ export function fifos<T>(count: number, initial: Contents<T> = []): FamilySlot<F
  * state: () => ({ votes: set<{ from: number; to: number }>() })
  */
 export function set<T>(initial: Iterable<T> = []): AccumulatorSlot<SetView<T>, SetDraft<T>> {
-  return accumulator(setKind, () => elementsOfSet(initial), setHandle)
+  return { ...accumulator(setKind, () => elementsOfSet(initial), setHandle), elements: initial }
 }
 /**
  * Creates a family of `count` sets.

@@ -301,27 +301,43 @@ export class MemoizedFunction<T> implements ReleasableCache {
   #runTracked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
     const { tracker } = this.#memo
     this.#memo.tiers.countTrackedRun()
-    if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))) {
-      this.#isWatched = true
-      const error = this.#watch(state)
-      // In an ordinary run these objects are frozen, and the model may catch the TypeError or, in sloppy mode, not even get one.
-      if (tracker.hasChangedConstant) throw blameModel(error, this.#where)
-    }
-    for (;;) {
-      const known = this.#coarse.size
-      const result = this.#attempt(state, coarse)
+    let isWatchDue = this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))
+    if (isWatchDue && !twice) this.#requireUnchangedElements(state)
+    for (let known = this.#coarse.size; ; ) {
+      // This run comes before the watched one, whose result is ignored, because only a first run may differ: by adding to an outer set, say.
+      let result: T
+      try {
+        result = this.#attempt(state, coarse)
+      } catch (error) {
+        if (isWatchDue) this.#requireUnchangedElements(state)
+        throw error
+      }
       if (this.#coarse.size > known) {
         // The function now tracks a slot as a whole, which changes its read order and invalidates its trie.
         if (this.#entries !== null) this.#entries.root = this.#entries.trie.root()
+        known = this.#coarse.size
         continue
       }
       if (!twice) return result
       const reads = tracker.reads.join()
+      if (isWatchDue) this.#requireUnchangedElements(state)
       const again = this.#attempt(state, coarse)
-      if (!this.#same(result, again)) throw this.#impurityError('it returned two different results for the same state')
-      if (tracker.reads.join() !== reads) throw this.#impurityError('it read different parts of the same state')
-      return result
+      const isSame = this.#same(result, again)
+      if (isSame && tracker.reads.join() === reads) return result
+      // A first run may read more than later ones, in order to fill a cache.
+      if (isWatchDue && (isSame || this.#route?.agree(result, again, state))) isWatchDue = false
+      else
+        throw this.#impurityError(
+          isSame ? 'it read different parts of the same state' : 'it returned two different results for the same state',
+        )
     }
+  }
+
+  /** In an ordinary run, arguments and elements are frozen, and the model may catch the TypeError or, in sloppy mode, not even get one. */
+  #requireUnchangedElements(state: Int32Array): void {
+    this.#isWatched = true
+    const error = this.#watch(state)
+    if (this.#memo.tracker.hasChangedConstant) throw blameModel(error, this.#where)
   }
 
   #attempt(state: Int32Array, coarse: CoarseSlots): T {

@@ -104,7 +104,7 @@ export class Probes {
     return this.#context.termOf(slot, id)
   }
 
-  /** Frees the cached values of probes. They are recomputed to the same numbers unless a term has become distinct, so other caches remain valid. */
+  /** Frees the cached values of probes. They are recomputed to the same numbers, so other caches remain valid. */
   clear(): void {
     for (const probes of this.dependents) probes.clear()
     for (const matrix of this.#matrices) matrix.clear()

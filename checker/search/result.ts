@@ -123,7 +123,9 @@ export interface CheckResult {
   readonly walks: number | null
   /** The number of threads used. Only large breadth-first searches without a VIEW, and long runs of walks, use more than one. */
   readonly workers: number
+  /** The duration of the whole check, including the audit and the probes of bounds. */
   readonly seconds: number
+  /** The speed of the search alone. */
   readonly statesPerSecond: number
   /** Tables, indexes and parent pointers, as allocated. */
   readonly bytesPerState: number

@@ -137,7 +137,7 @@ export function defineCluster<const C extends ConstantDecls, State, Memory, Extr
       remedy: `check that the model matches the driver, or declare only ${spec.requests.join(', ')}`,
     })
   const nodes = new RealNodes(driver, spec)
-  const model = defineModel({
+  return defineModel({
     name: clusterModelName(spec.family),
     about: `real nodes of ${name}, on ${order === 'fifo' ? 'a FIFO' : 'an unordered'} network`,
     constants: { ...spec.constants, ...Object.fromEntries(Object.entries(sharedBudgets).filter(([key]) => !(key in spec.constants))) },
@@ -162,7 +162,6 @@ export function defineCluster<const C extends ConstantDecls, State, Memory, Extr
       noFailure: noFailure(on as PropertyBuilder<InternalLayout>, spec.nodeCount(c)),
     }),
   })
-  return model
 }
 
 const sharedBudgets: ConstantDecls = {

@@ -1,0 +1,175 @@
+/**
+ * The audit: after a search, replays its traces and a sample of other paths on ordinary objects that are never copied, and reports where the
+ * model then behaves differently. The sample is seeded and its size is counted, so it is the same on every machine.
+ */
+import { sortBy, uniqBy } from '../../core/collections.ts'
+import { isUserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { recoverLimit, runHaltable, throwIfHalted } from '../../core/halt.ts'
+import { type Random, seeded } from '../../core/random.ts'
+import { Machine } from '../engine/machine.ts'
+import type { Program } from '../language/program.ts'
+import { needsRealObjects, setRealObjects } from '../language/real-objects.ts'
+import { type Caveats, claimsAbsence } from '../search/caveats.ts'
+import type { CheckResult } from '../search/result.ts'
+import type { Search } from '../search/search.ts'
+import { type Difference, formatWarning } from './difference.ts'
+import { type CheckedState, listPrefixes, listSteps, type Path, PathBuilder } from './paths.ts'
+import { Replayer } from './replay.ts'
+
+export interface AuditResult extends Caveats {
+  /** Whether the search must be repeated, because the model has turned out to need real objects. */
+  readonly isSearchInvalid: boolean
+}
+
+/** The size of the sample, in the units of `Replayer.work`. It grows with the number of states that the search generated. */
+const budget = { min: 1000, perState: 100, max: 25_000 }
+/** The share of the budget for the shortest paths. The rest is for random walks. */
+const shortShare = 1 / 3
+/** Further differences are mostly consequences of the same mistake. */
+const warningsMax = 3
+
+export function audit(search: Search, result: CheckResult): AuditResult {
+  const { given: program, memo } = search.space.machine
+  if (!memo.checkPurity || program.tlc !== null || program.model.spec.valueSemantics === true)
+    return { warnings: [], isSearchInvalid: false }
+  const auditor = new Auditor(search, result)
+  const untested = listUncheckedCode(program)
+  let isSearchInvalid = false
+  try {
+    runHaltable(search.limits, () => {
+      auditor.replayTraces()
+      if (search.initial.length > 0) auditor.replaySample()
+      isSearchInvalid = !needsRealObjects(program) && auditor.differences.some(({ path }) => tryRealObjects(search.space.machine, path))
+    })
+  } catch (error) {
+    untested.push(`The comparison with plain JavaScript stopped early (${recoverLimit(error)}). Raise the limits to complete it.`)
+  }
+  const warnings = auditor.differences.map((difference) => formatWarning(program, difference))
+  return { warnings, untested: claimsAbsence(result) ? untested : [], isSearchInvalid }
+}
+
+class Auditor {
+  readonly #search: Search
+  readonly #result: CheckResult
+  readonly #builder: PathBuilder
+  readonly #replayer: Replayer
+  readonly #random: Random = seeded(1)
+  readonly #found: Difference[] = []
+  /** By action, the number of times that walks have taken it. */
+  readonly #taken: number[]
+
+  constructor(search: Search, result: CheckResult) {
+    this.#search = search
+    this.#result = result
+    this.#builder = new PathBuilder(search.space.machine)
+    this.#replayer = new Replayer(this.#builder)
+    this.#taken = search.space.machine.given.actions.map(() => 0)
+  }
+
+  /** The differences with the shortest paths, at most one for each action or property. */
+  get differences(): Difference[] {
+    const sorted = sortBy(this.#found, ({ path }) => listSteps(path).length)
+    return uniqBy(sorted, ({ definition }) => JSON.stringify(definition)).slice(0, warningsMax)
+  }
+
+  /** Replays every counterexample and witness. */
+  replayTraces(): void {
+    const { violations, properties } = this.#result
+    const names = this.#builder.machine.given.actions.map(({ name }) => name)
+    const traces = [...violations, ...Object.values(properties)].flatMap(({ trace }) => trace ?? [])
+    for (const { initial, steps } of new Set(traces)) {
+      const calls = steps.map(({ action, args }) => ({ action: names.indexOf(action), args }))
+      this.#replay(() => this.#builder.follow(initial, calls))
+    }
+  }
+
+  replaySample(): void {
+    const { generated, depth, verdict } = this.#result
+    const work = Math.min(budget.min + budget.perState * generated, budget.max)
+    const start = this.#replayer.work
+    // Longer paths reach the same states with other orders and identities. An incomplete search says nothing about them.
+    const lengthMax = verdict === 'holds' ? 2 * depth : depth - 1
+    this.#replayShortPaths(lengthMax, start + shortShare * work)
+    while (this.#replayer.work < start + work) this.#replay(() => this.#walk(lengthMax, start + work - this.#replayer.work))
+  }
+
+  /** Replays paths breadth first. A state is extended once for each predecessor, since each may give its objects another history. */
+  #replayShortPaths(lengthMax: number, workMax: number): void {
+    const predecessors = new Map<CheckedState, Set<CheckedState | undefined>>()
+    const queue = [() => this.#start()]
+    for (const build of queue) {
+      if (this.#replayer.work >= workMax) return
+      const path = this.#replay(build)
+      if (path === null || listSteps(path).length >= lengthMax) continue
+      const known = getOrMake(predecessors, path.state, () => new Set())
+      if (known.has(path.last?.from.state)) continue
+      known.add(path.last?.from.state)
+      for (const member of path.state.members)
+        for (const instance of member.enabled) queue.push(() => this.#builder.extend(path, member, instance, this.#pick))
+    }
+  }
+
+  /** Takes random steps. Of two candidates, it prefers the rarer action, so that actions with many instances do not crowd out the others. */
+  #walk(lengthMax: number, workMax: number): Path {
+    let path = this.#start()
+    for (let length = 0, work = 0; length < lengthMax && work < workMax; length++) {
+      const members = path.state.members.filter(({ enabled }) => enabled.length > 0)
+      if (members.length === 0) break
+      const [one, other] = [this.#pick(members), this.#pick(members)]
+      const member = (this.#taken[one.action] as number) <= (this.#taken[other.action] as number) ? one : other
+      this.#taken[member.action] = (this.#taken[member.action] as number) + 1
+      work += this.#replayer.estimateWork(path.state)
+      path = this.#builder.extend(path, member, this.#pick(member.enabled), this.#pick)
+    }
+    return path
+  }
+
+  #start(): Path {
+    const { initial, space } = this.#search
+    return this.#builder.start(space.machine.record(initial.at(this.#random(initial.length))))
+  }
+
+  readonly #pick = <T>(items: readonly T[]): T => items[this.#random(items.length)] as T
+
+  /** Builds and replays a path. Returns it if it shows no difference. */
+  #replay(build: () => Path): Path | null {
+    try {
+      const path = build()
+      const difference = this.#replayer.replay(path)
+      if (difference === null) return path
+      this.#found.push(difference)
+    } catch (error) {
+      throwIfHalted()
+      // The model may fail in a step that the search did not take.
+      if (!isUserError(error)) throw error
+      this.#replayer.work += budget.min
+    }
+    return null
+  }
+}
+
+/** Gives the model real objects from now on if the difference on a path then disappears, and returns whether it did. */
+function tryRealObjects({ given, settings }: Machine, path: Path): boolean {
+  let isCured = false
+  setRealObjects(given, true)
+  try {
+    const builder = new PathBuilder(new Machine(given, { checkPurity: false, memoize: true, settings }))
+    isCured = new Replayer(builder).replay(builder.follow((listPrefixes(path)[0] as Path).state.values, listSteps(path))) === null
+  } catch (error) {
+    throwIfHalted()
+    if (!isUserError(error)) throw error
+  } finally {
+    setRealObjects(given, isCured)
+  }
+  return isCured
+}
+
+function listUncheckedCode({ shape }: Program): string[] {
+  const names = new Set(shape.slots.flatMap(({ slot }) => (slot.kind === 'accumulator' ? (slot.type.uncheckedCode ?? []) : [])))
+  if (names.size === 0) return []
+  return [
+    `Results that depend on key order or identity were not compared with plain JavaScript in ${[...names].sort().join(', ')}. ` +
+      'Keep ordered data in lists and compare IDs, or declare `valueSemantics: true` if slots are meant to hold values.',
+  ]
+}

@@ -1,0 +1,86 @@
+/** The wording of the audit's warnings. */
+import { inspect } from 'node:util'
+import { actionBuilder } from '../language/actions.ts'
+import { errorWithCallers } from '../language/call.ts'
+import { isHiddenCell } from '../language/decoded-cells.ts'
+import type { Program } from '../language/program.ts'
+import { propertyBuilder } from '../language/properties.ts'
+import { modelLocation } from '../language/source-location.ts'
+import type { Mismatch } from './compare.ts'
+import { listPrefixes, listSteps, type Path } from './paths.ts'
+
+/** An action or a property of the model. */
+export interface Definition {
+  readonly section: 'actions' | 'properties'
+  readonly name: string
+}
+
+/** An observed difference between a replay and the check. */
+export interface Difference {
+  /** The steps up to the difference. */
+  readonly path: Path
+  /** A clause with both results. */
+  readonly text: string
+  readonly definition: Definition | null
+  /** The error that the model threw in the replay, or `null`. */
+  readonly error: unknown
+}
+
+const remedies = {
+  slots:
+    'Slots store sorted copies, without insertion order or identity. Use plain fields, keep everything that changes in the state, or declare ' +
+    '`valueSemantics: true` if this is intended.',
+  fields: 'Keep everything that changes in the state, and let each codec encode all of its value.',
+}
+
+/** A longer path is shown by its last steps. */
+const shownStepsMax = 30
+
+export function describeMismatch({ subject, replayed, checked }: Mismatch): string {
+  return `${subject} is ${formatValue(replayed)} in plain JavaScript, but ${formatValue(checked)} in the check`
+}
+
+export function describeError(subject: string, error: unknown): string {
+  return `${subject} throws "${String(error)}" in plain JavaScript, but not in the check`
+}
+
+export function formatCall(name: string, args: readonly unknown[]): string {
+  return args.length === 0 ? name : `${name}(${args.map(formatValue).join(', ')})`
+}
+
+export function formatWarning(program: Program, { path, text, definition, error }: Difference): string {
+  const { slots } = program.shape
+  const location = modelLocation(error) || (definition === null ? '' : locate(program, definition))
+  const steps = listSteps(path).map(({ action, args }) => formatCall(program.actions[action]?.name as string, args))
+  if (steps.length > shownStepsMax + 1) steps.splice(0, steps.length - shownStepsMax, `${steps.length - shownStepsMax} steps`)
+  const { values } = (listPrefixes(path)[0] as Path).state
+  const chosen = slots.filter(({ slot }) => slot.kind === 'cell' && slot.alternatives.length > 1)
+  const start =
+    chosen.length === 0 ? '' : ` (starting with ${chosen.map(({ name }) => `${name} = ${formatValue(values[name])}`).join(', ')})`
+  const when = steps.length === 0 ? 'In the initial state' : `After ${steps.join(' → ')}`
+  return `${location && `${location}: `}${when}${start}, ${text}. ${slots.every(isHiddenCell) ? remedies.fields : remedies.slots}`
+}
+
+function formatValue(value: unknown): string {
+  return inspect(value, { depth: 5, breakLength: Number.POSITIVE_INFINITY, compact: true })
+}
+
+/** Returns the source location of a definition, by declaring its section again with a builder that records its callers. */
+function locate({ model: { spec }, parameters }: Program, { section, name }: Definition): string {
+  const callers = new Map<unknown, Error>()
+  const recordCallers = <B extends object>(builder: B): B =>
+    new Proxy(builder, {
+      get:
+        (_, method) =>
+        (...args: unknown[]) => {
+          const defined: unknown = Reflect.apply(Reflect.get(builder, method) as () => unknown, builder, args)
+          callers.set(defined, errorWithCallers('bad-model', ''))
+          return defined
+        },
+    })
+  const definitions =
+    section === 'actions'
+      ? spec.actions(recordCallers(actionBuilder(spec.state(...parameters))), ...parameters)
+      : spec.properties(recordCallers(propertyBuilder), ...parameters)
+  return modelLocation(callers.get(definitions[name]))
+}

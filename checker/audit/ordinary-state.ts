@@ -1,0 +1,244 @@
+/**
+ * The result of a new call of `state`, with each slot replaced by the ordinary value that it behaves as. Networks, disks and monitors with
+ * `valueSemantics` copy what they are given by their nature, so they keep their usual handles.
+ */
+import { isPlainContainer } from '../../core/canonical-key.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { canonicalKey, type Json, plain, sameJson } from '../../core/json.ts'
+import { type ActionRecord, actionBuilder } from '../language/actions.ts'
+import { calls } from '../language/call.ts'
+import { isPlainField } from '../language/decoded-cells.ts'
+import { withCrashes } from '../language/disk.ts'
+import { isObject } from '../language/object-contents.ts'
+import { initialValues, type Program, withFaults } from '../language/program.ts'
+import {
+  type AccumulatorSlot,
+  type CellSlot,
+  type CompositeSlot,
+  cell,
+  type FamilySlot,
+  isSlot,
+  type Slot,
+  type SlotAccess,
+} from '../language/slots.ts'
+import type { FlatSlot, StateObject } from '../language/state.ts'
+import { isEncoded } from '../values/cell-codec.ts'
+import { addMembers, createCollection } from './collections.ts'
+import { Comparison, type Mismatch } from './compare.ts'
+import type { SlotRecord } from './paths.ts'
+import { copyTree, Snapshots } from './snapshots.ts'
+
+type Accumulator = AccumulatorSlot<unknown, unknown>
+
+/** The counterpart of a flat slot. */
+interface Binding {
+  readonly flat: FlatSlot
+  /** Returns the value, or for a collection, a list of its elements. */
+  read(): unknown
+  /** Converts a stored value to the form of `read`. */
+  decode(stored: Json): unknown
+  /** Present if the slot holds only copies. Takes over the check's value, once the two have been compared. */
+  adopt?(stored: Json): void
+  /** Present for a cell of the model. */
+  write?(value: unknown): void
+}
+
+export class OrdinaryState {
+  /** The object that model functions receive. */
+  root: StateObject
+  /** From a new call of `actions`. */
+  readonly actions: ActionRecord
+  /** The number of objects in the state. */
+  size = 0
+  readonly hasPlainFields: boolean
+  readonly #program: Program
+  readonly #initial: SlotRecord
+  readonly #bindings: Binding[] = []
+  readonly #snapshots: Snapshots
+  readonly #shouldCopy: (constant: object) => boolean
+  /** Each object in a copy of a constant, with that constant. */
+  readonly #originals: Map<object, object> = new Map()
+  /** The family of each initial value. */
+  readonly #families: Map<object, string> = new Map()
+  /** By frozen constant, the copy that replaces it after a step. */
+  readonly #thawed: Map<object, unknown> = new Map()
+
+  /** @param shouldCopy selects the initial values and frozen constants that slots get copies of, so that steps can change them */
+  constructor(program: Program, initial: SlotRecord, shouldCopy: (constant: object) => boolean) {
+    this.#program = program
+    this.#initial = initial
+    this.#shouldCopy = shouldCopy
+    this.#snapshots = new Snapshots(program.registry.classes)
+    this.hasPlainFields = program.shape.slots.some(isPlainField)
+    const { spec } = program.model
+    const declared: StateObject = spec.state(...program.parameters)
+    const layout = Object.fromEntries(Object.entries(declared).map(([name, value]) => [name, isSlot(value) ? value : cell(value)]))
+    this.actions = withFaults(layout, withCrashes(layout, spec.actions(actionBuilder(layout), ...program.parameters), new Set()))
+    // `state` may return the same object each time, so it is used only if a field refers to it.
+    const fields = Object.values(declared).filter((value) => !isSlot(value))
+    this.root = this.#snapshots.save(fields).has(declared) ? declared : Object.create(Object.getPrototypeOf(declared))
+    for (const [name, slot] of Object.entries(layout)) this.root[name] = this.#create(slot, () => this.root, name, false)
+  }
+
+  /** @param fields the decoded plain fields of `values` */
+  findMismatch(values: SlotRecord, fields: StateObject): Mismatch | null {
+    const comparison = new Comparison(this.#program.registry.classes)
+    for (const { flat, read, decode } of this.#bindings) {
+      const { name, slot } = flat
+      const checked = isPlainField(flat) ? fields[name] : decode(values[name] as Json)
+      const mismatch =
+        slot.kind === 'accumulator' && slot.type.concerns !== undefined && Array.isArray(checked)
+          ? comparison.findUnorderedMismatch(name, read() as unknown[], checked)
+          : comparison.findMismatch(name, read(), checked)
+      if (mismatch !== null) return mismatch
+    }
+    return null
+  }
+
+  /** Prepares for the calls in the next state. */
+  settle(values: SlotRecord): void {
+    for (const { flat, read, write, adopt } of this.#bindings) {
+      adopt?.(values[flat.name] as Json)
+      write?.(this.#thaw(read()))
+    }
+    const objects = this.#snapshots.save(this.#bindings.map(({ read, adopt }) => (adopt ? null : read())))
+    this.size = objects.size + this.#bindings.length
+    // A selector may be memoized by the state object, which the model does not control.
+    if (!objects.has(this.root)) this.root = Object.setPrototypeOf({ ...this.root }, Object.getPrototypeOf(this.root))
+  }
+
+  /** Undoes all changes to the model's constants. Returns the constants whose copies were changed. */
+  close(): object[] {
+    return [...this.#snapshots.restore()].map((object) => this.#originals.get(object)).filter(isObject)
+  }
+
+  /** Returns the form in which a network stores a message. */
+  encodeMessage(message: unknown): Json {
+    return this.hasPlainFields ? this.#program.cellCodec.encodeCopy(message, 'sent', false) : (this.#copy(message) as Json)
+  }
+
+  /** Creates the value of `owner()[key]`. Visits the slots in the order of `StateShape.slots`. */
+  #create(slot: Slot<unknown, unknown>, owner: () => object, key: PropertyKey, isPart: boolean): unknown {
+    if (slot.kind === 'family') {
+      const family: unknown[] = (slot as FamilySlot<unknown, unknown>).members.map((one, i) => this.#create(one, () => family, i, isPart))
+      return addMembers(family, { count: (test: () => boolean) => family.filter(test).length })
+    }
+    if (slot.kind === 'composite') {
+      const { parts, view } = slot as CompositeSlot<unknown, unknown>
+      const values: StateObject = {}
+      for (const [name, part] of Object.entries(parts)) values[name] = this.#create(part, () => values, name, true)
+      return view(values)
+    }
+    const flat = this.#program.shape.slots[this.#bindings.length] as FlatSlot
+    if (slot.kind === 'accumulator') return this.#createAccumulator(flat, slot as Accumulator, isPart)
+
+    const decode = (stored: Json): unknown => (isEncoded(stored) ? this.#program.cellCodec.decode(stored).value : stored)
+    const write = (value: unknown): void => void Reflect.set(owner(), key, value)
+    const binding = { flat, read: () => Reflect.get(owner(), key), decode }
+    if (isPart) this.#bindings.push({ ...binding, adopt: (stored) => write(this.#copy(decode(stored))) })
+    else this.#bindings.push(isPlainField(flat) ? binding : { ...binding, write })
+    return this.#selectInitial(flat, slot as CellSlot<unknown>)
+  }
+
+  #selectInitial(flat: FlatSlot, { alternatives }: CellSlot<unknown>): unknown {
+    const index =
+      alternatives.length === 1 ? 0 : initialValues(this.#program, flat).findIndex((one) => sameJson(one, this.#initial[flat.name]))
+    const value = alternatives[index]
+    if (isPlainField(flat) || !isObject(value)) return value
+    const isConstant = value === (flat.slot as CellSlot<unknown>).alternatives[index]
+    // Changes to an object with a codec cannot be undone.
+    if (isConstant && this.#program.model.spec.codecs !== undefined) return this.#copy(value)
+    // The members of `cells(count, value)` are separate objects.
+    const isRepeated = flat.index !== null && this.#families.get(value) === flat.family
+    this.#families.set(value, flat.family)
+    if (isRepeated && !isConstant) return this.#copy(value)
+    return this.#copyConstants(value, (flat.slot as CellSlot<unknown>).alternatives[index])
+  }
+
+  /** Copies the selected constants in an initial value. They are the objects that `earlier`, from another call of `state`, has too. */
+  #copyConstants(value: unknown, earlier: unknown): unknown {
+    if (value === earlier) return this.#copyIfSelected(value)
+    if (isObject(value) && isObject(earlier) && isPlainContainer(value))
+      for (const [key, member] of Object.entries(value)) Reflect.set(value, key, this.#copyConstants(member, Reflect.get(earlier, key)))
+    return value
+  }
+
+  #createAccumulator(flat: FlatSlot, slot: Accumulator, isPart: boolean): unknown {
+    if (isPart) return this.#createInbox(flat, slot)
+    const decode = (stored: Json): Json => stored
+    if (slot.elements !== undefined) {
+      const collection = createCollection(
+        slot.type,
+        this.#copyConstants([...slot.elements], [...((flat.slot as Accumulator).elements ?? [])]) as unknown[],
+      )
+      this.#bindings.push({ flat, read: () => [...collection], decode })
+      return collection
+    }
+    const store = { value: slot.initial() }
+    if (slot.type.isModelCode) {
+      this.#bindings.push({ flat, read: () => store.value, decode })
+      return createHandle(slot, store, (argument) => argument as Json, decode)
+    }
+    const adopt = (stored: Json): void => {
+      store.value = stored
+    }
+    this.#bindings.push({ flat, read: () => store.value, decode, adopt })
+    return createHandle(slot, store, (argument) => plain(this.#copy(argument)), decode)
+  }
+
+  /** An inbox delivers copies of messages, with their keys in the order in which they were sent. */
+  #createInbox(flat: FlatSlot, slot: Accumulator): unknown {
+    const store = { value: this.#initial[flat.name] as Json }
+    const copies = new Map<Json, unknown>()
+    const decode = (stored: Json): unknown =>
+      this.hasPlainFields && isObject(stored) ? this.#program.cellCodec.decodeCopy(stored).value : stored
+    const adopt = (stored: Json): void => {
+      copies.clear()
+      if (this.hasPlainFields || !Array.isArray(stored)) store.value = stored
+      else if (this.#program.filteredInboxes.length > 0) {
+        const kept = new Set(stored.map((message) => canonicalKey(message)))
+        store.value = (store.value as Json[]).filter((message) => kept.has(canonicalKey(message)))
+      }
+    }
+    const deliver = (answer: Json): unknown =>
+      this.hasPlainFields || !Array.isArray(answer) ? decode(answer) : answer.map((one) => getOrMake(copies, one, () => this.#copy(one)))
+    this.#bindings.push({ flat, read: () => decode(store.value), decode, adopt })
+    return createHandle(slot, store, (message) => this.encodeMessage(message), deliver)
+  }
+
+  /** Replaces the selected frozen objects in the value of a cell. The checker freezes constants that it meets, which JavaScript would not. */
+  #thaw(value: unknown): unknown {
+    if (!isObject(value) || this.#program.registry.classes.classify(value).codec !== null) return value
+    if (Object.isFrozen(value)) return getOrMake(this.#thawed, value, () => this.#copyIfSelected(value))
+    for (const [key, member] of Object.entries(value)) if (isObject(member)) Reflect.set(value, key, this.#thaw(member))
+    return value
+  }
+
+  #copyIfSelected(value: unknown): unknown {
+    if (!isObject(value) || !this.#shouldCopy(value)) return value
+    const copy = this.#copy(value)
+    for (const part of this.#snapshots.save([copy])) this.#originals.set(part, value)
+    return copy
+  }
+
+  #copy(value: unknown): unknown {
+    return copyTree(value, this.#program.registry.classes)
+  }
+}
+
+/** Returns the usual handle of an accumulator, for the value in `store`. The two functions convert arguments and answers. */
+function createHandle(
+  { type, handle }: Accumulator,
+  store: { value: Json },
+  encode: (argument: unknown) => Json,
+  decode: (answer: Json) => unknown,
+): object {
+  const access: Pick<SlotAccess, 'operate' | 'query'> = {
+    operate: (_, operation, argument) => {
+      store.value = type.operations[operation]?.(store.value, encode(argument)) as Json
+      calls.version++
+    },
+    query: (_, query, argument) => decode(type.queries[query]?.(store.value, encode(argument)) ?? null) as Json,
+  }
+  return handle(access as SlotAccess, 0)
+}

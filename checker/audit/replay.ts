@@ -1,0 +1,304 @@
+/** Replays a path on an ordinary state, and compares its values, enabled steps, choices and properties with those of the check. */
+import { getOrMake } from '../../core/get-or-make.ts'
+import { throwIfHalted } from '../../core/halt.ts'
+import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
+import { tags } from '../../core/value-tags.ts'
+import { type Simulation, type State, simulation } from '../interpreter/simulation.ts'
+import { type Action, generatedInfoOf, type ProgramAction } from '../language/actions.ts'
+import { callOnce } from '../language/call.ts'
+import { withChooser } from '../language/choices.ts'
+import { isObject } from '../language/object-contents.ts'
+import type { Program } from '../language/program.ts'
+import type { StepProperty } from '../language/properties.ts'
+import type { StateObject } from '../language/state.ts'
+import { LabelledArguments } from '../values/summary.ts'
+import type { Mismatch } from './compare.ts'
+import { type Definition, type Difference, describeError, describeMismatch, formatCall } from './difference.ts'
+import { OrdinaryState } from './ordinary-state.ts'
+import {
+  type CheckedMember,
+  type CheckedState,
+  type CheckedStep,
+  listPrefixes,
+  type Path,
+  type PathBuilder,
+  type SlotRecord,
+} from './paths.ts'
+
+/** Ends a replay. It is not an `Error`, because capturing a stack is slow. */
+class Stop {
+  /** `null` if the replay cannot continue, although it has shown no difference. */
+  readonly text: string | null
+  readonly definition: Definition | null
+  readonly error: unknown
+
+  constructor(text: string | null = null, definition: Definition | null = null, error: unknown = null) {
+    this.text = text
+    this.definition = definition
+    this.error = error
+  }
+}
+
+/** The errors that the checker causes in a replay, by freezing constants and by the proxies of networks and monitors. */
+const artifact = /not extensible|read only property|Cannot delete property|could not be cloned/
+
+/** The elements of `over` or `choose`, by the canonical keys of the labels that steps have for them. */
+type Candidates = Map<string, unknown>
+
+/** The cost of a step, besides that of its calls and objects. See `Replayer.work`. */
+const stepCost = 10
+
+export class Replayer {
+  /** The cost of all replays so far. One unit is a call of a model function, or a visit to an object. */
+  work = 0
+  readonly #builder: PathBuilder
+  readonly #program: Program
+  readonly #interpreter: Simulation
+  /** The paths whose last states have been compared. */
+  readonly #compared: WeakSet<Path> = new WeakSet()
+  /** The constants that steps change after a slot has received them, as with `cell(INITIAL)`. */
+  readonly #templates: WeakSet<object> = new WeakSet()
+
+  constructor(builder: PathBuilder) {
+    this.#builder = builder
+    this.#program = builder.machine.given
+    this.#interpreter = simulation(this.#program)
+  }
+
+  /** Returns the first difference on a path. */
+  replay(path: Path): Difference | null {
+    const exact = this.#attempt(path, (constant) => this.#templates.has(constant))
+    if (exact.isComplete) return null
+    // A constant has to keep its identity, unless it is only a template for a value that changes.
+    const copied = this.#attempt(path, () => true)
+    const templates = copied.changed.filter((constant) => !this.#templates.has(constant))
+    for (const constant of templates) this.#templates.add(constant)
+    return templates.length > 0 ? copied.difference : exact.difference
+  }
+
+  /** Estimates the cost of replaying one step from a state. */
+  estimateWork({ members, verdicts, vector }: CheckedState): number {
+    return stepCost + members.length + verdicts.size + 2 * vector.length
+  }
+
+  #attempt(
+    path: Path,
+    shouldCopy: (constant: object) => boolean,
+  ): { isComplete: boolean; difference: Difference | null; changed: object[] } {
+    const prefixes = listPrefixes(path)
+    let current = prefixes[0] as Path
+    const initial = current.state.values
+    const states: OrdinaryState[] = []
+    const run = (length: number): OrdinaryState => {
+      const state = new OrdinaryState(this.#program, initial, shouldCopy)
+      states.unshift(state)
+      this.work += stepCost * this.#program.actions.length
+      for (current of prefixes.slice(0, length)) this.#advance(state, current)
+      return state
+    }
+    let stop: Stop | null = null
+    let changed: object[]
+    try {
+      const state = run(prefixes.length)
+      const properties = this.#listStepProperties(state, path)
+      if (properties.length > 0) {
+        // The step has changed its objects in place, so the state before it takes a second replay.
+        const before = run(prefixes.length - 1)
+        current = path
+        this.#compareStepProperties(properties, before, state, path)
+      }
+    } catch (error) {
+      if (!(error instanceof Stop)) throw error
+      stop = error
+    } finally {
+      changed = states.flatMap((state) => state.close())
+    }
+    const difference = stop?.text ? { ...stop, text: stop.text, path: current } : null
+    return { isComplete: stop === null, difference, changed }
+  }
+
+  /** Takes the last step of a path. */
+  #advance(state: OrdinaryState, path: Path): void {
+    const { last } = path
+    const isNew = !this.#compared.has(path)
+    if (last !== null) this.#take(state, last.from.state, last.step)
+    if (isNew) this.#compareValues(state, path)
+    state.settle(path.state.values)
+    this.work += stepCost + state.size
+    if (!isNew) return
+    for (const [{ subject, property, test }, checked] of path.state.verdicts) {
+      const definition = property === undefined ? null : ({ section: 'properties', name: property } as const)
+      const replayed = this.#call(subject, definition, () => test(state.root) === true)
+      if (replayed !== checked) throw new Stop(describeMismatch({ subject, replayed, checked }), definition)
+    }
+    for (const member of path.state.members) this.#compareGuards(state, member)
+    this.#compared.add(path)
+  }
+
+  #take(state: OrdinaryState, before: CheckedState, { member, args, offers }: CheckedStep): void {
+    const { definition, action, each } = this.#resolve(state, member)
+    const labels = args.slice(each.length)
+    const { size } = this.#program.registry
+    let stop: Stop | null = null
+    let choices = 0
+    const choose = (from: Iterable<unknown>): unknown => {
+      const candidates = this.#label(state, from)
+      const offered = offers[choices++]
+      const mismatch = offered && compareLabels(`the list of \`choose\` in action ${definition.name}`, [...candidates.keys()], offered)
+      if (mismatch) stop ??= new Stop(describeMismatch(mismatch), definition)
+      if (candidates.size === 0 || choices > offers.length + 1) stop ??= new Stop()
+      if (stop !== null) throw stop
+      return labels.length > 0 ? findCandidate(candidates, labels.shift() as Json) : [...candidates.values()][0]
+    }
+    try {
+      this.#call(`action ${definition.name}`, definition, () => {
+        const element = action.over === null ? [] : [findCandidate(this.#listEnabled(state, action, each), labels.shift() as Json)]
+        withChooser(choose, () => action.then(state.root, ...each, ...element))
+      })
+    } catch (error) {
+      if (stop === null) throw error
+    }
+    // A network cannot decode an instance of a class that only this replay has declared.
+    if (this.#program.registry.size > size) throw new Stop()
+    if (stop === null) return
+    // A loop over a set makes the same choices in another order.
+    throw this.#builder.listOutcomes(before, member).some((outcome) => outcome.choices > 1) ? new Stop() : stop
+  }
+
+  #compareValues(state: OrdinaryState, { last, state: { values } }: Path): void {
+    const text = this.#findValueDifference(state, last?.step.outcome ?? values)
+    if (text === null) return
+    if (last === null) throw new Stop(text)
+    const { member } = last.step
+    // An index into a set may select another element, but the search has tried them all.
+    const outcomes = this.#builder.listOutcomes(last.from.state, member)
+    const isCovered = outcomes.some(({ outcome }) => this.#findValueDifference(state, outcome) === null)
+    throw isCovered ? new Stop() : new Stop(text, this.#resolve(state, member).definition)
+  }
+
+  #findValueDifference(state: OrdinaryState, values: SlotRecord): string | null {
+    this.work += state.size
+    const compare = (fields: StateObject): string | null => {
+      const mismatch = state.findMismatch(values, fields)
+      return mismatch && describeMismatch(mismatch)
+    }
+    return state.hasPlainFields ? this.#interpreter.observe(this.#toState(values), 'the audit', compare).result : compare({})
+  }
+
+  #compareGuards(state: OrdinaryState, member: CheckedMember): void {
+    const { definition, action, each } = this.#resolve(state, member)
+    const enabled = this.#call(`\`when\` or \`over\` of action ${definition.name}`, definition, () =>
+      this.#listEnabled(state, action, each),
+    )
+    const labels = member.enabled.map((instance) => (action.over === null ? null : (this.#builder.callOf(instance).args.at(-1) as Json)))
+    const mismatch = compareLabels('', [...enabled.keys()], labels)
+    if (mismatch === null) return
+    const call = formatCall(definition.name, each)
+    const guard = { subject: `the guard of ${call}`, replayed: enabled.size > 0, checked: labels.length > 0 }
+    throw new Stop(
+      describeMismatch(action.over === null ? guard : { ...mismatch, subject: `the list of enabled arguments of ${call}` }),
+      definition,
+    )
+  }
+
+  /** Returns the elements of `over` that the guard accepts. An action without `over` has the one element `null`. */
+  #listEnabled(state: OrdinaryState, { over, when }: Action, each: readonly unknown[]): Candidates {
+    if (over === null) return new Map(when?.(state.root, ...each) === false ? [] : [['null', null]])
+    const listed = [...(over(state.root, ...each) as Iterable<unknown>)]
+    this.work += listed.length
+    const isEnabled = (element: unknown): boolean => when?.(state.root, ...each, element) !== false
+    if (!state.hasPlainFields) return this.#label(state, listed.filter(isEnabled))
+    if (generatedInfoOf(over) === undefined) return new Map([...this.#label(state, listed)].filter(([, element]) => isEnabled(element)))
+    return new Map(listed.filter(isEnabled).map((message) => [canonicalKey(state.encodeMessage(message)), message]))
+  }
+
+  #label({ hasPlainFields }: OrdinaryState, elements: Iterable<unknown>): Candidates {
+    const candidates: Candidates = new Map()
+    const labelled = hasPlainFields ? new LabelledArguments(elements, this.#program.registry.classes) : null
+    for (const label of labelled?.labels ?? elements)
+      getOrMake(candidates, canonicalKey(label), () => (labelled ? labelled.find(label) : label))
+    return candidates
+  }
+
+  /** Plain fields are left out, because their objects keep their identity across a step, which two replays cannot reproduce. */
+  #listStepProperties({ hasPlainFields }: OrdinaryState, { last, state }: Path): [string, StepProperty][] {
+    if (last === null || last.from.state.values === state.values) return []
+    return [...this.#program.properties].flatMap(([name, property]): [string, StepProperty][] =>
+      property.kind === 'step' && !(hasPlainFields && property.slot === null) ? [[name, property]] : [],
+    )
+  }
+
+  #compareStepProperties(properties: readonly [string, StepProperty][], before: OrdinaryState, after: OrdinaryState, path: Path): void {
+    const [old, now] = [path.last?.from.state.values as SlotRecord, path.state.values]
+    // Both replays may have changed the same constant.
+    if ((this.#findValueDifference(before, old) ?? this.#findValueDifference(after, now)) !== null) return
+    const changed = this.#program.shape.slots.filter(({ name }) => !sameJson(old[name], now[name]))
+    const violations = this.#interpreter.checkStep(this.#toState(old), this.#toState(now))
+    for (const [name, { slot, check }] of properties) {
+      const holds = (one: StateObject, other: StateObject): boolean => {
+        if (slot === null) return check(one, other) === true
+        const read = (s: StateObject, index: number | null): unknown => (index === null ? s[slot] : (s[slot] as unknown[])[index])
+        return changed.every(({ family, index }) => family !== slot || check(read(one, index), read(other, index)) === true)
+      }
+      const checked = !violations.some(({ property }) => property === name)
+      if (tryCall(() => holds(before.root, after.root)) === checked) continue
+      // The two replays share no object. That is not the cause if the check's values give its verdict without sharing any either.
+      const view = (values: SlotRecord): StateObject => simulation(this.#program).view(structuredClone(this.#toState(values)))
+      if (tryCall(() => holds(view(old), view(now))) === checked)
+        throw new Stop(describeMismatch({ subject: `property ${name}`, replayed: !checked, checked }), { section: 'properties', name })
+    }
+  }
+
+  #resolve(state: OrdinaryState, member: CheckedMember): { definition: Definition; action: Action; each: readonly unknown[] } {
+    const { name, each: labels } = this.#program.actions[member.action] as ProgramAction
+    const action = state.actions[name] as Action
+    // With plain fields, an object that `each` lists twice has one instance.
+    const each =
+      action.each?.length === labels.length ? action.each : action.each?.filter((one, i, all) => !isObject(one) || all.indexOf(one) === i)
+    return { definition: { section: 'actions', name }, action, each: each ? [each[member.position]] : [] }
+  }
+
+  #call<T>(subject: string, definition: Definition | null, run: () => T): T {
+    this.work++
+    try {
+      return callOnce(run)
+    } catch (error) {
+      throwIfHalted()
+      if (error instanceof Stop) throw error
+      throw artifact.test(String(error)) ? new Stop() : new Stop(describeError(subject, error), definition, error)
+    }
+  }
+
+  #toState(values: SlotRecord): State {
+    return this.#program.shape.slots.map(({ name }) => values[name] as Json)
+  }
+}
+
+/** Calls a predicate, and counts an error as `false`. */
+function tryCall(test: () => boolean): boolean {
+  try {
+    return callOnce(test)
+  } catch {
+    throwIfHalted()
+    return false
+  }
+}
+
+/** Returns the key of a label without the number that tells equal objects apart. */
+function keyOfValue(label: Json): string {
+  return canonicalKey(isObject(label) && tags.argument in label ? Reflect.get(label, tags.argument) : label)
+}
+
+function findCandidate(candidates: Candidates, label: Json): unknown {
+  const key = [canonicalKey(label), keyOfValue(label)].find((one) => candidates.has(one))
+  if (key === undefined) throw new Stop()
+  return candidates.get(key)
+}
+
+/** Compares the keys of candidates with the check's labels, ignoring order and repetition. */
+function compareLabels(subject: string, keys: readonly string[], checked: readonly Json[]): Mismatch | null {
+  if (keys.length === checked.length && checked.every((label, i) => canonicalKey(label) === keys[i])) return null
+  const replayed = keys.map((key) => JSON.parse(key) as Json)
+  const join = (labels: readonly Json[]): string => [...new Set(labels.map(keyOfValue))].sort().join()
+  return join(replayed) === join(checked) ? null : { subject, replayed, checked }
+}
