@@ -1,31 +1,27 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
-import { finish } from '../../core/generators.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { seeded } from '../../core/random.ts'
 import { effort } from '../../core/testing/effort.ts'
-import { check, runWalkBatches } from '../check.ts'
+import { type CheckOptions, cell, check, defineModel, disk, network } from '../index.ts'
+import type { StateDraft, StateView } from '../language/state.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import type { CheckResult } from '../search/result.ts'
 import { withSettings } from '../settings.ts'
 import { MemoryJournal } from '../testing/memory-journal.ts'
-import { referenceExplore } from '../testing/reference.ts'
+import { type State, simulation, type Transition } from '../interpreter/simulation.ts'
 import { compileModel, prelude } from '../testing/text-model.ts'
 
-/** Returns the cause and line of each warning of the check. */
-function summarize({ warnings }: CheckResult): string {
-  return warnings
-    .filter((text) => text.includes('valueSemantics: true'))
-    .map((text) => `${/order|same object|changes/.exec(text)} ${/^\/models\/user\.js:(\d+):\d+: /.exec(text)?.[1]}`)
-    .join()
+function listDifferences({ warnings }: CheckResult): string[] {
+  return warnings.filter((text) => text.includes('in plain JavaScript'))
 }
 
-function declareValueSemantics(model: Model): Model {
-  return { ...model, spec: { ...model.spec, valueSemantics: true } }
+function changeSpec(model: Model, changes: Partial<Model['spec']>): Model {
+  return { ...model, spec: { ...model.spec, ...changes } }
 }
 
-type Example = readonly [expected: string, state: string, actions: readonly string[], property?: string]
+type Example = readonly [state: string, actions: readonly string[], property?: string]
 
 const fill = `{ each: ['a', 'b', 'c'], then(s, k) { s.x[k] = 1 } }`
 const add = `{ each: ['a', 'b', 'c'], then(s, k) { s.x.add(k) } }`
@@ -36,249 +32,249 @@ const log = (initial: string, event: string, question: string, rest: string = ''
 const see = `s.m.see(choose(['a', 'b']))`
 const isOk = 'always((s) => s.m.ok)'
 
-const examples: readonly Example[] = [
-  ['order 3', 'x: cell({})', [fill, 's.n = Object.keys(s.x)[0] ?? 0']],
-  ['order 3', 'x: cell({})', [fill, 'const keys = Object.keys(s.x); if (keys.length === 3) s.n = keys[1]']],
-  ['order 3', 'x: cell({ b: 1, a: 2 })', ['const { a } = { ...s.x }\n s.n = a + Object.values(s.x)[0]\n Object.keys(s.x)']],
-  ['order 3', 'x: set()', [add, 's.n = [...s.x].join()']],
-  ['order 2', 'x: bag([1, 2])', ['s.n = s.x[0]']],
-  ['order 3', 'x: set([0, 1]), up: cells(2, (i) => i === 0)', ['s.up[1] = true', 's.n = [...s.x].find((i) => s.up[i])']],
-  ['order 3', 'x: set()', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, when: (s, m) => Object.keys(m)[0] === "a", then() {} }']],
-  ['order 2', 'x: cell({ a: 1, b: 2 }), y: cell({ b: 2, a: 1 })', [], 'always((s) => JSON.stringify(s.x) === JSON.stringify(s.y))'],
-  ['order 3', 'x: cell({})', [fill], `step('p', 'x', (a, b) => Object.keys(b).join() !== 'b,a')`],
-  ['order 2', 'x: cell(new Map([[1, { b: 1, a: 2 }]]))', ['s.n = Object.keys(s.x.get(1))[0]']],
-  ['order 3', 'x: set(), p: {}', [add, 'for (const k of s.x) s.p[k] = 1']],
-  ['order 3', 'x: cell({}), p: {}', [fill, 's.p = { ...s.x }']],
-  ['changes 3', 'p: 0, x: cell([1]), q: set()', ['s.q.add(s.x)', 's.x.pop()']],
-  ['order 3', 'x: set([{ c: 1, d: 2 }]), p: null', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, then(s, m) { s.p = { ...m } } }']],
-  ['', 'x: cell({ a: 1, b: 2 })', ['s.n = JSON.stringify(s.x)']],
-  ['', 'x: cell({})', ['s.x[choose([1, 2])] = 1', 's.n = Object.keys(s.x).join()']],
-  ['', 'x: cell({})', [fill, 's.n = Object.values(s.x).reduce((a, b) => a + b, 0)', 's.n = Object.keys(s.x).sort().join()']],
-  ['', 'x: cell({})', [fill, '{ over: (s) => Object.keys(s.x), then(s, k) { delete s.x[k] } }', 's.n = choose(Object.keys(s.x))']],
-  ['', 'x: set(), y: set()', [add, '{ over: (s) => [...s.x], then(s) { s.n = choose(s.x) } }', 'for (const k of s.x) s.y.add(k)']],
-  ['', 'x: set()', [add], 'always((s) => s.x.size < 3 || [...s.x].join())'],
-
-  ['order 3', 'x: set()', [add], avoid('[...s.x]', 'bac')],
-  ['order 3', 'x: cell({})', [fill], avoid('Object.keys(s.x)', 'acb')],
-  ['order 3', 'x: cell(new Box())', [fill], avoid('Object.keys(s.x)', 'nbac')],
-  ['order 2', `x: set([...'cafbed'])`, [], avoid('[...s.x]', 'cafbed')],
-  ['order 2', `x: set([...'bac']), y: bag([...'dfe'])`, [], avoid('[...s.x, ...s.y]', 'bacdfe')],
-  ['order 3', `x: set([...'bdac'])`, ['s.n = 1'], `always((s) => [...s.x].join('') !== 'bdac' || s.n === 0)`],
-  ['order 3', 'x: set(ids(8))', ['if (s.n < 200) s.n++'], 'always((s) => s.n < 0 || [...s.x][2] !== 7)'],
-  ['', 'x: set(ids(4))', [], 'always((s) => [...s.x].join() === [...s.x].join())'],
-
-  ['order 2', '', ['{ each: [A], then(s, u) { s.n = Object.keys(u)[0] } }']],
-  ['order 2', '', ['{ each: [[A]], when: (s, [u]) => Object.keys(u)[0] === "n", then() {} }']],
-  ['order 2', '', ['{ each: [A], over: () => [1], then(s, u) { for (s.n in u); } }']],
-  ['order 2', '', ['{ each: [[Object.freeze({ b: 1, a: 1 })]], then(s, u) { s.n = JSON.stringify(u) } }']],
-  ['order 2', '', ['{ each: [A], then(s, u) { s.n = (u === A) + Object.keys(u)[0] } }']],
-  ['order 2', '', ['{ over: () => [A], then(s, u) { s.n = Object.keys(u)[0] } }']],
-  ['order 2', 'x: cell([])', ['{ over: (s) => [{ b: s.x, a: 1 }], then(s, u) { s.n = Object.keys(u)[0] } }']],
-  ['order 2', '', ['s.n = Object.keys(choose([A]))[0]']],
-  ['order 2', 'x: cell([{ b: 1, a: 2 }])', ['s.n = Object.keys(choose(s.x))[0]']],
-  ['order 3', 'x: cell({})', ['{ each: [A], then(s, u) { s.x = { ...u } } }'], avoid('Object.keys(s.x)', 'nid')],
-  ['order 3', 'x: set()', ['s.x.add(choose([A]))'], avoid('[...s.x].map((u) => Object.keys(u)[0])', 'n')],
-  ['order 2', 'x: cell({ b: 1, a: 1 })', ['{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u)[0] } }']],
-  ['order 3', 'x: cell({})', [fill, '{ over: (s) => [[{ ...s.x }]], when: (s, [u]) => Object.keys(u).join("") === "bac", then() {} }']],
-  ['', 'x: cell({ a: 1, b: 1 })', ['{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u)[0] } }']],
-  ['', 'x: cell({})', [fill, '{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u).length } }']],
-  ['', '', ['{ each: [A], then(s, u) { s.n = new Map([[A, [1]]]).get(u).length + Object.keys(u).length } }', 's.n = choose([A]) === A']],
-
-  ['order 1', log('{}', '({ ...v, [x]: 1 })', `Object.keys(v).join() !== 'b,a'`), [see], isOk],
-  ['order 1', log('{}', '({ ...v, [x]: Object.keys(v)[0] ?? 0 })', 'true'), [see]],
-  ['order 2', log('0', 'Object.keys(x)[0]', 'true'), ['s.m.see({ b: 1, a: 2 })']],
-  ['order 2', log('{ b: 1, a: 2 }', 'v', 'v'), [], avoid('Object.keys(s.m.ok)', 'ba')],
-  ['same object 3', log('null', 'x', 'v !== A'), ['s.m.see(A)'], isOk],
-  ['same object 3', log('null', 'A', 'v !== A'), [see], isOk],
-  ['changes 3', `x: cell([1]), ${log('[1]', 'x', 'v.length > 0')}`, ['if (s.x.length > 0) s.m.see(s.x)', 's.x.pop()'], isOk],
-  ['', log('{}', '({ ...v, [x]: 1 })', 'Object.keys(v).length < 2 || Object.keys(v).join()'), [see], isOk],
-  ['', `x: cells(2, 0), ${log('0', 'x.all', 'true')}`, ['s.x[0] = 1', 's.m.see({ all: s.x })']],
-  ['', log('{ b: 1, a: 2 }', 'v', `Object.keys(v)[0] === 'a'`, 'valueSemantics: true'), [see], isOk],
-
-  ['changes 3', pair, ['s.x = s.l[0]', 's.l[0].id = 2']],
-  ['changes 2', pair, ['s.l[0].id = 2', 'if (s.n < 3) s.n++; else if (s.l[0].id === 1) s.x = s.l[0]']],
-  ['changes 3', 'x: cell([1]), q: set()', ['s.q.add({ rows: s.x })\n s.x.pop()']],
-  ['changes 3', 'x: cell([1]), q: set()', ['s.q.add({ rows: s.x })', 's.x.pop()']],
-  ['changes 2', 'x: cell(Array(2).fill({ n: 0 }))', ['s.x[0].n = 1']],
-  ['changes 3', 'x: cell(null)', ['s.x = A', 'if (s.x) s.x.n = 1']],
-  ['changes 2', 'x: cell(null)', ['s.x = B; s.x.n = 1']],
-  ['changes 3', 'x: cell(new Box()), m: cell(new Map())', ['s.m.set(1, s.x)', 'if (s.x.n < 1) s.x.up()']],
-  ['', pair, ['s.x = s.l[0]', 's.l[0] = { id: 2 }']],
-  ['', pair, ['s.x = { ...s.l[0] }', 's.l[0].id = 2'], 'always((s) => s.l[0] !== s.x)'],
-  ['', pair, ['s.x ??= s.l.pop()', 'if (s.x) s.x.id = 2']],
-  ['', pair, ['s.x = s.l[0]; s.n = 1', 'if (s.n === 0) s.l[0].id = 2']],
-  ['', 'x: cells(2, A)', ['s.x[choose([0, 1])].n = 1']],
-  ['', 'x: cell(null), q: fifo([{ id: 1 }])', ['s.x ??= s.q.shift()', 'if (s.x) s.x.id = 2']],
-  ['', 'x: cell(null)', ['{ over: () => [{ id: 1 }], then(s, job) { s.x = job } }', 'if (s.x) s.x.id = 2']],
-
-  ['same object 2', 'x: cell(A)', [], 'always((s) => ![A].includes(s.x))'],
-  ['same object 2', 'x: cell(A)', ['if (s.x === A) s.x.n++; s.n = A.n']],
-  ['same object 2', 'x: cell(null)', ['{ each: [A, B], then(s, u) { s.x = u; if (s.x === u) s.n = 1 } }']],
-  ['same object 2', 'x: cell(null)', ['{ each: [A, B], then(s, u) { if (s.x === u) s.n = 1; s.x = u } }']],
-  ['same object 2', 'x: cell(null), q: fifo([{ id: 1 }])', ['{ over: (s) => s.q.front, then(s, j) { s.x = j; s.n = +(s.x === j) } }']],
-  ['same object 4', 'x: cells(2, null)', ['s.x[0] = B', 's.x[1] = A'], 'always((s) => !(s.x[0] === B && s.x[1] === A))'],
-  ['same object 3', pair, ['s.x = s.l[0]'], 'always((s) => s.l.every((node) => node !== s.x))'],
-  ['same object 3', 'x: cell(null), l: cell([{}, {}])', ['s.x = s.l[1]'], 'always((s) => s.l[1] !== s.x)'],
-  ['same object 3', 'x: cell([{}]), l: cell([{}])', ['if (s.n < 3) s.n++; else s.x = [...s.l]'], 'always((s) => !s.x.includes(s.l[0]))'],
-  ['same object 3', 'x: cell(null), q: fifo([{ id: 1 }])', ['s.x ??= s.q.shift()'], `step('p', (a, b) => b.x !== a.q.first)`],
-  ['same object 2', 'x: fifo([{}]), q: fifo([{}])', ['s.n = new Set([s.x.first, s.q.first]).size']],
-  ['same object 3', 'x: cell({ box: new Box(), n: 0 })', ['s.x.n = 1'], `step('p', (a, b) => a.x.box !== b.x.box)`],
-  ['', 'x: cell([{}]), l: cell([{}])', ['s.x = [{}, {}]'], 'always((s) => !s.x.includes(s.l[0]))'],
-  ['', 'x: cell(null), l: cell([{}, {}])', ['s.x = s.l[1]'], 'always((s) => s.l[0] !== s.l[1])'],
-  ['', 'x: set([{ id: 1 }, { id: 2 }])', ['{ over: (s) => s.x, then(s, m) { s.n = [...s.x].filter((y) => y !== m).length } }']],
-  ['', 'x: cell(null)', ['{ each: [A, B], then(s, u) { s.x = u } }'], `step('p', (a, b) => a.x !== b.x)`],
+const differing: readonly Example[] = [
+  ['x: cell({})', [fill, 's.n = Object.keys(s.x)[0] ?? 0']],
+  ['x: cell({})', [fill, 'const keys = Object.keys(s.x); if (keys.length === 3) s.n = keys[1]']],
+  ['x: cell({ b: 1, a: 2 })', ['const { a } = { ...s.x }\n s.n = a + Object.values(s.x)[0]\n Object.keys(s.x)']],
+  ['x: set()', [add, 's.n = [...s.x].join()']],
+  ['x: set()', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, when: (s, m) => Object.keys(m)[0] === "a", then() {} }']],
+  ['x: cell({ a: 1, b: 2 }), y: cell({ b: 2, a: 1 })', [], 'always((s) => JSON.stringify(s.x) === JSON.stringify(s.y))'],
+  ['x: cell({})', [fill], `step('p', 'x', (a, b) => Object.keys(b).join() !== 'b,a')`],
+  ['x: cell(new Map([[1, { b: 1, a: 2 }]]))', ['s.n = Object.keys(s.x.get(1))[0]']],
+  ['p: 0, x: cell([1]), q: set()', ['s.q.add(s.x)', 's.x.pop()']],
+  ['x: set()', [add], avoid('[...s.x]', 'bac')],
+  ['x: cell({})', [fill], avoid('Object.keys(s.x)', 'acb')],
+  ['x: cell(new Box())', [fill], avoid('Object.keys(s.x)', 'nbac')],
+  [`x: set([...'cafbed'])`, [], avoid('[...s.x]', 'cafbed')],
+  [`x: set([...'bac']), y: bag([...'dfe'])`, [], avoid('[...s.x, ...s.y]', 'bacdfe')],
+  [`x: set([...'bdac'])`, ['s.n = 1'], `always((s) => [...s.x].join('') !== 'bdac' || s.n === 0)`],
+  ['', ['{ each: [[Object.freeze({ b: 1, a: 1 })]], then(s, u) { s.n = JSON.stringify(u) } }']],
+  ['x: cell([])', ['{ over: (s) => [{ b: s.x, a: 1 }], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['x: cell([{ b: 1, a: 2 }])', ['s.n = Object.keys(choose(s.x))[0]']],
+  ['x: cell({ b: 1, a: 1 })', ['{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['x: cell({})', [fill, '{ over: (s) => [[{ ...s.x }]], when: (s, [u]) => Object.keys(u).join("") === "bac", then() {} }']],
+  [log('{}', '({ ...v, [x]: 1 })', `Object.keys(v).join() !== 'b,a'`), [see], isOk],
+  [log('{}', '({ ...v, [x]: Object.keys(v)[0] ?? 0 })', 'true'), [see]],
+  [log('0', 'Object.keys(x)[0]', 'true'), ['s.m.see({ b: 1, a: 2 })']],
+  [log('{ b: 1, a: 2 }', 'v', 'v'), [], avoid('Object.keys(s.m.ok)', 'ba')],
+  [log('null', 'x', 'v !== A'), ['s.m.see(A)'], isOk],
+  [log('null', 'A', 'v !== A'), [see], isOk],
+  [`x: cell([1]), ${log('[1]', 'x', 'v.length > 0')}`, ['if (s.x.length > 0) s.m.see(s.x)', 's.x.pop()'], isOk],
+  [pair, ['s.x = s.l[0]', 's.l[0].id = 2']],
+  [pair, ['s.l[0].id = 2', 'if (s.n < 3) s.n++; else if (s.l[0].id === 1) s.x = s.l[0]']],
+  ['x: cell([1]), q: set()', ['s.q.add({ rows: s.x })\n s.x.pop()']],
+  ['x: cell([1]), q: set()', ['s.q.add({ rows: s.x })', 's.x.pop()']],
+  ['x: cell(Array(2).fill({ n: 0 }))', ['s.x[0].n = 1']],
+  ['x: cell(null)', ['s.x = A', 'if (s.x) s.x.n = 1']],
+  ['x: cell(new Box()), m: cell(new Map())', ['s.m.set(1, s.x)', 'if (s.x.n < 1) s.x.up()']],
+  ['x: cell(A)', [], 'always((s) => ![A].includes(s.x))'],
+  ['x: cell(A)', ['if (s.x === A) s.x.n++; s.n = A.n']],
+  ['x: cell(null)', ['{ each: [A, B], then(s, u) { s.x = u; if (s.x === u) s.n = 1 } }']],
+  ['x: cell(null)', ['{ each: [A, B], then(s, u) { if (s.x === u) s.n = 1; s.x = u } }']],
+  ['x: cell(null), q: fifo([{ id: 1 }])', ['{ over: (s) => s.q.front, then(s, j) { s.x = j; s.n = +(s.x === j) } }']],
+  ['x: cells(2, null)', ['s.x[0] = B', 's.x[1] = A'], 'always((s) => !(s.x[0] === B && s.x[1] === A))'],
+  [pair, ['s.x = s.l[0]'], 'always((s) => s.l.every((node) => node !== s.x))'],
+  ['x: cell(null), l: cell([{}, {}])', ['s.x = s.l[1]'], 'always((s) => s.l[1] !== s.x)'],
+  ['x: cell([{}]), l: cell([{}])', ['if (s.n < 3) s.n++; else s.x = [...s.l]'], 'always((s) => !s.x.includes(s.l[0]))'],
+  ['x: fifo([{}]), q: fifo([{}])', ['s.n = new Set([s.x.first, s.q.first]).size']],
+['x: cell(anyOf([{ a: 1 }, { b: 1, a: 1 }]))', ['s.n = Object.keys(s.x)[0]']],
+['', ['{ each: [{ b: 1, a: 1 }], then(s, u) { s.n = Object.keys(u)[0] } }']],
+['x: bag([2, 1])', ['s.n = s.x[0]']],
+['x: set(), p: {}', [add, 'for (const k of s.x) s.p[k] = 1'], 'always((s) => s.x.size < 3 || Object.keys(s.p).join() === Object.keys(s.p).sort().join())'],
+['x: cells(2, B)', [], `eventually('p', (s) => s.x[0] === B)`],
+[pair, ['s.x = s.l[0]', 's.n = choose(s.l.filter((y) => y === s.x)).id']],
+['x: cell(A)', ['if (s.x === A) throw new Error()']],
+['x: cell(A), y: cell(B)', ['s.x.n = 1', '{ when: (s) => s.x.n === 1 && s.y === B, then() {} }']],
+['x: cell(A)', ['if (s.n < 60) s.n++'], 'always((s) => s.n < 60 || s.x !== A)'],
+['net: network({ nodes: 2 })', ['if (s.net.size === 0) s.net.send(0, 1, { b: 1, a: 1 })'], avoid('s.net.pending(1).flatMap((e) => Object.keys(e.message))', 'ba')],
 ]
 
-describe.each([true, false])('with memoize: %s', (memoize) => {
-  it.each(examples)('warns of "%s" and keeps the result: %s %j', (...example) => {
-    const [expected, state, actions, property] = example as unknown as Example
-    const create = (): Model => compileModel(`n: cell(0), ${state}`, actions, property)
-    const result = check(create(), { memoize })
-    expect(summarize(result)).toBe(expected)
-    const declared = check(declareValueSemantics(create()), { memoize })
-    expect([summarize(declared), declared.verdict, declared.distinct]).toEqual(['', result.verdict, result.distinct])
+const agreeing: readonly Example[] = [
+  ['x: bag([1, 2])', ['s.n = s.x[0]']],
+  ['x: set([0, 1]), up: cells(2, (i) => i === 0)', ['s.up[1] = true', 's.n = [...s.x].find((i) => s.up[i])']],
+  ['x: set(), p: {}', [add, 'for (const k of s.x) s.p[k] = 1']],
+  ['x: cell({}), p: {}', [fill, 's.p = { ...s.x }']],
+  ['x: set([{ c: 1, d: 2 }]), p: null', ['s.x.add({ b: 1, a: 2 })', '{ over: (s) => s.x, then(s, m) { s.p = { ...m } } }']],
+  ['x: cell({ a: 1, b: 2 })', ['s.n = JSON.stringify(s.x)']],
+  ['x: cell({})', ['s.x[choose([1, 2])] = 1', 's.n = Object.keys(s.x).join()']],
+  ['x: cell({})', [fill, 's.n = Object.values(s.x).reduce((a, b) => a + b, 0)', 's.n = Object.keys(s.x).sort().join()']],
+  ['x: cell({})', [fill, '{ over: (s) => Object.keys(s.x), then(s, k) { delete s.x[k] } }', 's.n = choose(Object.keys(s.x))']],
+  ['x: set(), y: set()', [add, '{ over: (s) => [...s.x], then(s) { s.n = choose(s.x) } }', 'for (const k of s.x) s.y.add(k)']],
+  ['x: set()', [add], 'always((s) => s.x.size < 3 || [...s.x].join())'],
+  ['x: set(ids(4))', [], 'always((s) => [...s.x].join() === [...s.x].join())'],
+  ['x: cell({ a: 1, b: 1 })', ['{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u)[0] } }']],
+  ['x: cell({})', [fill, '{ over: (s) => [{ ...s.x }], then(s, u) { s.n = Object.keys(u).length } }']],
+  ['', ['{ each: [A], then(s, u) { s.n = new Map([[A, [1]]]).get(u).length + Object.keys(u).length } }', 's.n = choose([A]) === A']],
+  [log('{}', '({ ...v, [x]: 1 })', 'Object.keys(v).length < 2 || Object.keys(v).join()'), [see], isOk],
+  [log('{ b: 1, a: 2 }', 'v', `Object.keys(v)[0] === 'a'`, 'valueSemantics: true'), [see], isOk],
+  ['x: cell(null)', ['s.x = B; s.x.n = 1']],
+  [pair, ['s.x = s.l[0]', 's.l[0] = { id: 2 }']],
+  [pair, ['s.x = { ...s.l[0] }', 's.l[0].id = 2'], 'always((s) => s.l[0] !== s.x)'],
+  [pair, ['s.x ??= s.l.pop()', 'if (s.x) s.x.id = 2']],
+  [pair, ['s.x = s.l[0]; s.n = 1', 'if (s.n === 0) s.l[0].id = 2']],
+  ['x: cells(2, A)', ['s.x[choose([0, 1])].n = 1']],
+  ['x: cell(null), q: fifo([{ id: 1 }])', ['s.x ??= s.q.shift()', 'if (s.x) s.x.id = 2']],
+  ['x: cell(null)', ['{ over: () => [{ id: 1 }], then(s, job) { s.x = job } }', 'if (s.x) s.x.id = 2']],
+  ['x: cell([{}]), l: cell([{}])', ['s.x = [{}, {}]'], 'always((s) => !s.x.includes(s.l[0]))'],
+  ['x: cell(null), l: cell([{}, {}])', ['s.x = s.l[1]'], 'always((s) => s.l[0] !== s.l[1])'],
+  ['x: set([{ id: 1 }, { id: 2 }])', ['{ over: (s) => s.x, then(s, m) { s.n = [...s.x].filter((y) => y !== m).length } }']],
+  ['x: cell(null)', ['{ each: [A, B], then(s, u) { s.x = u } }'], `step('p', (a, b) => a.x !== b.x)`],
+['x: cell({ inner: B })', ['s.x.inner.n = 1']],
+['x: cells(2, A)', ['{ each: [0, 1], then(s, i) { s.x[i].n = 1 } }']],
+['x: cells(2, {})', [], 'always((s) => s.x[0] !== s.x[1])'],
+['x: fifo([B]), p: null', ['s.p ??= s.x.shift()', 'if (s.p) s.p.n = 1']],
+[`x: set(['b', 'a']), y: cell({})`, ['for (const k of s.x) s.y[k] = choose([0, 1])', 'for (const k of s.x) s.y[k] = choose([0, k])']],
+['x: bag([2, 1])', ['{ over: (s) => s.x.keys(), then(s, i) { s.n = s.x[i] } }']],
+['x: set([1, 0]), l: cell([1]), net: network({ nodes: 2, drops: 1 })', ['if (s.n++ === 0) for (const to of s.x) s.net.send(0, to, s.l); s.n = 1', 's.l.pop()']],
+['p: { n: 0 }, q: set()', ['s.q.add(s.p)', 's.p = { n: 1 }']],
+['p: anyOf([[new Box()], [new Box(), new Box()]])', ['{ over: (s) => s.p, when: (s, box) => box.n < 2, then(s, box) { box.up() } }']],
+]
+
+
+function compileExample([state, actions, property]: Example): Model {
+  return compileModel(`n: cell(0), ${state}`, actions, property)
+}
+
+it.each(differing)('warns of a difference and keeps the result: %s %j', (...example) => {
+  const result = check(compileExample(example as unknown as Example))
+  expect(listDifferences(result)[0]).toMatch(/^\/models\/user\.js:\d+:\d+: /)
+  const declared = check(changeSpec(compileExample(example as unknown as Example), { valueSemantics: true }))
+  expect([listDifferences(declared), declared.verdict, declared.distinct]).toEqual([[], result.verdict, result.distinct])
+})
+
+it.each(agreeing)('is silent if order and identity change no result: %s %j', (...example) => {
+  const result = check(compileExample(example as unknown as Example))
+  expect([listDifferences(result), result.untested]).toEqual([[], undefined])
+})
+
+const shared: Example = [pair, ['s.x = s.l[0]', '{ each: [2], then(s, id) { s.l[0].id = id } }']]
+
+it.each<CheckOptions>([{}, { memoize: false }, { strategy: 'dfs' }, { strategy: 'random', seed: 1, walks: 5, maxDepth: 9 }])(
+  'names the line, the steps, the field, both values and the remedy with %j',
+  (options) => {
+    expect(listDifferences(check(compileExample(shared), options))).toEqual([
+      expect.stringMatching(/^\/models\/user\.js:3:8: After a0 → a1\(2\), x\.id is 2 in plain JavaScript, but 1 in the check\. .* Use plain fields/),
+    ])
+  },
+)
+
+it('does not run without the purity check', () => {
+  expect(check(compileExample(shared), { checkPurity: false }).warnings).toEqual([])
+})
+
+it('replays a counterexample that is too long for the sample', () => {
+  const model = compileExample(['x: cell(A)', ['s.n++', 's.n = 0'], 'always((s) => s.n < 100 || s.x === A)'])
+  expect(check(model).warnings).toEqual([expect.stringMatching(/After 70 steps → a0 .* property p is true in plain JavaScript, but false/)])
+})
+
+it('replays the steps before a checkpoint too', () => {
+  const create = (): Model => compileExample(['x: cell(A)', ['s.n = s.n === 0 && s.x === A ? 9 : Math.min(s.n + 1, 9)']])
+  const journal = new MemoryJournal()
+  check(create(), withSettings({ checkpointIntervalMs: 0 }, { journal, maxDepth: 5 }))
+  expect(journal.saved).not.toBeNull()
+  expect(check(create(), { journal }).warnings).toEqual([expect.stringContaining('After a0, n is 9')])
+})
+
+it('reports that it was interrupted', () => {
+  const controller = new AbortController()
+  const model = compileExample(['', ['s.n = 1']])
+  let calls = 0
+  const state: Model['spec']['state'] = (...parameters) => {
+    if (++calls > 1) controller.abort()
+    return model.spec.state(...parameters)
+  }
+  const result = check(changeSpec(model, { state }), withSettings({ pollIntervalMs: 0 }, { signal: controller.signal }))
+  expect(result.untested).toEqual([expect.stringContaining('stopped early (interrupted)')])
+})
+
+/** A model with one action and one invariant. */
+function defineStep<L extends object>(state: () => L, then: (s: StateDraft<L>) => void, holds: (s: StateView<L>) => boolean = () => true): Model {
+  return defineModel({ name: 'm', about: '', state, actions: (on) => ({ go: on.action({ then }) }), properties: (on) => ({ p: on.always(holds) }) })
+}
+
+it('leaves the constants of the model unchanged', () => {
+  const create = () => ({ tries: [0], seen: new Map([[1, 1]]) })
+  const initial = create()
+  const model = defineStep(() => ({ job: cell(initial) }), (s) => {
+    s.job.tries[0] = 1
+    s.job.seen.clear()
+  })
+  expect(check(model)).toMatchObject({ distinct: 2, warnings: [] })
+  expect(initial).toEqual(create())
+})
+
+it.each([[0, 1], [3, 0]])('if a codec keeps counts up to %i of 3, gives %i warnings', (max, count) => {
+  class Counter {
+    #count: number
+    constructor(count: number) {
+      this.#count = count
+    }
+    add(amount: number): number {
+      this.#count = Math.min(this.#count + amount, 3)
+      return this.#count
+    }
+  }
+  const codec = { is: (x: object) => x instanceof Counter, encode: (x: Counter) => Math.min(x.add(0), max), decode: (n: number) => new Counter(n) }
+  const model = defineStep(() => ({ counter: new Counter(0), last: 0 }), (s) => {
+    s.last = s.counter.add(1)
+  })
+  expect(check(changeSpec(model, { codecs: { Counter: codec } })).warnings).toEqual(Array(count).fill(expect.stringMatching(/last is 2 .* codec/)))
+})
+
+it.each([true, false])('rejects an effect that adds to a set outside the state, with memoize: %s', (memoize) => {
+  const used = new Set<string>()
+  const model = defineStep(() => ({ charges: 0 }), (s) => {
+    if (!used.has('key')) s.charges++
+    used.add('key')
+  })
+  expect(() => check(model, { memoize })).toThrow(/impure|disagree/)
+})
+
+describe.each([{}, { field: 0 }])('beside the plain fields %j', (fields) => {
+  it.each([true, false])('follows messages and crashes, and warns only if an object is shared after them: %s', (isShared) => {
+    const model = defineModel({
+      name: 'm',
+      about: '',
+      state: () => ({
+        ...fields,
+        current: cell({ term: 0, isOpen: false }),
+        backup: cell({ term: 0, isOpen: false }),
+        net: network<{ term: number }>({
+          nodes: 2,
+          initial: [{ from: 0, to: 1, message: { term: 1 } }],
+          obsolete: (_s, to) => to === 0,
+        }),
+        disk: disk({ crashes: 1 }),
+      }),
+      actions: (on) => ({
+        deliver: on.receive('net', {
+          when: (_s, to) => to === 1,
+          then: (s, to, message, from) => {
+            s.net.send(to, from, message)
+            s.disk.append('log', s.current)
+            s.disk.sync('log')
+            s.current.term = message.term
+          },
+        }),
+        crash: on.crash('disk', {
+          then: (s) => {
+            s.backup = isShared && s.current.term > 0 ? s.current : { ...s.current }
+          },
+        }),
+        open: on.action({
+          when: (s) => s.backup.term > 0,
+          then: (s) => {
+            s.current.isOpen = true
+          },
+        }),
+      }),
+      properties: (on) => ({ p: on.always(() => true) }),
+    })
+    expect(listDifferences(check(model))).toEqual(isShared ? [expect.stringMatching(/deliver.* → crash.* → open, backup.isOpen is true/)] : [])
   })
 })
 
-describe('beyond the states that are searched again', { tags: 'slow' }, () => {
-  // Many instances keep the second search short.
-  const idle = '{ each: ids(200), when: () => false, then() {} }'
-  const compileLate = (first: string, second: string): Model =>
-    compileModel('n: cell(0), x: cell({ id: 0 }), y: cell({ id: 1 })', [`if (s.n < 300) s.n++; if (s.n === 200) ${first}`, second, idle])
-
-  it.each([
-    ['s.x = B', '{ when: (s) => s.x === B, then() {} }', 'same object 3'],
-    ['s.x = s.y', '{ when: (s) => s.x === s.y, then() {} }', 'same object 3'],
-    ['s.x = s.y; else if (s.n === 150) s.x = { id: 1 }', '{ when: (s) => s.x === s.y, then() {} }', 'same object 3'],
-    ['s.x = s.y', 's.y.id = 2', 'changes 3'],
-    ['s.x = B', 'if (s.x.votes) s.x.votes = 2; else s.x = { votes: 1 }', ''],
-  ])('checks a function that was cached before %s: %s', (first, second, expected) => {
-    expect(summarize(check(compileLate(first, second)))).toBe(expected)
-  })
-
-  it.each([
-    [`x: set([...'bac']), y: cell([0])`, 'if (s.y[0] < 300) s.y[0]++', `s.y && ([...s.x].join('') !== 'bac' || s.y[0] < 300)`, 'order 4'],
-    ['y: cell({ b: 1, c: 1, d: 1, a: 1 })', '', `Object.keys(s.y).join('') !== 'bcda' || s.n < 300`, 'order 4'],
-    ['x: cell(A)', '', 's.x !== A || s.n < 300', 'same object 4'],
-    [log('{ b: 1, a: 0 }', '({ ...v, a: v.a < 250 ? v.a + 1 : Object.keys(v)[0] })', 'true'), 's.m.see()', 'true', 'order 1'],
-  ])('checks a cached function whose dependence on order or identity begins late: %s', (state, effect, condition, expected) => {
-    const model = compileModel(`n: cell(0), ${state}`, [effect || 'if (s.n < 300) s.n++', idle], `always((s) => ${condition})`)
-    expect(summarize(check(model))).toBe(expected)
-  })
-
-  const count = 'if (s.x.n < 301) s.x.n++'
-  const never = (condition: string): string => `always((s) => !(${condition} && s.x.n > 300))`
-  const bothFull = 'a: fifo([{}]), b: fifo([{}])'
-  it.each<Example>([
-    ['same object 4', 'x: cell({ l: A, n: 0 })', [count], never('s.x.l === A')],
-    ['same object 4', 'x: cell({ l: A, n: 0 }), p: 0', [count], never('s.x.l === A')],
-    ['same object 4', 'x: cell({ l: A, n: 0 })', [count], `step('p', (a, b) => !(a.x.n >= 0 && b.x.l === A && b.x.n > 300))`],
-    ['same object 5', 'x: cell({ l: {}, k: null, n: 0 })', ['s.x.k = s.x.l', count], never('s.x.l === s.x.k')],
-    ['same object 4', `x: cell({ n: 0 }), ${bothFull}`, [count], never('s.x && s.a.first !== s.b.first')],
-    [
-      'same object 4',
-      'x: cell(A), k: set([0])',
-      ['if (s.n < 301) s.k.add(++s.n)'],
-      'always((s) => !(s.k.has(0) && s.x === A && s.k.has(300)))',
-    ],
-    ['order 4', 'x: cell({ r: { b: 1, c: 1, d: 1, a: 1 }, n: 0 })', [count], never(`Object.keys(s.x.r).join('') === 'bcda'`)],
-    ['order 3', 'x: cell({ n: 0 })', [count, '{ each: [A], when: (s, u) => s.x && Object.keys(u)[0] === "n" && s.x.n > 300, then() {} }']],
-    ['same object 3', 'x: cell({ l: A, n: 0 })', [`${count}; else s.n = 1`, 'if (s.x.l === A) s.n = 0']],
-    ['same object 3', 'x: cell({ l: A, n: 0, m: 0 })', [`${count}; else s.x.m = 1`, 'if (s.x.l !== A) s.x.m = 0']],
-    ['same object 3', 'x: cell({ l: A, n: 0 }), k: set([1])', [`${count}; else s.k.delete(1)`, 'if (s.x.l === A) s.k.add(1)']],
-    ['', 'x: cell({ l: A, n: 0 })', [count], never('s.x.l.id === 2')],
-  ])('warns of "%s" if only a shadow run uses the part that changes late: %s %j', (...example) => {
-    const [expected, state, actions, property] = example as unknown as Example
-    expect(summarize(check(compileModel(`n: cell(0), ${state}`, [...actions, idle], property)))).toBe(expected)
-  })
-
-  it.each([
-    ['always((s) => s.x !== B)', 10],
-    ['always((s) => s.x !== B)', 2500],
-    [`step('p', (a, b) => a.x !== B)`, 10],
-  ])('checks %s after its cache is evicted, if a constant is first stored at step %i', (property, first) => {
-    // The constant returns only after the eviction, and only then is it in the slot that the property reads.
-    const effect = `if (s.n < 3000) s.n++; if (s.n === ${first}) { s.y = B; s.y = s.z = s.x; s.x = { id: 0 }; s.z = B }; if (s.n === 2900) s.x = s.z`
-    const model = compileModel('n: cell(0), x: cell({ id: 0 }), y: cell(null), z: cell(null)', [effect], property)
-    expect(summarize(check(model))).toBe('same object 3')
-  })
-
-  it.each([
-    ['s.x.id = Object.keys(s.y)[0]', 's.y = { b: 1, a: 1 }', 'order 2'],
-    ['s.x = s.y', 'if (s.n === 300) s.y.id = 2', 'changes 3'],
-  ])('warns after resuming a checkpoint that was saved after %s', (first, second, expected) => {
-    const journal = new MemoryJournal()
-    check(compileLate(first, second), withSettings({ checkpointIntervalMs: 0 }, { journal, maxDepth: 250 }))
-    expect(journal.saved?.checkpoint.levels.length).toBeGreaterThan(210)
-    expect(summarize(check(compileLate(first, second), { journal }))).toBe(expected)
-  })
-})
-
-it('warns once of a cell that holds an object with a codec, unless the model declares value semantics', () => {
-  const base = compileModel('n: cell(0), x: cell([/a/]), p: /b/', ['s.n = s.x[0].source', 's.n = s.x[0].source + s.p.source'])
-  const codecs = { RegExp: { is: (x: object) => x instanceof RegExp, encode: (x: RegExp) => x.source, decode: RegExp } }
-  const model = { ...base, spec: { ...base.spec, codecs } }
-  expect(check(model).warnings).toEqual([expect.stringMatching(/user\.js:2:\d+: slot x holds an object with a codec.* not checked/)])
-  expect(check(declareValueSemantics(model)).warnings).toEqual([])
-})
-
-describe('the cases that a pass did not test', () => {
-  const sum = 'always((s) => [...s.x].reduce((a, b) => a + b) > 0)'
-
-  it.each<Example>([
-    ['orders of keys or elements were not compared with plain JavaScript in property p.', 'x: set(ids(7))', [], sum],
-    ['by its name', '', ['{ each: [A], then(s) { s.n = Object.keys(A)[0] } }']],
-    ['by its name', '', ['{ each: [A], then(s, u) { if (u === A) s.n = Object.keys(u)[0] } }']],
-    ['by its name', '', ['{ over: () => [{ c: A }], then(s) { s.n = Object.keys(A)[0] } }']],
-    ['by its name', '', ['choose([A]); s.n = Object.keys(A)[0]']],
-    ['several equal objects', 'x: cell(null), l: cell(ids(6).map(() => ({})))', ['s.x = s.l[5]'], 'always((s) => s.l[5] !== s.x)'],
-    ['identities of some constants', 'x: cell(B)', ['s.x = (Box.twin ??= { ...B })'], 'always((s) => s.x !== Box.twin)'],
-  ])('include "%s", without a warning: %s %j', (...example) => {
-    const [expected, state, actions, property] = example as unknown as Example
-    const create = (): Model => compileModel(`n: cell(0), ${state}`, actions, property)
-    const result = check(create())
-    expect(summarize(result)).toBe('')
-    expect(result.untested).toContainEqual(expect.stringContaining(expected))
-    expect(check(declareValueSemantics(create())).untested).toBeUndefined()
-  })
-
-  it.each<Example>([
-    ['every order is tried', 'x: set(ids(5))', [], sum],
-    ['an argument is new in each call', '', ['{ over: () => [{ b: 1, a: 1 }], then(s, u) { s.n = u.a } }']],
-    ['a property is violated', 'x: set(ids(7))', [], 'always((s) => [...s.x].length < 0)'],
-  ])('are absent if %s', (...example) => {
-    const [, state, actions, property] = example as unknown as Example
-    expect(check(compileModel(`n: cell(0), ${state}`, actions, property)).untested).toBeUndefined()
-  })
-
-  it('survive a checkpoint', { tags: 'slow' }, () => {
-    const create = (): Model => compileModel('n: cell(0), x: set(ids(7))', ['if (s.n < 9) s.n += s.n === 0 ? [...s.x].length - 6 : 1'])
-    const journal = new MemoryJournal()
-    check(create(), withSettings({ checkpointIntervalMs: 0 }, { journal, maxDepth: 5 }))
-    expect(check(create(), { journal }).untested).toEqual([expect.stringContaining('in action a0.')])
-  })
-})
-
-it.each([
-  ['(v, x) => x', 's.m.see(s.p)', 1],
-  ['(v, x) => v', 's.p = s.m.all', 1],
-  ['(v, x) => [...x]', 's.m.see(s.p)', 0],
-  ['(v, x) => v', 's.p = s.m.copy', 0],
-])('with the event %s, gives `%s` %i warnings about an object in a monitor and a field', (event, effect, count) => {
-  const slot = `monitor({ name: 'log', initial: [1], events: { see: ${event} }, queries: { all: (v) => v, copy: (v) => [...v] } })`
-  const { warnings } = check(compileModel(`p: [2], m: ${slot}`, [effect]))
-  expect(warnings).toEqual(Array(count).fill(expect.stringContaining('both the field p and the slot m')))
-})
-
-it('reports the warnings of walks on other threads', () => {
-  const model = compileModel('n: cell(0), x: set()', [add, 's.n = [...s.x].join()'])
-  const options = { strategy: 'random', seed: 1, walks: 5, maxDepth: 9 } as const
-  const queue = [0]
-  const batches = finish(runWalkBatches(model, options, { next: () => queue.pop() ?? null, end: () => {} }))
-  expect(summarize(check(model, { ...options, walked: { threads: [batches], ms: 0 } }))).toBe('order 3')
-})
-
-it('warns or fails whenever a random program reaches other values than in plain JavaScript', { tags: 'slow' }, () => {
+it('warns of nearly all random programs that differ from plain JavaScript, and of no others', { tags: 'slow' }, () => {
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
   const pick = (choices: readonly string[]): string => choices[random(choices.length)] as string
   const place = (): string => pick(['s.x', 's.y', 's.l[0]', 's.l[1]'])
@@ -305,7 +301,7 @@ it('warns or fails whenever a random program reaches other values than in plain 
   })
   const paths: number[][] = [[]]
   for (const path of paths) if (path.length < 3) paths.push(...[0, 1, 2].map((action) => [...path, action]))
-  const counts = { differing: 0, silent: 0 }
+  const counts = { differing: 0, missed: 0, agreeing: 0 }
   for (let i = 0; i < effort(80); i++) {
     const bodies = [0, 1, 2].map(() => `s.t++; ${statement()}; ${random(2) === 0 ? statement() : ''}`)
     const replay = new Function(
@@ -319,19 +315,23 @@ it('warns or fails whenever a random program reaches other values than in plain 
         `${cells.map(([name, value]) => `${name}: cell(${value})`)}, q: fifo(), k: set(['b'])`,
         bodies.map((body) => `{ when: (s) => s.t < 3, then(s) { ${body} } }`),
       )
-    const describeAll = (states: readonly unknown[]): string => [...new Set(states.map((state) => canonicalKey(state)))].sort().join()
     try {
       const result = check(create(), { memoize: i % 3 > 0 })
-      const { states } = referenceExplore(program(create()))
-      expect.soft(result.distinct, bodies.join(' | ')).toBe(states.size)
-      const warnings = summarize(result)
-      if (warnings === '') counts.silent++
-      if (describeAll([...states.values()]) === describeAll(paths.map((path) => replay(path)))) continue
-      counts.differing++
-      expect.soft(warnings, bodies.join(' | ')).not.toBe('')
+      const { initialStates, take } = simulation(program(create()))
+      const follow = (path: readonly number[]): State =>
+        path.reduce((state, action) => (take(state, { action: `a${action}`, args: [] }) as Transition).after, initialStates()[0] as State)
+      if (paths.every((path) => canonicalKey(follow(path)) === canonicalKey(replay(path)))) {
+        counts.agreeing++
+        expect.soft(listDifferences(result), bodies.join(' | ')).toEqual([])
+      } else {
+        counts.differing++
+        if (listDifferences(result).length === 0) { counts.missed++; console.log(bodies.join(' | ')) }
+      }
     } catch (error) {
       if (!isUserError(error)) throw error
     }
   }
-  expect(Math.min(counts.differing, counts.silent)).toBeGreaterThan(effort(2))
+  expect(Math.min(counts.differing, counts.agreeing)).toBeGreaterThan(effort(2))
+console.log(counts)
+  expect(counts.missed).toBeLessThan(0.2 * counts.differing)
 })

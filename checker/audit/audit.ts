@@ -2,19 +2,20 @@
  * The audit: after a search, replays its traces and a sample of other paths on ordinary objects that are never copied, and reports where the
  * model then behaves differently. The sample is seeded and its size is counted, so it is the same on every machine.
  */
-import { sortBy, uniqBy } from '../../core/collections.ts'
+import { groupBy, sortBy, uniqBy } from '../../core/collections.ts'
 import { isUserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { recoverLimit, runHaltable, throwIfHalted } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { Machine } from '../engine/machine.ts'
+import { isPlainField } from '../language/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
 import { needsRealObjects, setRealObjects } from '../language/real-objects.ts'
 import { type Caveats, claimsAbsence } from '../search/caveats.ts'
 import type { CheckResult } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type Difference, formatWarning } from './difference.ts'
-import { type CheckedState, listPrefixes, listSteps, type Path, PathBuilder } from './paths.ts'
+import { type CheckedMember, type CheckedState, listPrefixes, listSteps, type Path, PathBuilder } from './paths.ts'
 import { Replayer } from './replay.ts'
 
 export interface AuditResult extends Caveats {
@@ -22,10 +23,12 @@ export interface AuditResult extends Caveats {
   readonly isSearchInvalid: boolean
 }
 
-/** The size of the sample, in the units of `Replayer.work`. It grows with the number of states that the search generated. */
-const budget = { min: 1000, perState: 100, max: 25_000 }
+/** The size of the sample, in the units of `Replayer.work`. It doubles whenever the number of generated states grows sixteenfold. */
+const budget = { min: 2000, max: 20_000 }
+/** Plain fields are exact, so a model without other slots gets only this share of the budget, for its codecs and outer variables. */
+const plainShare = 1 / 4
 /** The share of the budget for the shortest paths. The rest is for random walks. */
-const shortShare = 1 / 3
+const shortShare = 1 / 2
 /** Further differences are mostly consequences of the same mistake. */
 const warningsMax = 3
 
@@ -56,15 +59,16 @@ class Auditor {
   readonly #replayer: Replayer
   readonly #random: Random = seeded(1)
   readonly #found: Difference[] = []
-  /** By action, the number of times that walks have taken it. */
-  readonly #taken: number[]
+  /** The members that walks have taken. */
+  readonly #taken: Set<CheckedMember> = new Set()
+  /** Those whose only step leaves the state unchanged. Walks take each once. */
+  readonly #stuttering: Set<CheckedMember> = new Set()
 
   constructor(search: Search, result: CheckResult) {
     this.#search = search
     this.#result = result
     this.#builder = new PathBuilder(search.space.machine)
     this.#replayer = new Replayer(this.#builder)
-    this.#taken = search.space.machine.given.actions.map(() => 0)
   }
 
   /** The differences with the shortest paths, at most one for each action or property. */
@@ -86,7 +90,8 @@ class Auditor {
 
   replaySample(): void {
     const { generated, depth, verdict } = this.#result
-    const work = Math.min(budget.min + budget.perState * generated, budget.max)
+    const share = this.#builder.machine.given.shape.slots.every(isPlainField) ? plainShare : 1
+    const work = share * Math.min(budget.min * generated ** 0.25, budget.max)
     const start = this.#replayer.work
     // Longer paths reach the same states with other orders and identities. An incomplete search says nothing about them.
     const lengthMax = verdict === 'holds' ? 2 * depth : depth - 1
@@ -110,17 +115,18 @@ class Auditor {
     }
   }
 
-  /** Takes random steps. Of two candidates, it prefers the rarer action, so that actions with many instances do not crowd out the others. */
+  /** Takes random steps, preferring new ones. It picks the action first, so that one with many instances does not crowd out the others. */
   #walk(lengthMax: number, workMax: number): Path {
     let path = this.#start()
     for (let length = 0, work = 0; length < lengthMax && work < workMax; length++) {
-      const members = path.state.members.filter(({ enabled }) => enabled.length > 0)
+      const members = path.state.members.filter((member) => member.enabled.length > 0 && !this.#stuttering.has(member))
       if (members.length === 0) break
-      const [one, other] = [this.#pick(members), this.#pick(members)]
-      const member = (this.#taken[one.action] as number) <= (this.#taken[other.action] as number) ? one : other
-      this.#taken[member.action] = (this.#taken[member.action] as number) + 1
+      const untaken = members.filter((member) => !this.#taken.has(member))
+      const member = this.#pick(this.#pick(Object.values(groupBy(untaken.length > 0 ? untaken : members, ({ action }) => action))))
+      this.#taken.add(member)
       work += this.#replayer.estimateWork(path.state)
       path = this.#builder.extend(path, member, this.#pick(member.enabled), this.#pick)
+      if (path.last?.from.state === path.state && member.enabled.length + path.last.step.offers.length === 1) this.#stuttering.add(member)
     }
     return path
   }
@@ -143,7 +149,7 @@ class Auditor {
       throwIfHalted()
       // The model may fail in a step that the search did not take.
       if (!isUserError(error)) throw error
-      this.#replayer.work += budget.min
+      this.#replayer.work += budget.min / 10
     }
     return null
   }

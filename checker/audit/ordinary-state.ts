@@ -6,7 +6,7 @@ import { isPlainContainer } from '../../core/canonical-key.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, plain, sameJson } from '../../core/json.ts'
 import { type ActionRecord, actionBuilder } from '../language/actions.ts'
-import { calls } from '../language/call.ts'
+import { callOnce, calls } from '../language/call.ts'
 import { isPlainField } from '../language/decoded-cells.ts'
 import { withCrashes } from '../language/disk.ts'
 import { isObject } from '../language/object-contents.ts'
@@ -174,16 +174,17 @@ export class OrdinaryState {
       this.#bindings.push({ flat, read: () => [...collection], decode })
       return collection
     }
+    // Inside `callOnce`, the handle of a monitor is created as a real object.
     const store = { value: slot.initial() }
     if (slot.type.isModelCode) {
       this.#bindings.push({ flat, read: () => store.value, decode })
-      return createHandle(slot, store, (argument) => argument as Json, decode)
+      return callOnce(() => createHandle(slot, store, (argument) => argument as Json, decode))
     }
     const adopt = (stored: Json): void => {
       store.value = stored
     }
     this.#bindings.push({ flat, read: () => store.value, decode, adopt })
-    return createHandle(slot, store, (argument) => plain(this.#copy(argument)), decode)
+    return callOnce(() => createHandle(slot, store, (argument) => plain(this.#copy(argument)), decode))
   }
 
   /** An inbox delivers copies of messages, with their keys in the order in which they were sent. */
