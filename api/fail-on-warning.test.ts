@@ -24,7 +24,7 @@ it('fails a negated matcher whose check is violated with a warning', () => {
 })
 
 it('prints the cases that a passing assertion did not test, and does not fail for them', () => {
-  const model = compileModel('x: set(ids(7))', [], 'always((s) => [...s.x].length === 7)')
+  const model = compileModel(`log: monitor({ name: 'log', initial: 0, events: {}, queries: {}, uncheckedCode: 'specification orders' })`, [])
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   assertHolds(model, { failOnWarning: true })

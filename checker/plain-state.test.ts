@@ -394,10 +394,12 @@ describe('a model with plain fields', () => {
     [(s) => (s.job = s.jobs.first), 1],
     [(s) => (s.job = s.jobs.shift()), 0],
     [(s) => s.jobs.push({ ...s.job }), 0],
-  ])('warns if an object is in both a field and a slot: %s', (step, count) => {
+  ])('warns if a step changes an object that is in both a field and a slot: %s', (step, count) => {
     const state = () => ({ job: { n: 0 }, jobs: fifo([{ n: 1 }]), last: cell({}) })
-    expect(check(script(state, [step])).warnings).toEqual(Array(count).fill(expect.stringContaining('both the field job and the slot')))
-    expect(check(script(state, [step], () => 0, { valueSemantics: true })).warnings).toEqual([])
+    const steps: Effect[] = [step, (s) => (s.job.n = 2)]
+    expect(check(script(state, [step])).warnings).toEqual([])
+    expect(check(script(state, steps)).warnings).toEqual(Array(count).fill(expect.stringContaining('in plain JavaScript')))
+    expect(check(script(state, steps, () => 0, { valueSemantics: true })).warnings).toEqual([])
   })
 
   const voters = (createVoter: () => object) =>

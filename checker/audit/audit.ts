@@ -4,7 +4,6 @@
  */
 import { groupBy, sortBy, uniqBy } from '../../core/collections.ts'
 import { isUserError } from '../../core/errors.ts'
-import { getOrMake } from '../../core/get-or-make.ts'
 import { recoverLimit, runHaltable, throwIfHalted } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { Machine } from '../engine/machine.ts'
@@ -99,17 +98,15 @@ class Auditor {
     while (this.#replayer.work < start + work) this.#replay(() => this.#walk(lengthMax, start + work - this.#replayer.work))
   }
 
-  /** Replays paths breadth first. A state is extended once for each predecessor, since each may give its objects another history. */
+  /** Replays every step from the first states, in breadth-first order, after a shortest path to it. */
   #replayShortPaths(lengthMax: number, workMax: number): void {
-    const predecessors = new Map<CheckedState, Set<CheckedState | undefined>>()
+    const extended = new Set<CheckedState>()
     const queue = [() => this.#start()]
     for (const build of queue) {
       if (this.#replayer.work >= workMax) return
       const path = this.#replay(build)
-      if (path === null || listSteps(path).length >= lengthMax) continue
-      const known = getOrMake(predecessors, path.state, () => new Set())
-      if (known.has(path.last?.from.state)) continue
-      known.add(path.last?.from.state)
+      if (path === null || extended.has(path.state) || listSteps(path).length >= lengthMax) continue
+      extended.add(path.state)
       for (const member of path.state.members)
         for (const instance of member.enabled) queue.push(() => this.#builder.extend(path, member, instance, this.#pick))
     }

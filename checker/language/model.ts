@@ -234,7 +234,7 @@ export interface ModelSpec<
    * codecs: { Counter: { is: (x) => x instanceof Counter, encode: (x: Counter) => x.value, decode: (n: number) => new Counter(n) } }
    */
   readonly codecs?: Readonly<Record<string, ValueCodec>>
-  /** Declares that the model relies on slots having no identity or insertion order. Turns off the warnings about that difference. */
+  /** Declares that the model relies on slots having no identity or insertion order. Turns off the audit, which warns of that difference. */
   readonly valueSemantics?: boolean
   /** Restricts the initial states, which by default are all combinations of the slots' initial values. */
   readonly initially?: (s: StateView<L>, c: Constants<C>) => boolean

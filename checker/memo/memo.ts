@@ -299,19 +299,21 @@ export class MemoizedFunction<T> implements ReleasableCache {
   }
 
   #runTracked(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
-    const { tracker } = this.#memo
     this.#memo.tiers.countTrackedRun()
-    let isWatchDue = this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))
-    if (isWatchDue && !twice) this.#requireUnchangedElements(state)
-    for (let known = this.#coarse.size; ; ) {
-      // This run comes before the watched one, whose result is ignored, because only a first run may differ: by adding to an outer set, say.
-      let result: T
-      try {
-        result = this.#attempt(state, coarse)
-      } catch (error) {
-        if (isWatchDue) this.#requireUnchangedElements(state)
-        throw error
-      }
+    try {
+      return this.#runUntilStable(state, twice, coarse)
+    } finally {
+      // The result of this run is ignored, so it comes last. Only the very first run may differ, as when it adds to an outer set.
+      if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#policy.isEarly))) this.#requireUnchangedElements(state)
+    }
+  }
+
+  #runUntilStable(state: Int32Array, twice: boolean, coarse: CoarseSlots): T {
+    const { tracker } = this.#memo
+    let known = this.#coarse.size
+    let isFirst = !this.#isWatched || this.#policy.isEarly
+    for (;;) {
+      const result = this.#attempt(state, coarse)
       if (this.#coarse.size > known) {
         // The function now tracks a slot as a whole, which changes its read order and invalidates its trie.
         if (this.#entries !== null) this.#entries.root = this.#entries.trie.root()
@@ -320,23 +322,24 @@ export class MemoizedFunction<T> implements ReleasableCache {
       }
       if (!twice) return result
       const reads = tracker.reads.join()
-      if (isWatchDue) this.#requireUnchangedElements(state)
       const again = this.#attempt(state, coarse)
       const isSame = this.#same(result, again)
       if (isSame && tracker.reads.join() === reads) return result
-      // A first run may read more than later ones, in order to fill a cache.
-      if (isWatchDue && (isSame || this.#route?.agree(result, again, state))) isWatchDue = false
-      else
-        throw this.#impurityError(
-          isSame ? 'it read different parts of the same state' : 'it returned two different results for the same state',
-        )
+      // A first run may reach the same result by other reads, in order to fill a cache.
+      if (!isSame && !(isFirst && this.#route?.agree(result, again, state)))
+        throw this.#impurityError('it returned two different results for the same state')
+      if (!isFirst) throw this.#impurityError('it read different parts of the same state')
+      isFirst = false
     }
   }
 
   /** In an ordinary run, arguments and elements are frozen, and the model may catch the TypeError or, in sloppy mode, not even get one. */
   #requireUnchangedElements(state: Int32Array): void {
+    const { readSet } = this.#memo.tracker
+    const { probes } = readSet
     this.#isWatched = true
     const error = this.#watch(state)
+    readSet.probes = probes
     if (this.#memo.tracker.hasChangedConstant) throw blameModel(error, this.#where)
   }
 

@@ -47,7 +47,8 @@ export interface CheckOptions extends ProgramOptions {
   readonly workers?: number
   /**
    * Whether to detect impure model functions; true by default. Reading the clock or random numbers is then an error, and each function
-   * runs twice on its first inputs and on a sample of later ones. This can miss a dependence on outside variables.
+   * runs twice on its first inputs and on a sample of later ones. This can miss a dependence on outside variables. It also enables
+   * the audit, which replays a sample of paths as plain JavaScript.
    */
   readonly checkPurity?: boolean
   /** Whether the results of the model's functions may be cached; true by default. If false, they are always evaluated directly. */

@@ -10,12 +10,12 @@ afterAll(() => rmSync(folder, { recursive: true }))
 // The table needs one search, which violates `empty` only after it has shown that `full` holds.
 writeFileSync(
   join(folder, 'wide.ts'),
-  `import { defineModel, ids, set } from 'counterpoint'
+  `import { defineModel, ids, monitor, set } from 'counterpoint'
 export default defineModel({
   name: 'wide',
-  about: 'A set with too many orders to try',
+  about: 'A set beside a monitor with unchecked code',
   constants: { size: { default: 7 } },
-  state: (c) => ({ all: set(ids(c.size)) }),
+  state: (c) => ({ all: set(ids(c.size)), log: monitor({ name: 'log', initial: 0, events: {}, queries: {}, uncheckedCode: 'specification orders' }) }),
   actions: () => ({}),
   properties: (on) => ({ full: on.always((s) => [...s.all].length > 0), empty: on.sometimes((s) => s.all.size === 0) }),
   tables: {
