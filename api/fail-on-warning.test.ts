@@ -24,7 +24,10 @@ it('fails a negated matcher whose check is violated with a warning', () => {
 })
 
 it('prints the cases that a passing assertion did not test, and does not fail for them', () => {
-  const model = compileModel(`log: monitor({ name: 'log', initial: 0, events: {}, queries: {}, uncheckedCode: 'specification orders' })`, [])
+  const model = compileModel(
+    `log: monitor({ name: 'log', initial: 0, events: {}, queries: {}, uncheckedCode: 'specification orders' })`,
+    [],
+  )
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   assertHolds(model, { failOnWarning: true })

@@ -80,7 +80,6 @@ describe('a built-in function that was saved before the check', () => {
     expect(() => check(model)).toThrow('adds or deletes a member')
   })
 
-
   type Test = (value: unknown) => unknown
   const succeeds =
     (test: Test): Test =>
@@ -115,5 +114,4 @@ describe('a built-in function that was saved before the check', () => {
     const model = compileModel('x: set()', [], 'always((s) => { try { return Set.prototype.has.call(s.x, 1) } catch { return true } })')
     expect(check(model).verdict).toBe('violated')
   })
-
 })

@@ -40,6 +40,6 @@ describe('the cases that were not tested', { tags: 'slow' }, () => {
     const argv = ['check', './wide.ts', '--workers', '1', '--fail-on-warning', ...flags.split(' ')]
     const { status, stdout, stderr } = await runCli(argv, { cwd: folder })
     const printed = flags.includes('--json') ? JSON.parse(stdout).untested : `${stdout}${stderr}`.match(/^not tested: .*/gm)
-    expect({ status, printed }).toEqual({ status: 0, printed: [expect.stringContaining('orders')] })
+    expect({ status, printed }).toEqual({ status: 0, printed: [expect.stringContaining('key order')] })
   })
 })
