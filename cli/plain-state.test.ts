@@ -40,8 +40,7 @@ describe('a saved trace', () => {
          1  ●     │     │     process 0: submit
             ┇     │     │       phase: idle → waiting, mode: undefined → {level: high}
             ┇     │     │       queue[0]: + Job {owner: 0, tries: 0n}
-            ┇     │     │       timers[0]: + Job {owner: 0, tries: 0n, "same as":
-            ┇     │     │         queue[0]}
+            ┇     │     │       timers[0]: + Job {owner: 0, tries: 0n}
             ┇     │     │       seen: Set {} → Set {0}
          2  ┇     │     ●     retry (Job {owner: 0, tries: 0n})
             ┇     │     │       queue[0].tries: 0n → 1n, timers[0].tries: 0n → 1n

@@ -105,6 +105,14 @@ type EffectResult = { readonly after: State; readonly effects: readonly Effect[]
  * const firstSteps = initialStates().flatMap(transitions)
  */
 export function simulation(program: Program): Simulation {
+  return createInterpreter(program, (_, run) => run())
+}
+
+/** Wraps the computation of all transitions whose arguments start with those of `step`. Calls nest as more arguments become known. */
+type StepInterceptor = (step: TraceStep, run: () => Transition[]) => Transition[]
+
+/** Like `simulation`, with an interceptor around the calls of actions. */
+export function createInterpreter(program: Program, intercept: StepInterceptor): Simulation {
   const { shape, cellCodec } = program
   const { slots } = shape
   let reads = new Set<number>()
@@ -271,7 +279,11 @@ export function simulation(program: Program): Simulation {
   /** Returns one transition for each sequence of choices that the effect can make after `chosen`. */
   const outcomes = (at: State, action: ProgramAction, args: Arguments, process: number | null, chosen: readonly Json[]): Transition[] => {
     const outcome = call(`action ${action.name}`, () => runEffect(at, action, args, chosen), isSameOutcome)
-    if ('offered' in outcome) return outcome.offered.flatMap((element) => outcomes(at, action, args, process, [...chosen, element]))
+    if ('offered' in outcome)
+      return outcome.offered.flatMap((element) => {
+        const step: TraceStep = { action: action.name, args: [...args.values, ...chosen, element], process }
+        return intercept(step, () => outcomes(at, action, args, process, [...chosen, element]))
+      })
     const { after, effects } = discardObsolete(outcome)
     const writes = after.flatMap<Effect>((value, slot) =>
       slots[slot]?.slot.kind === 'cell' && !sameJson(at[slot], value)
@@ -281,9 +293,15 @@ export function simulation(program: Program): Simulation {
     return [{ action: action.name, args: [...args.values, ...chosen], process, after, effects: [...effects, ...writes] }]
   }
   const fire = (at: State, action: ProgramAction, args: Arguments, process: number | null): Transition[] =>
-    isEnabled(at, action, args) ? outcomes(at, action, args, process, []) : []
-  const transitionsOf = (at: State, action: ProgramAction, each: Json | undefined): Transition[] =>
-    domain(at, action, each === undefined ? [] : [each]).flatMap((args) => fire(at, action, args, action.process(each)))
+    intercept({ action: action.name, args: args.values, process }, () =>
+      isEnabled(at, action, args) ? outcomes(at, action, args, process, []) : [],
+    )
+  const transitionsOf = (at: State, action: ProgramAction, each: Json | undefined): Transition[] => {
+    const [first, process] = [each === undefined ? [] : [each], action.process(each)]
+    return intercept({ action: action.name, args: first, process }, () =>
+      domain(at, action, first).flatMap((args) => fire(at, action, args, process)),
+    )
+  }
   const transitions = (at: State): Transition[] =>
     program.actions.flatMap((action) => action.each.flatMap((each) => transitionsOf(at, action, each)))
 

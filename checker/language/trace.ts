@@ -58,4 +58,6 @@ export interface Trace {
   readonly boundary?: false
   /** Present on a `path` if a model function threw in its last state or step. */
   readonly endsInError?: true
+  /** With `endsInError`, if an action threw: its call in the last state, with the arguments known by then. It is not among `steps`. */
+  readonly failedStep?: TraceStep
 }

@@ -54,7 +54,8 @@ describe.each(places)('an error in %s', (place) => {
     const model = modelThatThrowsIn(place)
     const error = catchError(model, options)
     expect(isUserError(error) && error.message).toContain('planted')
-    const { steps } = traceOfError(error) as Trace
+    const { steps, failedStep } = traceOfError(error) as Trace
+    expect(failedStep).toEqual(place === 'when' || place === 'then' ? { action: 'c', args: [], process: null } : undefined)
     const { initialStates, take } = simulation(program(model))
     let state = initialStates()[0] as State
     for (const step of steps) {

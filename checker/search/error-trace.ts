@@ -10,6 +10,7 @@ import type { Machine } from '../engine/machine.ts'
 import type { Trace } from '../language/trace.ts'
 import { traceHeaderOf } from '../language/trace-model.ts'
 import { type FailedCall, takeFailedCall } from '../memo/failed-call.ts'
+import { findFailedStep } from './failed-step.ts'
 import type { RecordedWalk } from './findings.ts'
 import type { Progress } from './result.ts'
 import { ProgressTimer, progressOf, type Search, type StateIntArray } from './search.ts'
@@ -60,15 +61,14 @@ export function* attachErrorTrace(
     // Step properties are also evaluated on stuttering steps, which no action takes.
     const instances = all.slice(1).flatMap((after, i) => findInstance(machine, all[i] as Int32Array, after) ?? [])
     if (instances.length < states.length - 1) return
-    setErrorTrace(error, {
+    setErrorTrace(error, search, {
       ...traceHeaderOf(machine.program),
       ...provenance,
       initial: stateRecord(search, states[0] as Int32Array),
       steps: instances.map((instance) => stepOf(search, instance)),
     })
   } catch (second) {
-    // The first error is the one to report.
-    if (isHalting() || !isUserError(second)) recoverLimit(second)
+    ignoreSecondError(second)
   }
 }
 
@@ -76,14 +76,29 @@ export function* attachErrorTrace(
 export function attachWalkTrace(error: unknown, search: Search, provenance: SearchProvenance, walk: RecordedWalk): void {
   if (isHalting() || !isUserError(error) || takeFailedCall(error) === undefined || error.code === 'bad-driver') return
   const header = traceHeaderOf(search.space.machine.program)
-  setErrorTrace(error, { ...header, ...provenance, ...pathOfWalk(search, walk) })
+  setErrorTrace(error, search, { ...header, ...provenance, ...pathOfWalk(search, walk) })
 }
 
-function setErrorTrace(error: UserError, { initial, steps, ...header }: Omit<Trace, 'property' | 'kind' | 'message'>): void {
+function setErrorTrace(
+  error: UserError,
+  search: Search,
+  { initial, steps, ...header }: Omit<Trace, 'property' | 'kind' | 'message'>,
+): void {
   const message = `led to an error: ${error.message}`
   const trace: Trace = { ...header, property: '', kind: 'path', message, endsInError: true, initial, steps }
   // Not enumerable, so that test runners and `console.log` print the error without every step.
   Object.defineProperty(error, 'trace', { value: trace })
+  try {
+    const failedStep = findFailedStep(search.space.machine.program, trace, error)
+    if (failedStep !== undefined) Object.assign(trace, { failedStep })
+  } catch (second) {
+    ignoreSecondError(second)
+  }
+}
+
+/** Discards a model's error or a limit that occurs while a trace is built, because the first error is the one to report. */
+function ignoreSecondError(error: unknown): void {
+  if (isHalting() || !isUserError(error)) recoverLimit(error)
 }
 
 /** Returns the state on which the call failed, followed by its successor if the call was about a step. */

@@ -46,7 +46,8 @@ describe('an evaluation error', () => {
   ])('in %s is printed with the steps that lead to it', async (where, definitions, configuration) => {
     const { status, stdout, stderr } = await runCli(['check', writeModule('Failing', `${counter}\n${definitions}`, configuration)])
     expect(stderr).toMatch(new RegExp(`^error: ${where}.*Failing.tla:9:`))
-    expect(stdout).toMatch(/n: 0 → 1[\s\S]*n: 1 → 2\n✗ step 2 led to an error[\s\S]*finally +n: 2/)
+    const end = where === 'action Step' ? ' +3 .*Step \\(throws\\)\n✗ step 3' : '✗ step 2'
+    expect(stdout).toMatch(new RegExp(`n: 0 → 1.*n: 1 → 2\n${end} led to an error.*finally +n: 2`, 's'))
     expect(status).toBe(2)
   })
 
@@ -70,7 +71,7 @@ Init == n = [p \\in P |-> 0]
 Next == \\E p \\in P : n' = [n EXCEPT ![p] = <<1, 2>>[@ + 1]]
 Swaps == Permutations(P)`
     const specification = writeModule('Symmetric', body, `CONSTANT P = {a, b} ${steps} SYMMETRY Swaps`)
-    expect((await runCli(['check', specification, '--symmetry'])).stdout).toContain('step 2 led to an error')
+    expect((await runCli(['check', specification, '--symmetry'])).stdout).toContain('step 3 led to an error')
   })
 
   it('under SYMMETRY is reported without repeating the search unreduced', async () => {

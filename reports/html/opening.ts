@@ -23,7 +23,7 @@ export function buildSummary(
       ? { headline: fallbackHeadline, rule: sentence === '' ? null : { name: null, text: visible(sentence) } }
       : buildHeadline(drawn, finding)),
     about: bugs.flatMap((bug) => visible(bugDefinitions[bug]?.about ?? '') || []),
-    step: finding === null ? 0 : steps.length,
+    step: trace.failedStep !== undefined ? steps.length + 1 : finding === null ? 0 : steps.length,
     next,
   }
 }

@@ -60,12 +60,17 @@ export function modelFacts(bugs: readonly string[], constants: Readonly<Record<s
 }
 
 function headerOf({ trace, sentence, finding, refused, outdated }: Drawable): ReportHeader {
-  const { property, kind, message, bugs, steps, loop } = trace
+  const { property, kind, message, bugs, steps, loop, failedStep } = trace
+  const length = steps.length + (failedStep === undefined ? 0 : 1)
   const because = sentence === '' ? '' : `: ${isolateDirection(sentence)}`
   const name = isolateDirection(property)
   const gone = `${name} is no longer ${kind === 'sometimes' ? 'witnessed' : 'violated'}${refused === undefined ? '' : `, because ${isolateDirection(refused)}`}`
   const found = `${name} is ${kind === 'sometimes' ? 'witnessed' : 'violated'}${because}${reasonOf(sentence, finding?.message ?? '')}`
   const forEver = loop === undefined ? '' : loop === steps.length ? ', then stuttering forever' : `, repeating forever after step ${loop}`
+  const subject =
+    failedStep === undefined
+      ? `${isolateDirection(titleOf(trace))} allows these steps; ${trace.endsInError ? 'they ' : ''}`
+      : `step ${length} `
   const source = outdated === undefined ? [] : [{ name: 'drawn from the saved trace', value: outdated }]
   return {
     title: titleOf(trace),
@@ -76,13 +81,8 @@ function headerOf({ trace, sentence, finding, refused, outdated }: Drawable): Re
         : finding === null
           ? 'unsure'
           : 'bad',
-    sentence:
-      kind === 'path'
-        ? `${isolateDirection(titleOf(trace))} allows these steps; ${trace.endsInError ? 'they ' : ''}${isolateDirection(message)}`
-        : finding === null
-          ? gone
-          : found,
-    facts: [...modelFacts(bugs, headerConstants(trace)), { name: 'steps', value: `${steps.length}${forEver}` }, ...source],
+    sentence: kind === 'path' ? `${subject}${isolateDirection(message)}` : finding === null ? gone : found,
+    facts: [...modelFacts(bugs, headerConstants(trace)), { name: 'steps', value: `${length}${forEver}` }, ...source],
     command: null,
   }
 }

@@ -8,7 +8,7 @@ import { writeTrace } from '../../traces/document/format.ts'
 import { traceItf } from '../../traces/document/itf.ts'
 import { traceMermaid } from '../../traces/document/mermaid.ts'
 import { findingText, type Replay } from '../../traces/document/replay.ts'
-import { type Drawable, drawable, selfContained } from '../../traces/drawing/drawable.ts'
+import { type Drawable, drawable, includeFailedStep, selfContained } from '../../traces/drawing/drawable.ts'
 import { writesOf } from '../../traces/drawing/execution.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import type { ChangeText } from '../../traces/drawing/phrases.ts'
@@ -23,9 +23,9 @@ import { markOf, operationTexts, shortChanges, stepWords, textOf } from '../../t
 import type { DrawnStep, Lane, Partition, PropertyStrip, TraceMessage, TraceView } from './document.ts'
 
 export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawable(replayed)): TraceView {
-  const { trace, execution } = drawn
+  const { trace } = drawn
   return {
-    ...pathView(execution),
+    ...pathView(includeFailedStep(drawn)),
     properties: 'program' in replayed ? stripsOf(replayed) : recordedStrips(drawn),
     loop: trace.loop ?? null,
     exports: { json: writeTrace(selfContained(drawn)), mmd: traceMermaid(drawn), 'itf.json': traceItf(drawn) },

@@ -1,6 +1,6 @@
 /** Exports a trace as a Mermaid sequence diagram, for embedding in Markdown. */
 import { escapeInvisible } from '../../core/text/characters.ts'
-import { type Drawable, drawable } from '../drawing/drawable.ts'
+import { type Drawable, drawable, includeFailedStep } from '../drawing/drawable.ts'
 import { literal } from '../drawing/literal.ts'
 import { buildTimeline, type DrawnMessage, type SlotChange } from '../drawing/timeline.ts'
 import { type Replay, stepText } from './replay.ts'
@@ -10,9 +10,9 @@ import { type Replay, stepText } from './replay.ts'
  * party.
  */
 export function traceMermaid(replayed: Replay | Drawable): string {
-  const { trace, execution } = drawable(replayed)
-  const { nodes, parties, steps, inFlight } = buildTimeline(execution)
-  const { loop } = trace
+  const drawn = drawable(replayed)
+  const { nodes, parties, steps, inFlight } = buildTimeline(includeFailedStep(drawn))
+  const { loop } = drawn.trace
   const [first, last] = [nodes[0], nodes.at(-1)]
   const over = (lane: number | null): string =>
     lane !== null && nodes.includes(lane) ? `n${lane}` : first === last ? `n${first ?? 0}` : `n${first},n${last}`
@@ -22,7 +22,7 @@ export function traceMermaid(replayed: Replay | Drawable): string {
     ...(loop === i ? ['loop forever'] : []),
     ...arrived.map((message) => arrow(message, '->>')),
     ...lost.map((message) => arrow(message, '-x', ' (lost)')),
-    `Note over ${over(lane)}: ${[`${i + 1} ${stepText(step)}`, ...operations.flatMap(contentText)].map(escapeMermaid).join('<br/>')}`,
+    `Note over ${over(lane)}: ${[`${i + 1} ${stepText(step)}${step.isFailed ? ' (throws)' : ''}`, ...operations.flatMap(contentText)].map(escapeMermaid).join('<br/>')}`,
     ...called.map((call) => (call.content === null ? `n${call.from}->>n${call.to}: ${escapeMermaid(step.action)}` : arrow(call, '->>'))),
   ])
   const end = loop === undefined ? [] : loop === steps.length ? [`Note over ${over(null)}: then stuttering forever`] : ['end']

@@ -56,3 +56,40 @@ describe('diff', () => {
     expect(formatDiff(before, [entry(9), entry(2)])).toHaveLength(1)
   })
 })
+
+describe('the diff of a collection', () => {
+  const message = (type: string, client: number): Json => ({ type, client })
+  const waiter = (task: number, woken: boolean): Json => ({ task, woken, reason: 'waits for a permit of the semaphore' })
+
+  it('matches equal elements before it pairs positions', () => {
+    expect(formatDiff([message('ask', 1), message('ask', 2)], [message('ask', 2), message('ask', 3)])).toEqual([
+      'x[0] - ask{client: 1}',
+      'x[1] + ask{client: 3}',
+    ])
+  })
+
+  it('does not show a reply as an edit of the request at the same index', () => {
+    expect(formatDiff([message('ask', 1), message('ask', 2)], [message('ask', 1), message('grant', 2)])).toEqual([
+      'x[1] - ask{client: 2}',
+      'x[1] + grant{client: 2}',
+    ])
+  })
+
+  it('follows an element that moves and changes in one step', () => {
+    expect(formatDiff([waiter(0, true), waiter(1, false)], [waiter(1, true)])).toEqual([
+      `x[0] - ${literal(waiter(0, true))}`,
+      'x[0].woken: false -> true',
+    ])
+  })
+
+  it('compares counters by position', () => {
+    expect(formatDiff([0, 1, 0, 0, 0, 0, 0, 0, 0], [1, 0, 0, 0, 0, 0, 0, 0, 0])).toEqual(['x[0]: 0 -> 1', 'x[1]: 1 -> 0'])
+  })
+
+  it('lists the members that a set loses and gains', () => {
+    expect(formatDiff({ '~set': ['orders', 'payments', 'users'] }, { '~set': ['orders', 'payments', 'carts'] })).toEqual([
+      'x - users',
+      'x + carts',
+    ])
+  })
+})

@@ -2,9 +2,10 @@
 import type { Json } from '../../checker/index.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
-import { alignSequences } from './alignment.ts'
+import { alignByContent, alignSequences, type ElementEdit, type Similarity } from './alignment.ts'
 import { literal, tagOf } from './literal.ts'
-import { isRecord, isTagged, type JsonRecord, type ParsedObject, parseContents } from './tagged-values.ts'
+import { isOmitted, removeAliases } from './shared-objects.ts'
+import { isRecord, isTagged, type JsonRecord, type ParsedObject, parseContents, propertiesOf } from './tagged-values.ts'
 
 /** A change at a path inside a value. `before` is absent for an addition and `after` for a removal. */
 export interface ValueChange {
@@ -13,13 +14,25 @@ export interface ValueChange {
   readonly after?: Json
 }
 
-/** Returns the changes from `before` to `after` in key order, with paths prefixed by `path`. */
+/** Returns the changes from `before` to `after` in key order, with paths prefixed by `path`. Ignores which objects are shared. */
 export function diff(before: Json, after: Json, path: string): ValueChange[] {
-  if (sameJson(before, after)) return []
+  return diffValues(removeAliases(before), removeAliases(after), path)
+}
+
+function diffValues(before: Json, after: Json, path: string): ValueChange[] {
+  if (looksEqual(before, after)) return []
   if (Array.isArray(before) && Array.isArray(after)) return diffArrays(before, after, path)
   if (isTagged(before) || isTagged(after)) return diffTagged(before, after, path)
   if (isRecord(before) && isRecord(after)) return diffRecords(before, after, path)
   return [{ path, before, after }]
+}
+
+/** Like `sameJson`, but an omitted object equals every object. Its changes are reported where it is shown. */
+export function looksEqual(before: Json | undefined, after: Json | undefined): boolean {
+  if (typeof before !== 'object' || typeof after !== 'object' || before === null || after === null) return before === after
+  if (isOmitted(before) || isOmitted(after)) return [before, after].every((one) => isOmitted(one) || parseContents(one).kind !== 'literal')
+  if (Array.isArray(before) !== Array.isArray(after) || Object.keys(before).length !== Object.keys(after).length) return false
+  return Object.entries(before).every(([key, member]) => Object.hasOwn(after, key) && looksEqual(member, (after as JsonRecord)[key]))
 }
 
 // Arrays up to this width are easier to read whole than element by element.
@@ -33,14 +46,58 @@ function diffArrays(before: readonly Json[], after: readonly Json[], path: strin
   const shared = Math.min(before.length, after.length)
   const changed = Array.from({ length: shared }, (_, i) => i).filter((i) => !sameJson(before[i], after[i]))
   const isRearranged = changed.length > (before.length === after.length ? Math.max(1, shared / 2) : 0)
-  if (isRearranged && literal(before).length <= maxUncutArrayWidth && literal(after).length <= maxUncutArrayWidth) return [whole]
-  const keysOf = (elements: readonly Json[]): string[] => elements.map((element) => canonicalKey(element))
-  return alignSequences(keysOf(before), keysOf(after)).flatMap((edit): ValueChange[] => {
-    const [was, is] = [before[edit.before ?? -1] as Json, after[edit.after ?? -1] as Json]
-    const inside = `${path}[${edit.after ?? edit.before}]`
-    if (edit.before === undefined) return [{ path: inside, after: is }]
-    return edit.after === undefined ? [{ path: inside, before: was }] : diff(was, is, inside)
-  })
+  const edits = alignElements(before, after)
+  const fits = literal(before).length <= maxUncutArrayWidth && literal(after).length <= maxUncutArrayWidth
+  if (isRearranged && fits && (!before.some(isRecord) || edits.some(isReplacement))) return [whole]
+  return edits.flatMap((edit) => diffMember(before[edit.before ?? -1], after[edit.after ?? -1], `${path}[${edit.after ?? edit.before}]`))
+}
+
+/** Returns the elements that were removed, added or edited, in order. */
+export function alignElements(before: readonly Json[], after: readonly Json[]): readonly ElementEdit[] {
+  // Numbers and repeated words are more often a value per index than the contents of a queue.
+  const isList =
+    [before, after].every(hasDistinctStrings) || [...before, ...after].some((element) => typeof element === 'object' && element !== null)
+  return isList
+    ? alignByContent(keysOf(before), keysOf(after), createSimilarity(before, after, 0))
+    : alignSequences(keysOf(before), keysOf(after))
+}
+
+/** Additions and removals have the path of the set. Only an object that changes in place is identified by its position. */
+function diffSets(before: readonly Json[], after: readonly Json[], path: string): ValueChange[] {
+  return alignByContent(keysOf(before), keysOf(after), createSimilarity(before, after, null)).flatMap((edit) =>
+    diffMember(before[edit.before ?? -1], after[edit.after ?? -1], isReplacement(edit) ? `${path}[${edit.after}]` : path),
+  )
+}
+
+function keysOf(elements: readonly Json[]): string[] {
+  return elements.map((element) => canonicalKey(element))
+}
+
+function hasDistinctStrings(elements: readonly Json[]): boolean {
+  return elements.every((element) => typeof element === 'string') && new Set(elements).size === elements.length
+}
+
+function isReplacement({ before, after }: ElementEdit | ValueChange): boolean {
+  return before !== undefined && after !== undefined
+}
+
+/** Two records that differ in one of these properties are different elements, however much else they have in common. */
+const identifyingKeys: readonly string[] = ['type', 'kind', 'id', 'from', 'to']
+
+/**
+ * Rates two records by their share of equal properties. States do not record which object is which, so this is a guess.
+ * @param fallback the rating if either element is not a record
+ */
+function createSimilarity(before: readonly Json[], after: readonly Json[], fallback: number | null): Similarity {
+  const [oldRecords, newRecords] = [before.map(propertiesOf), after.map(propertiesOf)]
+  return (i, j) => {
+    const [was, is] = [oldRecords[i], newRecords[j]]
+    if (!was || !is) return fallback
+    if (identifyingKeys.some((key) => !isRecord(is[key]) && !sameJson(was[key], is[key]))) return null
+    // Flags are often equal by chance.
+    const keys = Object.keys(is).filter((key) => typeof is[key] !== 'boolean')
+    return keys.filter((key) => sameJson(was[key], is[key])).length / Math.max(1, keys.length)
+  }
 }
 
 function diffRecords(before: JsonRecord, after: JsonRecord, path: string): ValueChange[] {
@@ -65,10 +122,10 @@ function diffTagged(before: Json, after: Json, path: string): ValueChange[] {
   const changes = [
     ...(sameJson(old, now) ? [] : diffRecords(old, now, path)),
     ...diffKeyOrder(Object.keys(old), Object.keys(now), path),
-    ...(is.kind === 'map' ? diffMaps(was, is, path) : diff(was.elements, is.elements, path)),
+    ...(is.kind === 'map' ? diffMaps(was, is, path) : (is.kind === 'set' ? diffSets : diffValues)(was.elements, is.elements, path)),
   ]
   // A replacement of all properties or elements would lose the name of the class.
-  return changes.length === 0 || changes.some((change) => change.path === path) ? whole : changes
+  return changes.length === 0 || changes.some((change) => change.path === path && isReplacement(change)) ? whole : changes
 }
 
 function diffMaps(before: ParsedObject, after: ParsedObject, path: string): ValueChange[] {
@@ -77,7 +134,7 @@ function diffMaps(before: ParsedObject, after: ParsedObject, path: string): Valu
   const index = (entries: Entries): Map<string, Json> => new Map(entries.map(([key, value]) => [literal(key), value]))
   const [old, now] = [index(was), index(is)]
   // Distinct objects that look alike do not identify their entries.
-  if (old.size < was.length || now.size < is.length) return diff(was, is, path)
+  if (old.size < was.length || now.size < is.length) return diffValues(was, is, path)
   const changes = [...new Set([...old.keys(), ...now.keys()])].flatMap((key) => diffMember(old.get(key), now.get(key), `${path}[${key}]`))
   const listKeys = (entries: Entries): Json[] => entries.map(([key]) => key)
   return [...changes, ...diffKeyOrder(listKeys(was), listKeys(is), path)]
@@ -93,5 +150,5 @@ function diffKeyOrder(before: readonly Json[], after: readonly Json[], path: str
 /** A member is `undefined` on the side that lacks it. */
 function diffMember(before: Json | undefined, after: Json | undefined, path: string): ValueChange[] {
   if (after === undefined) return [{ path, before: before as Json }]
-  return before === undefined ? [{ path, after }] : diff(before, after, path)
+  return before === undefined ? [{ path, after }] : diffValues(before, after, path)
 }

@@ -2,9 +2,10 @@
 import type { Json, Program } from '../../checker/index.ts'
 import { isArrayIndex } from '../../checker/internal.ts'
 import { sameJson } from '../../core/json.ts'
-import { containsTag, tags, unescapeKey } from '../../core/value-tags.ts'
+import { tags, unescapeKey } from '../../core/value-tags.ts'
 import type { ExecutedSlot, Execution, PlainState } from '../document/execution-types.ts'
-import { findAnchor, isRecord, parseValue } from './tagged-values.ts'
+import { aliasKey, copyReferents, removeAliases } from './shared-objects.ts'
+import { isRecord, removeTags } from './tagged-values.ts'
 
 /** Returns `undefined` if the program has no plain fields. */
 export function describePlainState({ shape, registry }: Program): PlainState | undefined {
@@ -19,9 +20,9 @@ export function withPlainState(execution: Execution, plain: PlainState | undefin
   const { slots, roles, lanes, states, steps } = execution
   const laneCounts = roles.length === 0 ? [lanes.length] : roles.flatMap(({ count, isNumbered }) => (isNumbered ? [count] : []))
   const shown = slots.flatMap((slot, from): { slot: ExecutedSlot; from: number; values: readonly Json[] }[] => {
-    const values = states.map((state) => simplifyField(slot.name, showReferents(state[from] as Json, state), plain))
+    const values = states.map((state) => simplifyField(slot.name, copyReferents(state[from] as Json, state), plain))
     const count = laneCounts.find((length) => values.every((value) => Array.isArray(value) && value.length === length))
-    if (!count || !plain.fields.includes(slot.name)) return [{ slot, from, values }]
+    if (!count || !plain.fields.includes(slot.name) || isQueue(values, steps)) return [{ slot, from, values }]
     return Array.from({ length: count }, (_, index) => ({
       slot: { ...slot, name: `${slot.name}[${index}]`, index },
       from,
@@ -42,20 +43,18 @@ export function withPlainState(execution: Execution, plain: PlainState | undefin
 }
 
 /**
- * Replaces each reference with its object and a note of the other place, unless that object has references itself. A bare reference would
- * hide the changes to its object, and seem to change when the other place does.
+ * Whether a step receives an object of the array as its argument, and moves the next one into its place. Such an array has the length of
+ * the lanes only by chance.
+ * @param values the array in each state
  */
-function showReferents(value: Json, state: readonly Json[]): Json {
-  if (!isRecord(value)) return Array.isArray(value) ? value.map((element) => showReferents(element, state)) : value
-  const parsed = parseValue(value)
-  if (parsed.kind !== 'reference')
-    return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, showReferents(member, state)]))
-  const [path = ''] = parsed.target ?? []
-  const referent = findAnchor(state, path)
-  return isRecord(referent) && !containsTag(referent, [tags.reference]) ? { ...referent, [aliasKey]: { [tags.literal]: path } } : value
+function isQueue(values: readonly Json[], steps: Execution['steps']): boolean {
+  const contents = values.map((value) => removeTags(removeAliases(value)) as readonly Json[])
+  return steps.some(({ args }, at) => {
+    const [before = [], after = []] = [contents[at], contents[at + 1]]
+    const taken = before.findIndex((element) => isRecord(element) && args.some((arg) => sameJson(removeTags(arg), element)))
+    return taken >= 0 && sameJson(before[taken + 1], after[taken]) && !sameJson(before.slice(taken + 1), after.slice(taken + 1))
+  })
 }
-
-const aliasKey = 'same as'
 
 /** Makes the key orders in a plain field explicit, and removes the tags that drawings do not show. Leaves the value of a slot unchanged. */
 export function simplifyField(name: string, value: Json, plain: PlainState | undefined): Json {

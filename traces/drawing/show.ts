@@ -10,7 +10,7 @@ import { packLines, renderLines, type Style, type StyledText, span, visible, wra
 import type { TraceDocument } from '../document/format.ts'
 import { type Replay, replay } from '../document/replay.ts'
 import { showRun } from '../replay/show-run.ts'
-import { type Drawable, drawable } from './drawable.ts'
+import { type Drawable, drawable, includeFailedStep } from './drawable.ts'
 import { buildHeadline, headerConstants, titleOf } from './headline.ts'
 import { laneWords, type WordRun } from './lane-state.ts'
 import { Lanes, laneLines } from './lanes.ts'
@@ -50,7 +50,8 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   requireOptions('showReplay', options, showOptionNames)
   const { width: requestedWidth = 80, colour = false, states = true } = options
   const width = Math.max(requestedWidth, widthMin)
-  const drawn = drawable(replayed)
+  const completed = drawable(replayed)
+  const drawn: Drawable = { ...completed, execution: includeFailedStep(completed) }
   const { trace, execution } = drawn
   const timeline = buildTimeline(execution)
   const { rows, symbols } = renderDiagram(drawn, timeline, width)
@@ -144,8 +145,8 @@ function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[]
 }
 
 /** Describes the trace's length, giving stem and loop separately for a lasso. */
-function lengthText({ steps, loop }: TraceDocument): string {
-  if (loop === undefined) return formatStepCount(steps.length)
+function lengthText({ steps, loop, failedStep }: TraceDocument): string {
+  if (loop === undefined) return formatStepCount(steps.length + (failedStep === undefined ? 0 : 1))
   const stem = loop === 0 ? '' : `${formatStepCount(loop)}, then `
   return `${stem}${loop === steps.length ? 'stuttering' : `${formatStepCount(steps.length - loop)} repeated`} forever,`
 }

@@ -193,6 +193,8 @@ class TimelineStepBuilder {
   readonly #called: DrawnMessage[] = []
   readonly #copied: { original: DrawnMessage; copy: DrawnMessage }[] = []
   readonly #changes: ValueChange[] = []
+  /** The slots that differ only in which objects they share. They are shown only if the step would otherwise seem to change nothing. */
+  readonly #sharingChanges: ValueChange[] = []
   readonly #operations: SlotChange[] = []
   #cut: readonly number[] | null | undefined
   #budget: number | null = null
@@ -210,6 +212,7 @@ class TimelineStepBuilder {
     for (const operation of operations) this.#operate(operation)
     for (const [slot, { name, type }] of this.#slots.entries())
       if (type === null && before[slot] !== after[slot]) this.#write(name, before[slot] as Json, after[slot] as Json)
+    if (this.#changes.length + operations.length === 0) this.#changes.push(...this.#sharingChanges)
     // A message is lost if the environment takes it without any other effect.
     const lost = step.lane === null && this.#sent.length + this.#changes.length + this.#operations.length === 0
     for (const call of calls) this.#call(call)
@@ -236,9 +239,12 @@ class TimelineStepBuilder {
 
   #write(name: string, before: Json, after: Json): void {
     const part = networkPart(name, this.#networks)
-    if (part === null) this.#changes.push(...this.#diff(before, after, name))
-    else if (sameJson(before, after)) return
-    else if (part === 'side') this.#cut = after as readonly number[] | null
+    if (sameJson(before, after)) return
+    if (part === null) {
+      const changes = this.#diff(before, after, name)
+      this.#changes.push(...changes)
+      if (changes.length === 0) this.#sharingChanges.push({ path: name, before, after })
+    } else if (part === 'side') this.#cut = after as readonly number[] | null
     else if (typeof after === 'number') this.#budget = after
   }
 

@@ -1,6 +1,8 @@
 /** Builds a tree of the differences between two states. */
 import type { Json } from '../../../../core/json.ts'
+import { alignElements, looksEqual } from '../../../../traces/drawing/diff.ts'
 import { literal } from '../../../../traces/drawing/literal.ts'
+import { aliasKey, removeAliases } from '../../../../traces/drawing/shared-objects.ts'
 import { containsTags, isTagged, parseContents } from '../../../../traces/drawing/tagged-values.ts'
 
 export interface TreeNode {
@@ -21,27 +23,41 @@ export function stateTree(before: Readonly<Record<string, Json>>, after: Readonl
 
 function node(name: string, before: Json | undefined, after: Json | undefined, above: readonly string[]): TreeNode {
   const names = [...above, name]
-  const isChanged = before !== after && JSON.stringify(before) !== JSON.stringify(after)
-  const below = children(before, after, names)
+  const isChanged = before !== after && !looksEqual(before && removeAliases(before), after && removeAliases(after))
+  const below = children(isChanged ? before : after, after, names)
   // A change of order or class appears in no child.
   const isWhole = isChanged && [before, after].some(isTagged) && !below.some((child) => child.isChanged)
   return { name, path: JSON.stringify(names), before, after, isChanged, children: isWhole ? [] : below }
 }
 
 function children(before: Json | undefined, after: Json | undefined, above: readonly string[]): TreeNode[] {
-  const [was, is] = [parts(before), parts(after)]
+  const [was, is] = [parts(before, nameOldElements(before, after)), parts(after)]
   if (was === null && is === null) return []
   if ((was === null && before !== undefined) || (is === null && after !== undefined)) return []
   const names = [...new Set([...(was?.keys() ?? []), ...(is?.keys() ?? [])])]
-  return names.map((name) => node(name, was?.get(name), is?.get(name), above))
+  // The path of a shared object is a note on the current state, not a change.
+  const alias = is?.get(aliasKey)
+  const members = names.filter((name) => name !== aliasKey).map((name) => node(name, was?.get(name), is?.get(name), above))
+  return alias === undefined ? members : [...members, node(aliasKey, alias, alias, above)]
 }
 
-function parts(value: Json | undefined): ReadonlyMap<string, Json> | null {
+/** Names each element of an array or set after its new index, or `was 2` if it was removed from index 2. */
+function nameOldElements(before: Json | undefined, after: Json | undefined): readonly string[] {
+  const [was, is] = [parseContents(before ?? null), parseContents(after ?? null)]
+  if (before === after || !('elements' in was && 'elements' in is) || is.kind === 'map') return []
+  const edits = alignElements(was.elements.map(removeAliases), is.elements.map(removeAliases))
+  const removed = new Set(edits.filter((edit) => edit.after === undefined).map((edit) => edit.before))
+  const added = new Set(edits.filter((edit) => edit.before === undefined).map((edit) => edit.after))
+  const kept = [...is.elements.keys()].filter((index) => !added.has(index))
+  return was.elements.map((_, index) => (removed.has(index) ? `was ${index}` : String(kept.shift())))
+}
+
+function parts(value: Json | undefined, elementNames: readonly string[] = []): ReadonlyMap<string, Json> | null {
   const parsed = parseContents(value ?? null)
   if (!('elements' in parsed)) return null
   const { kind, elements, properties } = parsed
   const entries = elements.map((element, i): readonly [string, Json] => {
-    if (kind !== 'map') return [String(i), element]
+    if (kind !== 'map') return [elementNames[i] ?? String(i), element]
     const [key, member] = element as readonly [Json, Json]
     return [literal(key), member]
   })
