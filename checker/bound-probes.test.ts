@@ -47,7 +47,27 @@ describe('probeBounds', () => {
   })
 
   it('lists the bounds that it tried if it finds nothing', () => {
-    expect(probe({ bad: 4 })).toMatchObject({ warnings: [], probes: [{ raised: { constant: 'limit', value: 3 } }] })
+    expect(probe({ bad: 4 })).toMatchObject({ warnings: [], probes: [{ raised: { constant: 'limit', value: 3 }, isComplete: true }] })
+  })
+
+  it('finishes the cheapest bound although others precede it, and marks those as unfinished', { tags: 'slow' }, () => {
+    const bound = { default: 0, isBound: true }
+    const words = defineModel({
+      name: 'words',
+      about: '',
+      constants: { a: bound, b: bound, c: bound, d: bound, longer: bound },
+      state: () => ({ word: '' }),
+      actions: (on, c) => ({
+        append: on.action({
+          each: ids(1 + c.a + c.b + c.c + c.d),
+          when: (s) => s.word.length < 30 + 120 * c.longer,
+          then: (s, letter) => { s.word += letter },
+        }),
+      }),
+      properties: (on) => ({ short: on.always((s) => s.word.length < 999) }),
+    })
+    const { probes = [] } = check(words, { probeBounds: true })
+    expect(probes.map(({ isComplete }) => isComplete)).toEqual([false, false, false, false, true])
   })
 
   it('warns of a failed assertion beyond a bound', () => {

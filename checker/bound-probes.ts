@@ -2,6 +2,9 @@
  * Searches just beyond the bounds of a check that holds: outside the model's `boundary`, and with each constant marked `isBound` raised by
  * one. A breadth-first search finds violations that need few steps in an exact order, and random walks find those that need many.
  *
+ * Only a breadth-first search that finishes rules a violation out. So each bound first gets a pilot search of a few states, and then the
+ * bounds whose states multiply most slowly draw on the budget first. Those that remain unfinished share the walks.
+ *
  * The budgets count evaluations, states and steps, so the findings do not depend on the machine.
  */
 import { LimitReached } from '../core/budget.ts'
@@ -26,11 +29,14 @@ export interface PreparedSearch {
 
 type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
 
-/**
- * The budget of a small check, which takes a second or two: `Tiers.work` and states for breadth-first searches, steps for walks, and the total
- * length of long values for both.
- */
-const baseBudget = { work: 36_000, states: 50_000, steps: 8000, length: 100_000 }
+/** One unit of budget: `Tiers.work` and states for breadth-first searches, steps for walks, and the total length of long values for both. */
+const baseBudget = { work: 20_000, states: 6000, steps: 2000, length: 100_000 }
+
+/** The number of states after which a pilot search stops. */
+const pilotStates = 120
+
+/** The smallest share of the base budget that justifies the setup of another search of a bound. */
+const shareMin = 0.25
 
 /** Longer values count against the budget. Outside the boundary, a list or string may double in every step. */
 const freeLengthMax = 1000
@@ -38,11 +44,27 @@ const freeLengthMax = 1000
 /** Ends the probes of a check without a time limit, if single steps beyond the bounds cost far more than the budget assumes. */
 const defaultTimeMs = 60_000
 
-/** A check earns one base budget for this many generated states, which take at least ten times as long. */
-const generatedPerBudget = 20_000_000
+/** A check earns one base budget for this many generated states, which take about ten times as long even if all steps are cached. */
+const generatedPerBudget = 3_000_000
 
-/** `unusable`: the model rejects the raised constant. `exhausted`: the budget is spent. A `Limit` ends all probes. */
-type ProbeOutcome = { readonly property: string | null; readonly generated: number } | 'complete' | 'exhausted' | 'unusable' | Limit
+type Bound = BoundProbe['raised']
+
+/** The limits of one search. */
+interface Allowance {
+  /** The number of base budgets. */
+  readonly share: number
+  readonly maxStates: number
+}
+
+/** The result of one search. */
+interface ProbeOutcome {
+  /** `exhausted`: the allowance is spent. `unusable`: the model rejects the raised constant. A `Limit` ends all probes. */
+  readonly end: { readonly property: string | null; readonly generated: number } | 'complete' | 'exhausted' | 'unusable' | Limit
+  /** The number of base budgets that a breadth-first search has used. */
+  readonly spent: number
+  /** The sizes of the levels that it has found completely. Empty if they would depend on timing. */
+  readonly levels: readonly number[]
+}
 
 /** Returns the fields to add to the result of the check. */
 export function* probeBounds(
@@ -56,45 +78,108 @@ export function* probeBounds(
     constant,
     value: (constants[constant] as number) + 1,
   }))
-  // The boundary is known to have excluded states, so it gets as much of the budget as all constants together.
-  const groups: BoundProbe['raised'][][] = [result.outside > 0 ? [null] : [], larger].filter((group) => group.length > 0)
-  const budgets = Math.max(1, result.generated / generatedPerBudget)
-  const bounds = groups.flatMap((group) => group.map((raised) => ({ raised, share: budgets / groups.length / group.length })))
-  const settings = settingsOf(options)
-  const spentMs = 1000 * result.seconds
-  const deadline = settings.clock.now() + (options.timeMs === undefined ? Math.max(defaultTimeMs, spentMs) : options.timeMs - spentMs)
-  const common = withSettings(
-    { ...settings, pollIntervalMs: 10 },
-    pick(options, [...programOptionNames, 'memoryBytes', 'signal', 'memoize']),
-  )
-  const probed: { readonly probe: BoundProbe; readonly generated: number }[] = []
-  const conclude = (...warnings: string[]): Pick<CheckResult, 'probes' | 'warnings'> => {
-    const probes = sortBy(probed, ({ generated }) => generated).map(({ probe }) => probe)
-    return { ...(probes.length > 0 && { probes }), warnings: [...listProbeFindings(probes).map(({ warning }) => warning), ...warnings] }
+  const bounds: readonly Bound[] = result.outside > 0 ? [null, ...larger] : larger
+  const budget = Math.max(1, result.generated / generatedPerBudget)
+  const prober = new Prober(instance, options, result, prepare)
+
+  // A raised bound rarely has fewer states, so beyond a large check there are only shallow violations to look for.
+  const canFinish = result.distinct < (budget * baseBudget.states) / 2
+  const ranked = canFinish && bounds.length > 1 ? yield* searchCheapestFirst(prober, bounds, budget) : yield* searchEqually(prober, bounds, canFinish ? budget : budget / 2)
+
+  // The boundary is known to have excluded states, so it gets as many steps as all constants together.
+  const groups = groupsOf(ranked.filter((bound) => prober.isOpen(bound)), (bound) => bound === null)
+  for (const group of groups.values()) {
+    const walked = group.slice(0, Math.floor(budget / groups.size / shareMin))
+    const share = budget / groups.size / walked.length
+    for (const bound of walked) yield* prober.search(bound, 'simulate', { share, maxStates: share * baseBudget.steps })
+  }
+  return prober.conclude()
+}
+
+/** Divides the budget evenly among breadth-first searches, and returns the bounds in their order. */
+function* searchEqually(prober: Prober, bounds: readonly Bound[], budget: number): Generator<Progress, readonly Bound[], void> {
+  const share = budget / bounds.length
+  for (const bound of bounds) yield* prober.search(bound, 'bfs', { share, maxStates: share * baseBudget.states })
+  return bounds
+}
+
+/** Runs the pilot searches and then the full ones. Returns the bounds that the pilots left open, the cheapest first. */
+function* searchCheapestFirst(prober: Prober, bounds: readonly Bound[], budget: number): Generator<Progress, readonly Bound[], void> {
+  const pilots: { readonly bound: Bound; readonly depth: number; readonly states: number }[] = []
+  let remaining = budget
+  for (const bound of bounds) {
+    const { levels, spent } = yield* prober.search(bound, 'bfs', { share: budget / bounds.length, maxStates: pilotStates })
+    remaining = Math.max(budget / 2, remaining - spent)
+    if (prober.isOpen(bound)) pilots.push({ bound, depth: levels.length, states: levels.reduce((sum, size) => sum + size, 0) })
+  }
+  const ranked = pilots.sort((one, other) => other.depth - one.depth || one.states - other.states).map(({ bound }) => bound)
+  for (const bound of ranked) {
+    if (remaining < shareMin) break
+    // The ranking is an estimate, so one bound must not take everything while others wait.
+    const share = bound === ranked.at(-1) ? remaining : Math.min(remaining, budget / 2)
+    const { spent } = yield* prober.search(bound, 'bfs', { share, maxStates: share * baseBudget.states })
+    remaining -= spent
+  }
+  return ranked
+}
+
+/** Runs the searches beyond the bounds of one check, and keeps the latest result for each bound. */
+class Prober {
+  readonly #instance: Program
+  readonly #result: CheckResult
+  readonly #prepare: PrepareSearch
+  readonly #options: CheckOptions
+  readonly #deadline: number
+  /** `generated` counts the states before a finding. */
+  readonly #probes: Map<Bound, { readonly probe: BoundProbe; readonly generated: number }> = new Map()
+  readonly #settled: Set<Bound> = new Set()
+  #limit: Limit | null = null
+
+  constructor(instance: Program, options: CheckOptions, result: CheckResult, prepare: PrepareSearch) {
+    const settings = settingsOf(options)
+    const spentMs = 1000 * result.seconds
+    this.#instance = instance
+    this.#result = result
+    this.#prepare = prepare
+    this.#options = withSettings({ ...settings, pollIntervalMs: 10 }, pick(options, [...programOptionNames, 'memoryBytes', 'signal', 'memoize']))
+    this.#deadline = settings.clock.now() + (options.timeMs === undefined ? Math.max(defaultTimeMs, spentMs) : options.timeMs - spentMs)
   }
 
-  for (const { raised, share } of bounds) {
-    for (const strategy of ['bfs', 'simulate'] as const) {
-      const changes: BoundProbe['options'] = {
-        ...(raised === null ? { boundary: false } : { constants: { ...options.constants, [raised.constant]: raised.value } }),
-        ...(result.symmetry !== null && { symmetry: false }),
-        strategy,
-      }
-      const timeMs = deadline - settings.clock.now()
-      const run = runProbe(instance, { ...common, ...changes, timeMs, checkPurity: false }, share, prepare)
-      const outcome = timeMs > 0 ? yield* reportAs(result, watchCheck(model, false, run)) : 'time'
-      if (outcome === 'exhausted' && strategy === 'bfs') continue
-      if (typeof outcome === 'object')
-        probed.push({ probe: { raised, property: outcome.property, options: changes }, generated: outcome.generated })
-      else if (outcome === 'complete' || outcome === 'exhausted') probed.push({ probe: { raised }, generated: Number.MAX_VALUE })
-      else if (outcome !== 'unusable')
-        return conclude(
-          `The search beyond the bounds ${outcome === 'interrupted' ? 'was interrupted' : `stopped at the ${outcome} limit`}.`,
-        )
-      break
-    }
+  /** Whether another search could tell more about a bound. */
+  isOpen(bound: Bound): boolean {
+    return !this.#settled.has(bound)
   }
-  return conclude()
+
+  /** Does nothing once a search has reached a limit of the check. */
+  *search(raised: Bound, strategy: 'bfs' | 'simulate', allowance: Allowance): Generator<Progress, ProbeOutcome, void> {
+    const timeMs = this.#deadline - settingsOf(this.#options).clock.now()
+    if (timeMs <= 0) this.#limit ??= 'time'
+    if (this.#limit !== null) return { end: this.#limit, spent: 0, levels: [] }
+    const changes: BoundProbe['options'] = {
+      ...(raised === null ? { boundary: false } : { constants: { ...this.#options.constants, [raised.constant]: raised.value } }),
+      ...(this.#result.symmetry !== null && { symmetry: false }),
+      strategy,
+    }
+    const run = runProbe(this.#instance, { ...this.#options, ...changes, timeMs, checkPurity: false }, allowance, this.#prepare)
+    const outcome = yield* reportAs(this.#result, watchCheck(this.#instance.model, false, run))
+    const { end } = outcome
+    if (end !== 'exhausted') this.#settled.add(raised)
+    if (typeof end === 'object')
+      this.#probes.set(raised, { probe: { raised, property: end.property, options: changes }, generated: end.generated })
+    else if (end === 'complete' || end === 'exhausted')
+      this.#probes.set(raised, { probe: { raised, isComplete: end === 'complete' }, generated: Number.MAX_VALUE })
+    else if (end !== 'unusable') this.#limit = end
+    return outcome
+  }
+
+  conclude(): Pick<CheckResult, 'probes' | 'warnings'> {
+    const probes = sortBy([...this.#probes.values()], ({ generated }) => generated).map(({ probe }) => probe)
+    const warnings = listProbeFindings(probes).map(({ warning }) => warning)
+    const limit = this.#limit
+    if (limit !== null)
+      warnings.push(`The search beyond the bounds ${limit === 'interrupted' ? 'was interrupted' : `stopped at the ${limit} limit`}.`)
+    return { ...(probes.length > 0 && { probes }), warnings }
+  }
 }
 
 /** Replaces the progress reports of a probe with the final counts of the check. */
@@ -110,15 +195,15 @@ function* reportAs<T>(result: CheckResult, run: Generator<Progress, T, void>): G
   }
 }
 
-/** @param share the number of base budgets that the search may spend */
 function* runProbe(
   { model }: Program,
   options: CheckOptions,
-  share: number,
+  allowance: Allowance,
   prepare: PrepareSearch,
 ): Generator<Progress, ProbeOutcome, void> {
   const isBfs = options.strategy === 'bfs'
-  const maxStates = Math.ceil(share * (isBfs ? baseBudget.states : baseBudget.steps))
+  const { share } = allowance
+  const maxStates = Math.ceil(allowance.maxStates)
   let prepared: PreparedSearch | undefined
   let remainingLength = share * baseBudget.length
   const onIntern = (length: number): void => {
@@ -126,9 +211,11 @@ function* runProbe(
     remainingLength -= length
     if (remainingLength < 0) throw new LimitReached('memory')
   }
+  const measureWork = (): number => (prepared?.search.space.machine.memo.tiers.work ?? 0) / baseBudget.work
+  const exhausted: ProbeOutcome = { end: 'exhausted', spent: share, levels: [] }
   // The search notices this at a time that varies, so anything that it finds afterwards is discarded.
   const isOverBudget = (): boolean =>
-    remainingLength < 0 || (isBfs && (prepared?.search.space.machine.memo.tiers.work ?? 0) > share * baseBudget.work)
+    remainingLength < 0 || (isBfs && measureWork() > share)
   const signal = {
     get aborted(): boolean {
       return options.signal?.aborted === true || isOverBudget()
@@ -136,17 +223,16 @@ function* runProbe(
   }
   try {
     prepared = prepare(program(model, options), withSettings({ onIntern }, { ...options, maxStates, signal }))
-    const {
-      violations: [violation],
-      limit,
-      generated,
-    } = yield* prepared.run
-    if (isOverBudget()) return 'exhausted'
-    if (violation !== undefined) return { property: violation.property, generated }
-    return limit === 'states' || limit === 'walks' ? 'exhausted' : (limit ?? 'complete')
+    const { violations, verdict, limit, distinct, generated, levels } = yield* prepared.run
+    if (isOverBudget()) return exhausted
+    const counts = { spent: Math.max(measureWork(), distinct / baseBudget.states), levels: levels.slice(0, -1) }
+    if (violations[0] !== undefined) return { end: { property: violations[0].property, generated }, ...counts }
+    if (limit !== null && limit !== 'states' && limit !== 'walks') return { end: limit, ...counts }
+    return { end: isBfs && limit === null && verdict === 'holds' ? 'complete' : 'exhausted', ...counts }
   } catch (error) {
-    const outcome = isUserError(error) ? { property: null, generated: maxStates } : recoverLimit(error)
-    return prepared === undefined && isUserError(error) ? 'unusable' : isOverBudget() ? 'exhausted' : outcome
+    if (prepared === undefined && isUserError(error)) return { end: 'unusable', spent: 0, levels: [] }
+    const end = isUserError(error) ? { property: null, generated: maxStates } : recoverLimit(error)
+    return isOverBudget() ? exhausted : { ...exhausted, end }
   }
 }
 

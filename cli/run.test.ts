@@ -97,7 +97,7 @@ describe('counterpoint check', () => {
                                   steps)
 
       288 distinct states, 1,146 generated, up to 10 steps, <time>
-      short searches found no violation with resourceManagers=4
+      also holds with resourceManagers=4
 
       reproduce: counterpoint check two-phase-commit --set resourceManagers=3
       "

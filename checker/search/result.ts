@@ -69,6 +69,8 @@ export interface BoundProbe {
   readonly raised: { readonly constant: string; readonly value: number } | null
   /** The violated property, or `null` if the model failed with an error. Absent if the search found neither. */
   readonly property?: string | null
+  /** If the search found neither: whether it explored every state. If it did not, a violation is still possible. */
+  readonly isComplete?: boolean
   /** The options that reproduce the violation or the error, if they are added to those of the check. */
   readonly options?: {
     readonly strategy: Strategy

@@ -18,6 +18,12 @@ it('prints the scope, a violation beyond the bounds and its command directly und
   expect(stdout).toContain('counterpoint check dynamo --preset thorough')
 })
 
+it('finds the violation at the cheapest of many bounds, and calls unfinished ones undecided', async () => {
+  const { stdout } = await run('check dynamo --set readRepair=async')
+  expect(stdout).toContain('warning: linearizable is violated with reads=2.')
+  expect(stdout).toContain('undecided with writers=2,')
+})
+
 it('prints a command whose trace leaves the boundary and can be replayed', async () => {
   const { status, stdout } = await run('check raft --bug vote-not-persisted --set servers=5 --set inFlight=4 --fail-on-warning')
   expect(status).toBe(1)

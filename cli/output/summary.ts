@@ -226,8 +226,10 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
     lines.push(`${plural(terminal, 'terminal state')}, not checked for deadlock: ${why}`)
   }
   if (outside > 0) lines.push(`${plural(outside, 'successor')} outside the boundary, not explored`)
-  const uneventful = result.probes?.filter(({ options }) => options === undefined) ?? []
-  if (uneventful.length > 0) lines.push(`short searches found no violation ${describeProbes(uneventful)}`)
+  const finished = result.probes?.filter(({ isComplete }) => isComplete === true) ?? []
+  const unfinished = result.probes?.filter(({ isComplete }) => isComplete === false) ?? []
+  if (finished.length > 0) lines.push(`also holds ${describeProbes(finished)}`)
+  if (unfinished.length > 0) lines.push(`undecided ${describeProbes(unfinished)}: short searches did not finish`)
   if (result.growing.length > 0)
     lines.push(
       `still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${program.tlc === null ? 'add a `boundary` to the model' : 'add a CONSTRAINT'}`,
