@@ -11,7 +11,7 @@ const readUptimeMs = (): number => 1000 * uptime()
 export interface TimeSource {
   /** For time limits, progress and reported durations. In our tests, it advances by a fixed step on every read. */
   now: () => number
-  /** The same time as `now`, for inner loops that read it every few microseconds. In our tests, it takes smaller steps. */
+  /** The clock of the limit checks inside inner loops; see `halt.ts`. It equals `now`, except that in our tests a read advances it less. */
   poll: () => number
   /** Always elapsed real time: for deadlines on I/O, waiting for other threads, and timestamps. */
   wall: () => number

@@ -78,7 +78,7 @@ const stricterReadingSeconds = 2
 
 /**
  * Returns the options with the time limit for such a check, or null if the history is too large for one.
- * @param parts the number of checks that each get the limit anew
+ * @param parts the number of checks that will run with the returned options, such as one per level. They share the time equally.
  */
 export function limitRecheck<T extends LimitOptions>(options: T, spentSeconds: number, parts = 1): T | null {
   const left = withTimeLeft(options, spentSeconds)

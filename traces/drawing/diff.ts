@@ -1,7 +1,7 @@
 /** Structural diff of JSON values, so that a step can show `log[2]: + {term: 3}` instead of two complete logs. */
 import type { Json } from '../../checker/index.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
-import { visible } from '../../core/text/text.ts'
+import { escapeInvisible } from '../../core/text/characters.ts'
 import { alignByContent, alignSequences, type ElementEdit, type Similarity } from './alignment.ts'
 import { literal, tagOf } from './literal.ts'
 import { isOmitted, removeAliases } from './shared-objects.ts'
@@ -107,7 +107,7 @@ function diffRecords(before: JsonRecord, after: JsonRecord, path: string): Value
   // A change of variant is reported as a replacement of the whole value.
   if (shared.length === 0 || (tag !== undefined && before[tag] !== after[tag] && names.length > 1)) return [{ path, before, after }]
   return names.flatMap((name): ValueChange[] => {
-    const inside = /^[\p{L}_$][\p{L}\p{N}_$]*$/u.test(name) ? `${path}.${name}` : `${path}[${visible(JSON.stringify(name))}]`
+    const inside = /^[\p{L}_$][\p{L}\p{N}_$]*$/u.test(name) ? `${path}.${name}` : `${path}[${escapeInvisible(JSON.stringify(name))}]`
     const [was, is] = [before, after].map((record) => (Object.hasOwn(record, name) ? record[name] : undefined))
     return diffMember(was, is, inside)
   })
