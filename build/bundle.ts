@@ -36,9 +36,13 @@ const esmEntries = targets.map(toModuleName)
 const cjsEntries = targets.filter((target) => target.require !== undefined).map(toModuleName)
 /** The modules that are loaded by path: the binary, the module hooks and the worker thread. */
 const programs = ['cli/main', 'cli/loading/model-hooks', 'cli/jobs/thread']
+/** The modules that every `counterpoint check` imports. */
+const startupRoots = ['cli/start.js', 'cli/commands/check.js']
 const page = 'reports/html/page'
 /** The libraries that are bundled with their dependencies instead of installed. We use a small part of zod, which takes 8 MB. */
 const inlined = ['zod', 'get-tsconfig']
+/** Node scans a CommonJS file for named exports if an ES module imports it. For lodash, that takes longer than running it. */
+const lodashWrapper = 'core/lodash.cjs'
 const zodFolder = join('node_modules', 'zod', sep)
 /** The libraries that a module in `folder` requires on demand. Each package holds several builds, of which we need one, which has no imports. */
 const vendored = [
@@ -62,6 +66,7 @@ const files: OutputFiles = new Map([
     const source = locatePackage(name)
     return [`${folder}/${name}.cjs`, formatNoticeComment([source]) + readFileSync(join(source, build), 'utf8')] as const
   }),
+  [lodashWrapper, "const lodash = require('lodash')\nmodule.exports = lodash\n"],
   ['cjs/package.json', '{ "type": "commonjs" }\n'],
   ...['page.js', 'page.css'].map((name) => [`${page}/${name}`, readFileSync(join(dist, page, name), 'utf8')] as const),
 ])
@@ -99,6 +104,11 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
           ),
       },
       {
+        name: 'wrap-lodash',
+        renderChunk: (code, { fileName }) =>
+          code.replace(' from "lodash"', ` from "./${posix.relative(posix.dirname(fileName), lodashWrapper)}"`),
+      },
+      {
         name: 'plan-chunks',
         // Importing an entry point must have the same effects as it has without bundling.
         transform: (_code, id) => (isOwn(id) ? { moduleSideEffects: true } : null),
@@ -134,6 +144,9 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
  * Modules share a chunk if the same roots load them, so nothing is loaded needlessly, and if they are in the same area, because stack
  * frames are attributed by folder. The areas of one layer may import each other, so a chunk's modules must also have the same number of
  * such crossings below them. Together with the layer table, this keeps the imports between chunks free of cycles.
+ *
+ * Most modules of `startupRoots` are small and used by several commands, and opening a file costs more than parsing a few of them. They
+ * share a chunk if they depend on the same layers, roots and packages. That set only shrinks along an import, so no cycle arises.
  */
 function planChunks(context: PluginContext): Map<string, string> {
   const ids = [...context.getModuleIds()].filter(isOwn).sort()
@@ -154,9 +167,22 @@ function planChunks(context: PluginContext): Map<string, string> {
       const inLayer = importsOf(id).filter((next) => layerOf(next) === layerOf(id))
       return Math.max(0, ...inLayer.map((next) => countCrossings(next) + Number(areaOf(next) !== areaOf(id))))
     })
+  const dependencies = new Map<string, readonly string[]>()
+  const listDependencies = (id: string): readonly string[] =>
+    getOrMake(dependencies, id, () => {
+      const packages = context.getModuleInfo(id)?.importedIds.filter((next) => !isOwn(next) && !isBuiltin(next)) ?? []
+      const own = ['core', layerOf(id), ...(roots.includes(id) ? [id] : [])]
+      return [...new Set([...own, ...packages, ...importsOf(id).flatMap(listDependencies)])].sort()
+    })
+  const isForStartup = (id: string): boolean =>
+    loaders.get(id)?.some((index) => startupRoots.includes(toDistPath(roots[index] as string))) === true
   const names = new Map<string, string>()
   const nameChunk = (id: string): string =>
-    getOrMake(names, `${areaOf(id)} ${countCrossings(id)} ${loaders.get(id)}`, () => `shared-${names.size}`)
+    getOrMake(
+      names,
+      `${areaOf(id)} ${countCrossings(id)} ${isForStartup(id) ? listDependencies(id) : loaders.get(id)}`,
+      () => `shared-${names.size}`,
+    )
   return new Map(ids.filter((id) => !roots.includes(id)).map((id) => [id, nameChunk(id)]))
 }
 

@@ -61,7 +61,9 @@ describe('probeBounds', () => {
         append: on.action({
           each: ids(1 + c.a + c.b + c.c + c.d),
           when: (s) => s.word.length < 30 + 120 * c.longer,
-          then: (s, letter) => { s.word += letter },
+          then: (s, letter) => {
+            s.word += letter
+          },
         }),
       }),
       properties: (on) => ({ short: on.always((s) => s.word.length < 999) }),

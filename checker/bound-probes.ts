@@ -84,10 +84,16 @@ export function* probeBounds(
 
   // A raised bound rarely has fewer states, so beyond a large check there are only shallow violations to look for.
   const canFinish = result.distinct < (budget * baseBudget.states) / 2
-  const ranked = canFinish && bounds.length > 1 ? yield* searchCheapestFirst(prober, bounds, budget) : yield* searchEqually(prober, bounds, canFinish ? budget : budget / 2)
+  const ranked =
+    canFinish && bounds.length > 1
+      ? yield* searchCheapestFirst(prober, bounds, budget)
+      : yield* searchEqually(prober, bounds, canFinish ? budget : budget / 2)
 
   // The boundary is known to have excluded states, so it gets as many steps as all constants together.
-  const groups = groupsOf(ranked.filter((bound) => prober.isOpen(bound)), (bound) => bound === null)
+  const groups = groupsOf(
+    ranked.filter((bound) => prober.isOpen(bound)),
+    (bound) => bound === null,
+  )
   for (const group of groups.values()) {
     const walked = group.slice(0, Math.floor(budget / groups.size / shareMin))
     const share = budget / groups.size / walked.length
@@ -141,7 +147,10 @@ class Prober {
     this.#instance = instance
     this.#result = result
     this.#prepare = prepare
-    this.#options = withSettings({ ...settings, pollIntervalMs: 10 }, pick(options, [...programOptionNames, 'memoryBytes', 'signal', 'memoize']))
+    this.#options = withSettings(
+      { ...settings, pollIntervalMs: 10 },
+      pick(options, [...programOptionNames, 'memoryBytes', 'signal', 'memoize']),
+    )
     this.#deadline = settings.clock.now() + (options.timeMs === undefined ? Math.max(defaultTimeMs, spentMs) : options.timeMs - spentMs)
   }
 
@@ -214,8 +223,7 @@ function* runProbe(
   const measureWork = (): number => (prepared?.search.space.machine.memo.tiers.work ?? 0) / baseBudget.work
   const exhausted: ProbeOutcome = { end: 'exhausted', spent: share, levels: [] }
   // The search notices this at a time that varies, so anything that it finds afterwards is discarded.
-  const isOverBudget = (): boolean =>
-    remainingLength < 0 || (isBfs && measureWork() > share)
+  const isOverBudget = (): boolean => remainingLength < 0 || (isBfs && measureWork() > share)
   const signal = {
     get aborted(): boolean {
       return options.signal?.aborted === true || isOverBudget()

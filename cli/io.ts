@@ -23,6 +23,8 @@ export interface Io {
   onInterrupt(listener: () => void): () => void
   /** Reports SIGINT even while the thread is busy. Call it after `onInterrupt`. */
   readonly watchInterrupts?: (listener: () => void) => InterruptWatch
+  /** Sets V8's flags for a long computation. Call it late, because threads and built-in modules then load more slowly. */
+  readonly tuneCompiler?: () => void
   /** A monotonic clock in milliseconds. */
   readonly now?: () => number
   /** Exits the process immediately. */

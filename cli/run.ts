@@ -56,6 +56,8 @@ export async function createProgram(argv: readonly string[], io: Io, end: (statu
       .command(name)
       .description(about)
       .argument(...argument)
+    // `check` waits until its search proves to be long.
+    if (name !== 'check') command.hook('preAction', () => io.tuneCompiler?.())
     if (argv.includes(name)) (await load())(command, io, end)
   }
   return program

@@ -1,16 +1,14 @@
 /** Runs the command line in this process. */
 import { Console } from 'node:console'
 import { inlineLess } from '../core/inlining.ts'
-import { processIo } from './io.ts'
+import { type Io, processIo } from './io.ts'
 import { run } from './run.ts'
 import { guardExit } from './unhandled.ts'
-
-inlineLess()
 
 // Send `console` output from a user's model to stderr, so that it does not mix with the results.
 globalThis.console = new Console(process.stderr, process.stderr)
 
-const io = processIo()
+const io: Io = { ...processIo(), tuneCompiler: inlineLess }
 const end = guardExit(io)
 // Set the exit code instead of calling `process.exit`, so that buffered output is flushed.
 void run(process.argv.slice(2), io).then(end)

@@ -12,7 +12,7 @@ const reducedInliningKey = 'counterpoint.inlinesLess'
 
 /** Reduces inlining for the whole process. Call it only in our own processes, never from library code. */
 export function inlineLess(): void {
-  if (Number.parseInt(versions.node, 10) > newestTestedNode) return
+  if (Number.parseInt(versions.node, 10) > newestTestedNode || getEnvironmentData(reducedInliningKey) === true) return
   setFlagsFromString(reducedFlags)
   setEnvironmentData(reducedInliningKey, true)
 }

@@ -228,6 +228,7 @@ async function createTableRunnerFactory(
   flags: CheckFlags,
   io: Io,
 ): Promise<(loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>> {
+  io.tuneCompiler?.()
   const isExplicit = flags.workers !== undefined || flags.queue !== undefined
   const workers = isExplicit ? flags.workers : defaultThreadCount(request.memoryBytes)
   if (workers === 1 && flags.queue === undefined) return async () => undefined
@@ -267,7 +268,8 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
     ['--graph', graph],
   ]
   const io = redirectForOutputs(baseIo, writes, json)
-  const loaded = session === undefined ? await loadModel(request.model, io.cwd) : { model: session.model, file: null, parts: [] }
+  const loaded =
+    session === undefined ? await loadModel(request.model, io.cwd, { isOnlyFile: true }) : { model: session.model, file: null, parts: [] }
   const options = pick(request, checkOptionNames)
   const prepared = prepareWithinLimits(loaded.model, options, () => programForCheck(loaded.model, options))
   if ('result' in prepared) return reportUnstarted(prepared.result, flags, io)

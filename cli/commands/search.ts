@@ -32,6 +32,9 @@ interface SearchRequest extends CheckRequest {
   readonly probesByDefault?: boolean
 }
 
+/** Up to this many generated states, start-up takes longer than the search. */
+const smallSearchMax = 200
+
 /** The time limit for minimization, which is quadratic in the length of a trace. */
 const minimizeTimeoutMs = 10_000
 
@@ -64,17 +67,21 @@ export async function search(
       { probeBounds: probesByDefault, ...options, ...(walked && { walked }), signal: interruption.signal },
       caller,
     )
-    const result = await runInSlices(run, progress.report)
+    const result = await runInSlices(run, (counts): undefined => {
+      if (counts.generated > smallSearchMax || counts.isProbing) io.tuneCompiler?.()
+      progress.report(counts)
+    })
     if (!minimize || reportedFindings(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }
     let stopped = false
     const now = clock(io)
-    const end = now() + minimizeTimeoutMs
+    const started = now()
+    const end = started + minimizeTimeoutMs
     const minimized = await runInSlices(minimizingResult(model, result), (left) => {
       progress.show(`minimizing the counterexample: ${plural(left, 'step')} left`)
       stopped = interruption.signal.aborted || now() > end
       return stopped ? 'stop' : undefined
     })
-    return { result: minimized, minimal: !stopped }
+    return { result: { ...minimized, seconds: result.seconds + (now() - started) / 1000 }, minimal: !stopped }
   } finally {
     progress.clear()
     interruption.end()

@@ -6,7 +6,8 @@ import { pathToFileURL } from 'node:url'
 import { UserError } from '../../core/errors.ts'
 import { prepareLoading } from './install-hooks.ts'
 import { describeLoadFailure } from './load-failure.ts'
-import type { TsconfigChoice } from './tsconfig.ts'
+import { compileStandalone, runStandalone } from './standalone-module.ts'
+import { chooseTsconfig, type TsconfigChoice } from './tsconfig.ts'
 import { userFiles } from './user-files.ts'
 
 /** Prefixes a noun with "a" or "an". */
@@ -22,6 +23,11 @@ export interface ExportKind<T> {
   readonly factory: string
 }
 
+export interface LoadOptions {
+  /** Set if the command loads no other file of the user, so that it may not need the module hooks at all. */
+  readonly isOnlyFile?: boolean
+}
+
 export function looksLikeFile(name: string): boolean {
   return /[\\/]/.test(name) || /\.([cm]?[jt]s|tla(#.+)?)$/.test(name)
 }
@@ -30,15 +36,20 @@ export function looksLikeFile(name: string): boolean {
  * Imports a user's file and returns its default export. The file may import this package even if it is not installed there.
  * @throws UserError if the file cannot be loaded or exports the wrong kind of value
  */
-export async function loadDefaultExport<T>(shown: string, cwd: string, { is, noun, factory: made }: ExportKind<T>): Promise<T> {
+export async function loadDefaultExport<T>(
+  shown: string,
+  cwd: string,
+  { is, noun, factory: made }: ExportKind<T>,
+  { isOnlyFile = false }: LoadOptions = {},
+): Promise<T> {
   const path = resolve(cwd, shown)
   if (!existsSync(path)) throw new UserError('bad-file', `${shown}: file not found; give the path of ${withArticle(noun)} file`)
   if (!statSync(path).isFile() || !/\.[cm]?[jt]s$/.test(path)) {
     throw new UserError('bad-file', `${shown}: not ${withArticle(noun)} file; give the path of a .ts, .mts, .js or .mjs file`)
   }
-  const tsconfig = await prepareLoading(path)
+  const tsconfig = await chooseTsconfig(path)
   userFiles.push({ path, shown, configurations: tsconfig.inputs })
-  const loaded = await importModule(path, shown, tsconfig)
+  const loaded = await importModule(path, shown, tsconfig, isOnlyFile ? await compileStandalone(path, tsconfig) : null)
   const exported = defaultExport(loaded, is)
   if (is(exported)) return exported
   if (exported === undefined) {
@@ -50,9 +61,16 @@ export async function loadDefaultExport<T>(shown: string, cwd: string, { is, nou
   throw new UserError('bad-file', `${shown}: the default export is ${kind}, not ${withArticle(noun)}; export the result of ${made}`)
 }
 
-async function importModule(path: string, shown: string, tsconfig: TsconfigChoice): Promise<Record<string, unknown>> {
+/** @param compiled the result of `compileStandalone` */
+async function importModule(
+  path: string,
+  shown: string,
+  chosen: TsconfigChoice,
+  compiled: string | null,
+): Promise<Record<string, unknown>> {
+  const tsconfig = compiled === null ? await prepareLoading(chosen) : chosen
   try {
-    const loaded = (await import(pathToFileURL(path).href)) as Record<string, unknown>
+    const loaded = (compiled === null ? await import(pathToFileURL(path).href) : runStandalone(path, compiled)) as Record<string, unknown>
     // Wait one turn, so that an unhandled rejection in the file ends the process before any verdict is printed.
     await setImmediate()
     return loaded

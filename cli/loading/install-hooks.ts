@@ -6,11 +6,12 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { thrownText } from '../../core/errors.ts'
 import { addImport, addResolvedImport, importPort, trackFileReads } from './import-graph.ts'
 import { createResolveHook, type HookData, resolveRequest } from './model-hooks.ts'
-import { chooseTsconfig, type TsconfigChoice } from './tsconfig.ts'
+import type { TsconfigChoice } from './tsconfig.ts'
 
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
 const moduleOf = (path: string): string => new URL(`../../${path}.${extension}`, import.meta.url).href
-const ownModules: Readonly<Record<string, string>> = {
+/** The URL of each entry point of the running package, by import specifier. */
+export const ownModules: Readonly<Record<string, string>> = {
   counterpoint: moduleOf('api/checker'),
   ...Object.fromEntries(['properties', 'traces', 'histories', 'drivers'].map((name) => [`counterpoint/${name}`, moduleOf(`api/${name}`)])),
   ...Object.fromEntries(['models', 'tla'].map((layer) => [`counterpoint/${layer}`, moduleOf(`${layer}/index`)])),
@@ -18,14 +19,13 @@ const ownModules: Readonly<Record<string, string>> = {
 
 let preparation: Promise<TsconfigChoice> | undefined
 
-/** Installs the module hooks, once per thread. Returns the configuration that they use, which the first file determines. */
-export function prepareLoading(file: string): Promise<TsconfigChoice> {
-  preparation ??= installHooks(file)
+/** Installs the module hooks, once per thread. Returns the configuration that they use, which the first call determines. */
+export function prepareLoading(tsconfig: TsconfigChoice): Promise<TsconfigChoice> {
+  preparation ??= installHooks(tsconfig)
   return preparation
 }
 
-async function installHooks(file: string): Promise<TsconfigChoice> {
-  const tsconfig = await chooseTsconfig(file)
+async function installHooks(tsconfig: TsconfigChoice): Promise<TsconfigChoice> {
   process.setSourceMapsEnabled(true)
   const tsx = await import('tsx/esm/api')
   // When running from source, the hooks are TypeScript themselves.

@@ -7,7 +7,7 @@ import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { modelNamed, modelNames } from '../../models/by-name.ts'
-import { type ExportKind, loadDefaultExport, looksLikeFile } from './default-export.ts'
+import { type ExportKind, type LoadOptions, loadDefaultExport, looksLikeFile } from './default-export.ts'
 import { addImport, importedFiles, sourceFilesOf } from './import-graph.ts'
 import {
   addLoadOptions,
@@ -37,10 +37,10 @@ export const loadListeners: ((error?: unknown) => void)[] = []
  * @example
  * const { model } = await loadModel('Lease.tla#small.cfg', process.cwd())
  */
-export async function loadModel(name: string, cwd: string): Promise<LoadedModel> {
+export async function loadModel(name: string, cwd: string, options: LoadOptions = {}): Promise<LoadedModel> {
   let failure: unknown
   try {
-    return await loadByKind(name, cwd)
+    return await loadByKind(name, cwd, options)
   } catch (error) {
     failure = error
     throw error
@@ -49,7 +49,7 @@ export async function loadModel(name: string, cwd: string): Promise<LoadedModel>
   }
 }
 
-async function loadByKind(name: string, cwd: string): Promise<LoadedModel> {
+async function loadByKind(name: string, cwd: string, options: LoadOptions): Promise<LoadedModel> {
   const specification = parseSpecificationName(name)
   if (specification !== null) return loadSpecification(specification, cwd)
   const file = resolve(cwd, name)
@@ -57,7 +57,7 @@ async function loadByKind(name: string, cwd: string): Promise<LoadedModel> {
     throw new UserError('bad-file', `${name}: file not found; give the specification with its extension: ${shellQuote(`${name}.tla`)}`)
   if (!looksLikeFile(name)) return loadBundledModel(name)
   const { loadWithWrappers } = await import('../../checker/internal.ts')
-  return { model: await loadWithWrappers(() => loadDefaultExport(name, cwd, modelKind)), file, parts: sourceFilesOf(file) }
+  return { model: await loadWithWrappers(() => loadDefaultExport(name, cwd, modelKind, options)), file, parts: sourceFilesOf(file) }
 }
 
 /**

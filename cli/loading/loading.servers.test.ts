@@ -107,3 +107,31 @@ it('replays and reports a trace with classes and constants in a new process', as
     expect(await start(command.split(' '), folder)).toMatchObject({ status, stdout: expect.not.stringContaining('~') })
   expect(readFileSync(join(folder, 'show.html'), 'utf8')).toContain('Job {owner: 0, tries: 1n}')
 })
+
+it.for([
+  ['a violation', 'defineModel', 's.n++', '', /violated: low/],
+  ['an exception', 'defineModel', 'throw new Error(String((n: number) => n + 1))', '', /model.ts:6:\d+: action/],
+  ['an exception while loading', 'defineModel', 's.n++', "throw new Error('early')", /model.ts:9:7: threw while loading/],
+  ['a missing export', 'defineModel, nothing', 'nothing()', '', /'counterpoint' does not provide/],
+] as const)('reports %s alike with and without the module hooks', async ([, names, effect, last, expected], { onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint loading-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const checkWith = async (extraImport: string): Promise<string> => {
+    const source = `import { ${names} } from 'counterpoint'
+export default defineModel({
+  name: 'counter',
+  about: 'zählt',
+  state: () => ({ n: 0 }),
+  actions: (on) => ({ count: on.action({ then: (s) => { ${effect} } }) }),
+  properties: (on) => ({ low: on.always((s) => s.n < 2) }),
+})
+${last}
+${extraImport}`
+    writeFileSync(join(folder, 'model.ts'), source)
+    const { stdout, stderr } = await start(['check', 'model.ts'], folder)
+    return (stdout + stderr).replace(/[\d.]+ s$/m, '')
+  }
+  const standalone = await checkWith('')
+  expect(standalone).toMatch(expected)
+  expect(await checkWith("import 'node:os'")).toBe(standalone)
+})

@@ -1,6 +1,5 @@
 /** Structural diff of JSON values, so that a step can show `log[2]: + {term: 3}` instead of two complete logs. */
-import type { Json } from '../../checker/index.ts'
-import { canonicalKey, sameJson } from '../../core/json.ts'
+import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import { escapeInvisible } from '../../core/text/characters.ts'
 import { alignByContent, alignSequences, type ElementEdit, type Similarity } from './alignment.ts'
 import { literal, tagOf } from './literal.ts'
