@@ -87,11 +87,11 @@ describe('verifyWorkloadFile', () => {
     const start = call('add', '2', '2') + call('read', 'nil', '0')
     expect(verifyText(start + call('read', 'nil', '2', ', :final? true'))).toMatchObject({ decision: { verdict: 'holds' }, warnings: [] })
     expect(verifyText(start + call('read', 'nil', '2')).decision.verdict).toBe('violated')
-    // Without a mark, the stale read is final too, because it is the last one of its process.
+    // Without a mark, the last reads of the two processes disagree, which lag may or may not explain.
     const lagging = call('add', '2', '2') + call('read', 'nil', '0').replaceAll(':process 0', ':process 1')
     const eventual = (mark: string): string =>
       verify(verifyText(lagging + call('read', 'nil', '2', mark)).history, counter, { level: 'eventual' }).verdict
-    expect([eventual(', :final? true'), eventual('')]).toEqual(['holds', 'violated'])
+    expect([eventual(', :final? true'), eventual('')]).toEqual(['holds', 'unknown'])
     expect(verifyText(start + call('read', 'nil', '9') + call('read', 'nil', '2', ', :final? true'))).toMatchObject({
       decision: { verdict: 'holds', note: '1 final read of a counter with 1 add, all within bounds; 2 other reads not checked' },
       warnings: [expect.stringContaining('the value 9 of the read at event 5')],
