@@ -114,7 +114,7 @@ function* searchCheapestFirst(prober: Prober, bounds: readonly Bound[], budget: 
   const pilots: { readonly bound: Bound; readonly depth: number; readonly states: number }[] = []
   let remaining = budget
   for (const bound of bounds) {
-    const { levels, spent } = yield* prober.search(bound, 'bfs', { share: budget / bounds.length, maxStates: pilotStates })
+    const { levels, spent } = yield* prober.search(bound, 'bfs', { share: budget / 2, maxStates: pilotStates })
     remaining = Math.max(budget / 2, remaining - spent)
     if (prober.isOpen(bound)) pilots.push({ bound, depth: levels.length, states: levels.reduce((sum, size) => sum + size, 0) })
   }
