@@ -49,7 +49,9 @@ export async function loadDefaultExport<T>(
   }
   const tsconfig = await chooseTsconfig(path)
   userFiles.push({ path, shown, configurations: tsconfig.inputs })
-  const loaded = await importModule(path, shown, tsconfig, isOnlyFile ? await compileStandalone(path, tsconfig) : null)
+  const loaded = await importModule(path, shown, tsconfig, isOnlyFile)
+  // Wait one turn, so that an unhandled rejection in the file ends the process before any verdict is printed.
+  await setImmediate()
   const exported = defaultExport(loaded, is)
   if (is(exported)) return exported
   if (exported === undefined) {
@@ -61,19 +63,21 @@ export async function loadDefaultExport<T>(
   throw new UserError('bad-file', `${shown}: the default export is ${kind}, not ${withArticle(noun)}; export the result of ${made}`)
 }
 
-/** @param compiled the result of `compileStandalone` */
-async function importModule(
-  path: string,
-  shown: string,
-  chosen: TsconfigChoice,
-  compiled: string | null,
-): Promise<Record<string, unknown>> {
-  const tsconfig = compiled === null ? await prepareLoading(chosen) : chosen
+async function importModule(path: string, shown: string, chosen: TsconfigChoice, isOnlyFile: boolean): Promise<Record<string, unknown>> {
+  const url = pathToFileURL(path)
+  const compiled = isOnlyFile ? await compileStandalone(path, chosen) : null
+  if (compiled !== null) {
+    try {
+      return runStandalone(path, compiled)
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw new UserError('bad-file', describeLoadFailure(error, path, shown, chosen))
+      // Only `import` reports the line of a missing export. The query bypasses the cached failure.
+      url.search = 'attempt=2'
+    }
+  }
+  const tsconfig = await prepareLoading(chosen)
   try {
-    const loaded = (compiled === null ? await import(pathToFileURL(path).href) : runStandalone(path, compiled)) as Record<string, unknown>
-    // Wait one turn, so that an unhandled rejection in the file ends the process before any verdict is printed.
-    await setImmediate()
-    return loaded
+    return (await import(url.href)) as Record<string, unknown>
   } catch (error) {
     throw new UserError('bad-file', describeLoadFailure(error, path, shown, tsconfig))
   }

@@ -53,20 +53,13 @@ export async function compileStandalone(path: string, tsconfig: TsconfigChoice):
 }
 
 /** Evaluates compiled code as the ES module at `path`, and returns its exports. A `data:` URL would lose the locations in stack traces. */
-export function runStandalone(path: string, code: string): unknown {
+export function runStandalone(path: string, code: string): Record<string, unknown> {
   const file = realpathSync(path)
   const module = new Module(file) as Module & { _compile(code: string, file: string, format: 'module'): void }
   module.filename = file
   process.setSourceMapsEnabled(true)
-  try {
-    module._compile(code, file, 'module')
-    return module.exports
-  } catch (error) {
-    // The message about a missing export should quote the import as the user wrote it.
-    if (error instanceof SyntaxError)
-      for (const [specifier, url] of Object.entries(ownModules)) error.message = error.message.replace(url, specifier)
-    throw error
-  }
+  module._compile(code, file, 'module')
+  return module.exports
 }
 
 /** Returns the URL of an import, or `undefined` if the file's project has installed another copy of this package. */
