@@ -2,7 +2,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { effort } from '../core/testing/effort.ts'
-import { check, defineModel, program, type State, simulation } from './index.ts'
+import { check, defineModel, type Model, program, type State, simulation } from './index.ts'
+import { compareInPlace } from './testing/in-place.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: random programs have no static types
 type Any = any
@@ -75,24 +76,35 @@ function observeAllPaths(effects: Any[][], path: Any[][] = []): string[] {
   return [observe(s), ...(path.length < depth ? effects.flatMap((next) => observeAllPaths(effects, [...path, next])) : [])]
 }
 
+function createModel(effects: Any[][], properties: (on: Any) => Any): Model {
+  return defineModel({
+    name: 'random',
+    about: '',
+    state: createState,
+    actions: (on) => ({
+      run: on.action({ each: effects.keys(), when: (s: Any) => s.steps < depth, then: (s, i) => run(s, effects[i] as Any) }),
+    }),
+    properties,
+  })
+}
+
+it('takes every step in place, with the same result as on new objects', { tags: 'slow' }, () => {
+  const property = fc.property(actions, (effects) => {
+    expect(compareInPlace(createModel(effects, () => ({}))).declined).toBe(0)
+  })
+  fc.assert(property, { numRuns: effort(200), seed: 2 })
+})
+
 it('reaches exactly the states that JavaScript does, each once', { tags: 'slow' }, () => {
   const property = fc.property(actions, (effects) => {
     const expected = new Set(observeAllPaths(effects))
-    const model = defineModel({
-      name: 'random',
-      about: '',
-      state: createState,
-      actions: (on) => ({
-        run: on.action({ each: effects.keys(), when: (s: Any) => s.steps < depth, then: (s, i) => run(s, effects[i] as Any) }),
-      }),
-      properties: (on) => ({
-        reachable: on.always((s) => expected.has(observe(s)) || observe(s)),
-        intact: on.step(
-          'both sides of a step are states',
-          (before, after) => expected.has(observe(before)) && expected.has(observe(after)),
-        ),
-      }),
-    })
+    const model = createModel(effects, (on) => ({
+      reachable: on.always((s: Any) => expected.has(observe(s)) || observe(s)),
+      intact: on.step(
+        'both sides of a step are states',
+        (before: Any, after: Any) => expected.has(observe(before)) && expected.has(observe(after)),
+      ),
+    }))
     // The step property reads everything, which would hide a read set that is too small.
     for (const options of [{ properties: ['reachable' as const] }, { memoize: false }])
       expect(check(model, options)).toMatchObject({ violations: [], distinct: expected.size })

@@ -1,13 +1,12 @@
 /** Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state. */
 import { throwIfHalted } from '../../core/halt.ts'
 import type { DirectMember, SuccessorSink } from '../language/direct-evaluator.ts'
-import type { RecordedEffect } from '../memo/recorded-effect.ts'
+import type { RecordedEffect, SlotChanges } from '../memo/recorded-effect.ts'
 import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
 import type { EntryBuilder } from './entries.ts'
-import type { SuccessorLists } from './lists.ts'
+import { type InPlaceEvaluator, leavesBoundary } from './in-place-evaluator.ts'
+import { prunedEntry, type SuccessorLists } from './lists.ts'
 import type { StepFailure } from './step-checks.ts'
-
-type SlotChanges = (readonly [slot: number, value: number])[]
 
 /** Stands for a list without entries, which is not stored. */
 export const noList = -1
@@ -41,6 +40,7 @@ export class EmittedSuccessors implements SuccessorSink {
 export class DirectSuccessors {
   readonly #runtime: Runtime
   readonly #actions: ActionTable
+  readonly #inPlace: InPlaceEvaluator | null
   readonly #entries: EntryBuilder
   readonly #lists: SuccessorLists
   readonly #emitted: EmittedSuccessors = new EmittedSuccessors()
@@ -52,9 +52,10 @@ export class DirectSuccessors {
   /** An action that changed nothing in the last list and has not changed any state so far, or -1. */
   idleAction = -1
 
-  constructor(runtime: Runtime, actions: ActionTable, entries: EntryBuilder, lists: SuccessorLists) {
+  constructor(runtime: Runtime, actions: ActionTable, inPlace: InPlaceEvaluator | null, entries: EntryBuilder, lists: SuccessorLists) {
     this.#runtime = runtime
     this.#actions = actions
+    this.#inPlace = inPlace
     this.#entries = entries
     this.#lists = lists
     this.#knownIds = new Int32Array(runtime.program.shape.slots.length)
@@ -67,10 +68,12 @@ export class DirectSuccessors {
   listOfMembers(members: readonly number[], state: Int32Array, checksSteps: boolean, needsInstances: boolean): number {
     const actions = this.#actions
     this.#begin(state, checksSteps)
-    if (!needsInstances) this.#runtime.evaluator?.select(state)
+    // A sample of a cache must not depend on the in-place evaluator, which may itself turn out not to suit the model.
+    const inPlace = this.#runtime.memo.tiers.isBypassed ? null : this.#inPlace
+    if (!needsInstances) (inPlace ?? this.#runtime.evaluator)?.select(state)
     for (let i = 0; i < members.length; i++) {
       const member = members[i] as number
-      if (!needsInstances && this.#addEmitted(member)) continue
+      if (!needsInstances && this.#addEmitted(member, inPlace === null ? this.#emit(member) : inPlace.listSuccessors(member))) continue
       const ids = actions.argumentsOf(member, state, null)
       for (let j = 0; j < ids.length; j++) this.#addInstance(actions.instanceWith(member, ids[j] as number))
     }
@@ -106,19 +109,24 @@ export class DirectSuccessors {
     this.#add(instance, action, this.#checkStep(changes), changes, noOperations)
   }
 
-  /** Adds a member's successors through the front end's evaluator. Returns false, having added none, if the model's functions must do so. */
-  #addEmitted(member: number): boolean {
-    const actions = this.#actions
-    const evaluate = actions.directMember(member)
-    if (evaluate === null) return false
+  /** Returns a member's successors from the front end's evaluator, or `null` if the model's functions must compute them. */
+  #emit(member: number): readonly SlotChanges[] | null {
+    const evaluate = this.#actions.directMember(member)
+    if (evaluate === null) return null
     try {
       this.#runtime.memo.runs++
       this.#emitted.collect(evaluate, this.#state)
+      return this.#emitted.successors
     } catch {
       throwIfHalted()
-      return false
+      return null
     }
-    const { successors } = this.#emitted
+  }
+
+  /** Adds successors that have no instances. Returns false, having added none, if the model's functions must compute them. */
+  #addEmitted(member: number, successors: readonly SlotChanges[] | null): boolean {
+    const actions = this.#actions
+    if (successors === null) return false
     if (actions.awaitsInstance(member, successors.length > 0)) return false
     if (successors.length === 0) return true
     if (actions.emittedStep(member, successors.length) === 0) return false
@@ -127,14 +135,14 @@ export class DirectSuccessors {
     for (let position = 0; position < successors.length; position++) {
       const changes = successors[position] as SlotChanges
       this.#recordEffect(action, changes)
-      this.#add(actions.emittedStep(member, position), action, -1, changes, noOperations)
+      this.#add(actions.emittedStep(member, position), action, changes === leavesBoundary ? prunedEntry : -1, changes, noOperations)
     }
     return true
   }
 
   #recordEffect(action: number, changes: SlotChanges): void {
     const { effectiveActions } = this.#entries
-    if (changes.length > 0) effectiveActions.add(action)
+    if (changes.length > 0 || changes === leavesBoundary) effectiveActions.add(action)
     else if (!effectiveActions.has(action)) this.idleAction = action
   }
 

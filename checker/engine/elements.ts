@@ -5,7 +5,7 @@
 import { badModel } from '../../core/errors.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { primitiveCodec } from '../language/codecs.ts'
-import { setKind, sorted } from '../language/collections.ts'
+import { setKind, sorted, type TermAccess } from '../language/collections.ts'
 import { type AccumulatorSlot, cell, type SlotAccess } from '../language/slots.ts'
 import type { FlatSlot, StateShape } from '../language/state.ts'
 import type { Symmetry } from '../language/symmetry.ts'
@@ -39,6 +39,8 @@ export interface ExpandedShape extends StateShape {
   readonly gather: (slot: number, valueOf: (slot: number) => Json) => Json
   /** The inverse of `gather`: returns the values of the engine's slots, given those of the model's. */
   readonly scatter: (values: readonly Json[]) => readonly Json[]
+  /** Returns access to the terms of the model's cells, given access to those of the engine's slots. */
+  readonly joinTerms: (access: TermAccess) => TermAccess
   /** The number of model slots. The element slots follow them. */
   readonly modelSlotCount: number
   /** Extends a symmetry over the model's slots to the element slots. */
@@ -70,6 +72,7 @@ export function expandSets(shape: StateShape): ExpandedShape {
   const byElement = (access: SlotAccess): SlotAccess => (sets.size === 0 ? access : new ElementAccess(access, sets))
   return {
     slots,
+    joinTerms: (access) => access,
     modelSlotCount: shape.slots.length,
     withElements: (symmetry) => withElements(symmetry, shape.slots, sets),
     build: (access) => shape.build(byElement(access)),

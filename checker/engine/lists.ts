@@ -5,6 +5,9 @@ import { Interner } from '../../core/interner.ts'
 /** Offset of the write count within an entry. */
 export const entryHead = 3
 
+/** The `failed` of an entry without writes, whose successor is known to be outside the boundary. */
+export const prunedEntry = -2
+
 type Pairs = readonly (readonly [slot: number, id: number])[]
 
 /** One successor, as the changes that an action instance makes to the state. */

@@ -5,11 +5,13 @@
 
 import type { Json } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
+import { isCollection } from '../language/collections.ts'
 import { Combinations } from '../language/combinations.ts'
+import { isPlainField } from '../language/decoded-cells.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import { initialValues, type Program } from '../language/program.ts'
 import { needsRealObjects } from '../language/real-objects.ts'
-import type { StateObject } from '../language/state.ts'
+import type { FlatSlot, StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
@@ -22,6 +24,7 @@ import type { Trie } from '../memo/trie.ts'
 import { defaultSettings, type EngineSettings } from '../settings.ts'
 import { ActionTable } from './action-table.ts'
 import { type ExpandedShape, expandSets } from './elements.ts'
+import { InPlaceEvaluator } from './in-place-evaluator.ts'
 import { MeteredTermTable } from './metered-terms.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
 import { ObsoleteMessages } from './obsolete-messages.ts'
@@ -45,7 +48,10 @@ export class Machine {
   readonly slots: number
   readonly values: SlotValues
   readonly memo: MemoContext
+  /** The direct evaluator of a front end. */
   readonly evaluator: DirectEvaluator | null
+  /** The direct evaluator of a model with plain fields. */
+  readonly inPlace: InPlaceEvaluator | null
   readonly actions: ActionTable
   readonly successors: Successors
   /** `null` if no network discards messages. `successors` and `actions` do not apply it. */
@@ -54,6 +60,8 @@ export class Machine {
   readonly memoizes: boolean
   readonly #lookups: Lookup[] = []
   readonly #shape: ExpandedShape
+  /** The state object of the predicate that is running in place. */
+  #inPlaceView: StateObject | null = null
 
   constructor(given: Program, { checkPurity, memoize, settings = defaultSettings, splitsArrays = false }: MachineOptions) {
     this.given = given
@@ -80,7 +88,7 @@ export class Machine {
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
     const tracker = new Tracker(this.values, probes)
-    const catches = hasCatch(given)
+    const catches = hasFrozenValues(given) && hasCatch(given)
     const tiers = new Tiers(memoize, this)
     const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
     this.memo = {
@@ -97,12 +105,15 @@ export class Machine {
     this.memoizes = tiers.memoizes
     this.evaluator = given.direct?.(this.values) ?? null
     this.actions = new ActionTable(this, memoize)
-    this.successors = new Successors(this, this.actions, (trie) => this.lookup(trie))
+    const { fields } = given.shape
+    this.inPlace = fields && direct ? new InPlaceEvaluator(this, this.actions, this.#shape, fields, direct) : null
+    this.successors = new Successors(this, this.actions, this.inPlace, (trie) => this.lookup(trie))
     this.obsolete = given.filteredInboxes.length > 0 ? new ObsoleteMessages(this) : null
   }
 
   /** A new state object for one call of a model function. */
   get view(): StateObject {
+    if (this.#inPlaceView !== null) return this.#inPlaceView
     const { isDirect, direct, tracker } = this.memo
     return isDirect ? (direct as DirectAccess).stateOf(this.program.shape) : this.program.shape.build(tracker)
   }
@@ -186,8 +197,21 @@ export class Machine {
       memo.runs++
       return run()
     }
-    const route = { tier: memo.tiers.forFunction(), agree: Object.is, evaluate }
+    const route = { tier: memo.tiers.forFunction(), agree: Object.is, evaluate: evaluate ?? this.#bindInPlace(run) }
     return new MemoizedFunction(memo, new MemoPolicy(true), nameModelFunction(name, this.program), counted, Object.is, route)
+  }
+
+  #bindInPlace<T>(run: () => T): ((state: Int32Array) => T) | null {
+    const { inPlace } = this
+    const runOn = (s: StateObject): T => {
+      this.#inPlaceView = s
+      try {
+        return run()
+      } finally {
+        this.#inPlaceView = null
+      }
+    }
+    return inPlace && ((state) => inPlace.read(state, runOn))
   }
 
   /** Returns the front end's form of a predicate of the model, if it has one. */
@@ -208,6 +232,13 @@ export class Machine {
     this.values.fresh = false
     if (this.values.needsMoreBits()) for (const lookup of this.#lookups) lookup.adapt()
   }
+}
+
+/** Whether the model's functions can get frozen arguments or elements. Beside plain fields, only its own cells and collections hold them. */
+function hasFrozenValues({ shape: { slots } }: Program): boolean {
+  const isOwnContainer = ({ family, slot }: FlatSlot): boolean =>
+    !family.includes('.') && (slot.kind === 'cell' ? !slot.isPlain : isCollection(slot.type))
+  return !slots.some(isPlainField) || slots.some(isOwnContainer)
 }
 
 /** Whether the source text of the model's actions or properties contains a `catch`. Helper functions defined elsewhere are not visible. */

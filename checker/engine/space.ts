@@ -11,7 +11,7 @@ import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { Boundary } from './boundary.ts'
 import { noList } from './direct-successors.ts'
-import { entryHead } from './lists.ts'
+import { entryHead, prunedEntry } from './lists.ts'
 import type { Machine } from './machine.ts'
 import type { TransitionGroup } from './successors.ts'
 
@@ -46,6 +46,8 @@ export class Space {
   readonly #scratch: Int32Array
   /** `null` if the model has no boundary. */
   readonly boundary: Boundary | null
+  /** Whether the boundary alone decides on the result of an effect: no property applies outside it, and no message is discarded first. */
+  readonly #mayPrune: boolean
   readonly #enabledMask: Int32Array
   #current = outside
   /** Called for each transition while its successor is in `#next`. Set only during `visitSteps`. */
@@ -57,6 +59,11 @@ export class Space {
     this.#scratch = new Int32Array(machine.slots)
     const { actions } = machine.program
     this.boundary = Boundary.of(machine)
+    this.#mayPrune =
+      this.boundary !== null &&
+      machine.obsolete === null &&
+      machine.program.keeps?.unless.size === 0 &&
+      ![...machine.program.properties.values()].some((property) => property.kind === 'step' && property.isOfExits)
     this.table = new TreeCompressedSet(new StateLayout({ familyOf: machine.values.familyOf, sizes: () => machine.values.sizes() }), reserve)
     this.#words = new Int32Array(this.table.layout.words)
     this.#next = new Int32Array(this.table.layout.words)
@@ -163,9 +170,10 @@ export class Space {
     // A group may be split during this loop. The split takes effect from the next state on.
     const { disabled, lists } = successors
     disabled.selectState(values)
+    if (machine.inPlace !== null) machine.inPlace.mayPrune = this.#mayPrune && this.prunedStates === null && this.successorStates === null
     for (let number = disabled.nextCandidate(0); number < parts.length; number = disabled.nextCandidate(number + 1)) {
       const part = parts[number] as TransitionGroup
-      if (part.source === null && part.tier.isDirect) {
+      if (part.tier.isDirect && (part.source === null || machine.inPlace !== null)) {
         const list = successors.listDirectly(part, values, needsInstances)
         if (list !== noList) found = this.#consumeList(list, found, count)
         continue
@@ -211,10 +219,12 @@ export class Space {
     const { values } = this
     const { successors } = this.machine
     successors.expansions++
+    if (this.machine.inPlace !== null) this.machine.inPlace.mayPrune = false
     const found: number[] = []
     for (const part of successors.groups(values)) {
       const { source } = part
-      if (source === null) found.push(successors.listOfGroup(part, values, needsInstances))
+      if (source === null || (part.tier.isDirect && this.machine.inPlace !== null))
+        found.push(successors.listOfGroup(part, values, needsInstances))
       else
         for (const instance of successors.instancesTaking(part, source, values))
           found.push(successors.listOfInstance(instance, part, values))
@@ -278,7 +288,8 @@ export class Space {
         this.successorStates[found] = this.#scratch.slice()
       }
       this.instances[found] = instance
-      this.successors[found++] = this.#onTransition === null ? this.#addSuccessor() : outside
+      if (failure === prunedEntry) this.successors[found++] = this.#countPruned()
+      else this.successors[found++] = this.#onTransition === null ? this.#addSuccessor() : outside
     }
     return found
   }
@@ -341,13 +352,17 @@ export class Space {
       if (visitedId >= 0) return visitedId
       this.table.layout.unpack(this.#next, this.#scratch)
       if (!this.boundary.admits(this.#scratch)) {
-        this.prunedCount++
-        if (this.firstPrunedParent === outside) this.firstPrunedParent = this.#current
         this.prunedStates?.push(this.#scratch.slice())
-        return outside
+        return this.#countPruned()
       }
     }
     return this.table.put(this.#next)
+  }
+
+  #countPruned(): number {
+    this.prunedCount++
+    if (this.firstPrunedParent === outside) this.firstPrunedParent = this.#current
+    return outside
   }
 
   #isCurrent(): boolean {

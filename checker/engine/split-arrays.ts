@@ -5,15 +5,16 @@
  * Invariant: a value is split exactly if it is an ordinary array of the initial length that holds no shared object. The field's own slot then
  * holds `splitMarker`. Otherwise it holds the whole value, and the slots of the elements hold `null`.
  */
-import { getOrMake } from '../../core/get-or-make.ts'
+import { extended } from '../../core/growing-array.ts'
 import { type Json, sameJson } from '../../core/json.ts'
 import { containsTag, tags } from '../../core/value-tags.ts'
 import { type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
 import type { FlatSlot } from '../language/state.ts'
-import { noTerm, type TermTable } from '../values/terms.ts'
+import { noTerm, type TermKey, type TermTable } from '../values/terms.ts'
 import type { ExpandedShape } from './elements.ts'
 
 const splitMarker: Json = { '~split': true }
+const sharingTags: readonly string[] = [tags.anchor, tags.reference]
 const lengthMax = 16
 
 /** By the slot of a field, the slots of its elements. */
@@ -43,6 +44,7 @@ export function splitArrays(shape: ExpandedShape): ExpandedShape {
   return {
     ...shape,
     slots,
+    joinTerms: (access) => new SplitTerms(access, arrays),
     build: (access) => shape.build(join(access)),
     buildStep: (before, after, isUnchanged) => shape.buildStep(join(before), join(after), isUnchanged),
     gather: (slot, valueOf) =>
@@ -61,7 +63,7 @@ export function splitArrays(shape: ExpandedShape): ExpandedShape {
 }
 
 function hasSharing(value: Json): boolean {
-  return containsTag(value, [tags.anchor, tags.reference])
+  return containsTag(value, sharingTags)
 }
 
 class SplitTerms implements TermAccess {
@@ -69,14 +71,18 @@ class SplitTerms implements TermAccess {
   readonly #access: TermAccess
   readonly #arrays: ElementSlots
   readonly #marker: number
-  /** By the term of an element. */
-  readonly #hasSharing: Map<number, boolean> = new Map()
+  readonly #null: number
+  readonly #sharingKeys: readonly TermKey[]
+  /** By term: 1 if it has sharing, -1 if not, and 0 if that is unknown. */
+  #sharing: Int8Array = new Int8Array(0)
 
   constructor(access: TermAccess, arrays: ElementSlots) {
     this.table = access.table
     this.#access = access
     this.#arrays = arrays
     this.#marker = access.table.of(splitMarker)
+    this.#null = access.table.of(null)
+    this.#sharingKeys = sharingTags.map((tag) => access.table.key(tag))
   }
 
   get(slot: number): number {
@@ -95,29 +101,37 @@ class SplitTerms implements TermAccess {
   }
 
   set(slot: number, term: number): void {
+    const elements = this.#arrays[slot]
+    if (elements === undefined) {
+      this.#access.set(slot, term)
+      return
+    }
     const { table } = this
-    const elements = this.#arrays[slot] ?? []
-    const isSplit = elements.length > 0 && this.#canSplit(term, elements.length)
+    const isSplit = table.isList(term) && table.length(term) === elements.length && !this.#hasSharing(term)
     // The whole value depends on the elements that the effect has not used, too.
     if (!isSplit) this.get(slot)
     this.#update(slot, isSplit ? this.#marker : term)
     for (let i = 0; i < elements.length; i++)
-      this.#update(elements[i] as number, isSplit ? (table.words[term + 1 + i] as number) : table.ofPrimitive(null))
+      this.#update(elements[i] as number, isSplit ? (table.words[term + 1 + i] as number) : this.#null)
   }
 
   #update(slot: number, term: number): void {
     const access = this.#access
-    if ((access.peek ?? access.get)(slot) !== term && access.get(slot) !== term) access.set(slot, term)
+    if (access.peek?.(slot) !== term && access.get(slot) !== term) access.set(slot, term)
   }
 
-  #canSplit(term: number, length: number): boolean {
+  /** `hasSharing` for a list or record. */
+  #hasSharing(term: number): boolean {
+    if (term >= this.#sharing.length) this.#sharing = extended(this.#sharing, 2 * term)
+    if (this.#sharing[term] !== 0) return this.#sharing[term] === 1
     const { table } = this
-    if (!table.isList(term) || table.length(term) !== length) return false
-    for (let i = 1; i <= length; i++) {
-      const element = table.words[term + i] as number
-      if (element > 0 && getOrMake(this.#hasSharing, element, () => hasSharing(table.value(element)))) return false
+    let isFound = this.#sharingKeys.findIndex((key) => table.member(term, key) !== noTerm) >= 0
+    for (let i = 1; i <= table.length(term) && !isFound; i++) {
+      const member = table.words[term + i] as number
+      isFound = member > 0 && this.#hasSharing(member)
     }
-    return true
+    this.#sharing[term] = isFound ? 1 : -1
+    return isFound
   }
 
   #join(slot: number, termOf: (slot: number) => number): number {

@@ -2,6 +2,7 @@ import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import type { Program } from '../language/program.ts'
 import { isLiveness, requirePredicateResult, violationMessage } from '../language/properties.ts'
+import type { StateObject } from '../language/state.ts'
 import type { Lookup } from '../memo/lookup.ts'
 import type { MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createSplitPolicy, groupByReads } from '../memo/read-groups.ts'
@@ -24,7 +25,7 @@ interface PropertyPart {
   readonly kind: 'always' | 'sometimes'
   readonly part: string | null
   readonly sentence: string
-  readonly check: object
+  readonly check: (s: StateObject) => unknown
   readonly predicate: MemoizedFunction<boolean | string>
 }
 
@@ -42,7 +43,7 @@ const cleanVerdict: StateVerdict = { findings: noFindings, reads: null }
 /** Properties that share one cache entry per read set. `tier` decides whether to cache them, and `together` when to split the group. */
 export interface PropertyGroup {
   readonly parts: readonly PropertyPart[]
-  /** Returns true only if no part has a finding. `null` unless the front end can test that faster than part by part. */
+  /** Returns true only if no part has a finding. `null` unless a direct evaluator can test that faster than part by part. */
   readonly isClean: ((state: Int32Array) => boolean) | null
   readonly cache: Lookup
   readonly tier: Tier
@@ -147,7 +148,8 @@ export class StatePropertyChecker {
     const known = this.#machine.lookup(this.#trie)
     const tier = new Tier(this.#machine.memo.tiers, 'properties', () => this.#states)
     const areInvariants = parts.every(({ kind }) => kind === 'always')
-    const isClean = (areInvariants && this.#machine.evaluator?.conjunction(parts.map(({ check }) => check))) || null
+    const isClean =
+      (areInvariants && (this.#machine.evaluator ?? this.#machine.inPlace)?.conjunction(parts.map(({ check }) => check))) || null
     return {
       parts,
       isClean,

@@ -2,6 +2,7 @@
  * Nondeterministic effects. An effect runs with a list of choices already made. When it calls `choose` beyond the end of that list, it is
  * aborted, and the caller runs it again for each candidate.
  */
+import { uniqBy } from '../../core/collections.ts'
 import { canonicalKey, type Reveal, revealed } from '../../core/json.ts'
 import type { Classifier } from '../values/classes.ts'
 import { LabelledArguments } from '../values/summary.ts'
@@ -50,11 +51,15 @@ export function choose<const T>(from: Iterable<T>): T {
     const chosen = run.args[run.next++]
     return (labelled === null ? findChosen(from, chosen, run) : labelled.find(chosen)) as T
   }
-  if (run.args.length >= choicesMax)
-    fail('bad-model', `a step calls choose(...) more than ${choicesMax} times; bound the loop, or split it into several steps`)
+  requireFewChoices(run.args.length)
   run.offered ??= labelled?.labels ?? elementsOf(from)
   if (calls.current !== null) calls.current.isAborted = true
   throw stopped
+}
+
+function requireFewChoices(count: number): void {
+  if (count >= choicesMax)
+    fail('bad-model', `a step calls choose(...) more than ${choicesMax} times; bound the loop, or split it into several steps`)
 }
 
 /** Runs an effect once, with `chooser` in place of `choose`. */
@@ -111,4 +116,52 @@ export function withChoices(args: readonly unknown[], first: number, effect: () 
     running.run = outer
   }
   return run.offered
+}
+
+/** The current answer to one call of `choose`, and the number of its candidates. */
+interface ChoiceDigit {
+  position: number
+  readonly count: number
+}
+
+/** Enumerates the choices of an effect on plain fields by position, in the order of `withChoices` but without labels or aborted runs. */
+export class ChoiceOdometer {
+  readonly #digits: ChoiceDigit[] = []
+  #next = 0
+  /** Whether the current run has chosen from an empty list. That aborts it, and it takes no step. */
+  isEmpty = false
+
+  /** Call before each run of the effect. */
+  rewind(): void {
+    this.#next = 0
+    this.isEmpty = false
+  }
+
+  /** Moves to the next combination, and returns false after the last. */
+  advance(): boolean {
+    for (const digits = this.#digits; digits.length > 0; digits.pop()) {
+      const last = digits[digits.length - 1] as ChoiceDigit
+      if (++last.position < last.count) return true
+    }
+    return false
+  }
+
+  /** Pass it to `withChooser`. */
+  readonly choose: Chooser = (from) => {
+    const candidates = domainOf(from) === undefined ? listDistinct(from) : uniqBy(membersOf(from), (element) => canonicalKey(element))
+    this.isEmpty ||= candidates.length === 0
+    if (this.isEmpty) throw stopped
+    requireFewChoices(this.#next)
+    const digit = this.#digits[this.#next] ?? { position: 0, count: candidates.length }
+    this.#digits[this.#next++] = digit
+    return candidates[digit.position]
+  }
+}
+
+/** Returns the first occurrence of each element. Unlike a `Set`, it tells 0 from -0. */
+export function listDistinct(elements: Iterable<unknown>): unknown[] {
+  const distinct: unknown[] = []
+  for (const element of elements)
+    if (!distinct.includes(element) || distinct.findIndex((other) => Object.is(other, element)) < 0) distinct.push(element)
+  return distinct
 }

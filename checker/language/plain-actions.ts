@@ -5,18 +5,37 @@
 import { type Classifier, findReachable, isReference } from '../values/classes.ts'
 import { ObjectSnapshot } from '../values/snapshot.ts'
 import { LabelledArguments } from '../values/summary.ts'
-import { type Action, checkEffectResult, generatedInfoOf, markGenerated, requireList } from './actions.ts'
+import {
+  type Action,
+  checkEffectResult,
+  generatedInfoOf,
+  markGenerated,
+  type ProgramAction,
+  requireBoolean,
+  requireList,
+  type UnlabelledMember,
+} from './actions.ts'
 import { fail } from './call.ts'
-import { labelChoices } from './choices.ts'
+import { labelChoices, listDistinct } from './choices.ts'
 import { domainOf } from './collections.ts'
-import { heapKey, type PlainHeap } from './plain-heap.ts'
+import { findHeap, type PlainHeap } from './plain-heap.ts'
 import type { Property } from './properties.ts'
 import type { CellSlot } from './slots.ts'
 import type { Layout, StateObject } from './state.ts'
 
 type ActionFunction = Action['then']
 
-export function adaptAction(name: string, action: Action, classes: Classifier): Action {
+export type AdaptedAction = Action & Pick<ProgramAction, 'bindMember'>
+
+/**
+ * Stands for an object that `over` has listed: an element of a slot, or a position among the distinct elements of a list. Undoing an effect
+ * replaces objects, so the next effect lists them again.
+ */
+type ListedObject = { readonly element: unknown } | { readonly position: number }
+
+const [disabled, enabledWithoutArgument]: readonly [readonly unknown[], readonly unknown[]] = [[], [undefined]]
+
+export function adaptAction(name: string, action: Action, classes: Classifier): AdaptedAction {
   const { over, when, by } = action
   const each = action.each && new LabelledArguments(action.each, classes)
   const hasObjects = each?.labels.some(isReference) === true
@@ -24,18 +43,19 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
   /** A network lists its own messages. */
   const hasOwnList = over !== null && generatedInfoOf(over) === undefined
 
+  const receiveElement = (s: StateObject, element: unknown): unknown => {
+    const { slots } = findHeap(s)
+    if (!hasOwnList) return slots.decodeMessages(element)
+    slots.receive(element)
+    return element
+  }
   const findElement = (s: StateObject, args: readonly unknown[]): unknown => {
     const label = args.at(-1)
-    if (!hasOwnList) return findHeap(s).slots.decodeMessages(label)
-    const listed = over(s, ...args.slice(0, -1))
-    const source = domainOf(listed)
-    if (source === undefined) {
-      const element = new LabelledArguments(requireList(listed), classes).find(label)
-      if (action.fair === 'each') warnOfChangingUnit(name, element as object, findHeap(s))
-      return element
-    }
-    findHeap(s).slots.receive(label)
-    return label
+    const listed = hasOwnList && over(s, ...args.slice(0, -1))
+    if (!hasOwnList || domainOf(listed) !== undefined) return receiveElement(s, label)
+    const element = new LabelledArguments(requireList(listed), classes).find(label)
+    if (action.fair === 'each') warnOfChangingUnit(name, element as object, findHeap(s))
+    return element
   }
   const count = each === null ? 1 : 2
   const withArguments = (f: ActionFunction): ActionFunction =>
@@ -61,6 +81,46 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
     return over?.(s, ...args)
   }
 
+  const requireUnchanged = (own: unknown): void => {
+    isEachChanged ||= hasObjects && snapshots.get(own)?.isIntact === false
+    if (isEachChanged)
+      fail('impure', 'changes an element of `each`, which all states share; change a copy, or list objects of the state with `over`')
+  }
+
+  const bindMember = (label: unknown): UnlabelledMember => {
+    const own = each?.find(label)
+    const call = (f: ActionFunction, s: StateObject): unknown => (each === null ? f(s) : f(s, own))
+    const callWith = (f: ActionFunction, s: StateObject, element: unknown): unknown => (each === null ? f(s, element) : f(s, own, element))
+    const resolve = (s: StateObject, argument: unknown): unknown => {
+      if (!isReference(argument)) return argument
+      const listed = argument as ListedObject
+      if ('position' in listed) return listDistinct(requireList(call(over as ActionFunction, s)))[listed.position]
+      return receiveElement(s, listed.element)
+    }
+    return {
+      listEnabled: (s) => {
+        if (over === null) return when === null || requireBoolean(call(when, s)) ? enabledWithoutArgument : disabled
+        const listed = call(over, s)
+        const source = domainOf(listed)
+        const elements = listDistinct(source === undefined ? requireList(listed) : findHeap(s).slots.listElements(source))
+        const enabled: unknown[] = []
+        for (let position = 0; position < elements.length; position++) {
+          const element = elements[position]
+          if (when !== null && !requireBoolean(callWith(when, s, source === undefined ? element : receiveElement(s, element)))) continue
+          enabled.push(!isReference(element) ? element : source === undefined ? { position } : { element })
+        }
+        return enabled
+      },
+      runEffect: (s, argument) => {
+        const result = over === null ? call(action.then, s) : callWith(action.then, s, resolve(s, argument))
+        requireUnchanged(own)
+        return result
+      },
+    }
+  }
+  /** A unit of fairness for a single element is identified by its label. */
+  const needsLabels = over !== null && action.fair === 'each'
+
   const effect = withArguments(action.then)
   return {
     ...action,
@@ -72,12 +132,11 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
       heap.slots.isInEffect = true
       labelChoices(classes)
       const result = effect(s, ...args)
-      isEachChanged ||= hasObjects && snapshots.get(each.find(args[0]))?.isIntact === false
-      if (isEachChanged)
-        fail('impure', 'changes an element of `each`, which all states share; change a copy, or list objects of the state with `over`')
+      if (hasObjects) requireUnchanged(each.find(args[0]))
       const isTouched = heap.commit()
       if (isReference(result) && !heap.holds(result)) checkEffectResult(result, s, { isTouched, holds: () => false })
     },
+    bindMember: needsLabels ? undefined : bindMember,
     by: typeof by === 'function' ? withArguments(by) : by,
   }
 }
@@ -101,10 +160,6 @@ function warnOfChangingUnit(action: string, element: object, heap: PlainHeap): v
     warnings.add(
       `Action ${action} is fair to each object that \`over\` lists, but tells them apart only by their contents, which may change. List their IDs instead.`,
     )
-}
-
-function findHeap(s: StateObject): PlainHeap {
-  return (s as { [heapKey]?: PlainHeap })[heapKey] as PlainHeap
 }
 
 /** Makes the explorer show the source of the model's function in place of its wrapper. */

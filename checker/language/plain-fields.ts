@@ -9,7 +9,7 @@ import { findReachable } from '../values/classes.ts'
 import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable } from '../values/forms.ts'
 import { ValueRegistry } from '../values/registry.ts'
-import { noTerm, TermTable } from '../values/terms.ts'
+import { TermTable } from '../values/terms.ts'
 import type { NetworkActions } from './actions.ts'
 import { type CellSlot, isAnyOf, isSlot, type Slot } from './slots.ts'
 import type { Layout } from './state.ts'
@@ -47,7 +47,7 @@ export function createLayout(state: object, createState: () => object, registry:
   })
   const codec = new CellCodec(registry)
   const encodeMessages = (slot: Slot<unknown, unknown> & Partial<NetworkActions>): Slot<unknown, unknown> =>
-    slot.mapInitial?.((message) => codec.encodeCopy(message, 'an initial message', false)) ?? slot
+    slot.mapInitial?.((message) => codec.encodeCopy(message, 'an initial message')) ?? slot
   return Object.fromEntries(Object.entries(state).map(([name, value]) => [name, isSlot(value) ? encodeMessages(value) : createCell(name)]))
 }
 
@@ -55,7 +55,7 @@ export function createLayout(state: object, createState: () => object, registry:
 export function encodeFields(state: object, names: readonly string[], registry: ValueRegistry): Json[] {
   const forms = new FormTable(new TermTable(), registry)
   const encoder = new GraphEncoder(forms, state, null, null)
-  const terms = encoder.encodeFields(names.map((name) => ({ name, value: Reflect.get(state, name), term: noTerm })))
+  const terms = encoder.encodeFields(names.map((name) => ({ name, value: Reflect.get(state, name) })))
   if (encoder.error !== null) throw encoder.error
   return terms.map((term) => forms.terms.value(term))
 }
@@ -64,7 +64,7 @@ export function encodeFields(state: object, names: readonly string[], registry: 
 function listInitialValues(state: object): FieldValue[] {
   return Object.entries(state).flatMap(([name, given]) => {
     if (isSlot(given)) return []
-    return (isAnyOf(given) ? given['~anyOf'] : [given]).map((value) => ({ name, value, term: noTerm }))
+    return (isAnyOf(given) ? given['~anyOf'] : [given]).map((value) => ({ name, value }))
   })
 }
 

@@ -3,13 +3,15 @@
  * the fields that it uses and on those that share objects with them.
  */
 
+import { getOrMake } from '../../core/get-or-make.ts'
 import { type FieldOwner, GraphDecoder } from '../values/decoder.ts'
 import { type FieldValue, GraphEncoder } from '../values/encoder.ts'
 import { FormTable, ScratchForms } from '../values/forms.ts'
+import { ObjectGraph } from '../values/object-graph.ts'
 import type { ValueRegistry } from '../values/registry.ts'
 import { ObjectSnapshot } from '../values/snapshot.ts'
 import { noTerm, type TermTable } from '../values/terms.ts'
-import { type DecodedState, pairUnchangedObjects } from '../values/unchanged-objects.ts'
+import { shareUnchangedObjects } from '../values/unchanged-objects.ts'
 import { calls, fail, rethrow, verifyAfterCall } from './call.ts'
 import type { SlotAccess, TermAccess } from './collections.ts'
 import { type BoundaryRules, SlotBoundary } from './slot-boundary.ts'
@@ -29,6 +31,8 @@ interface TableCaches {
   readonly forms: FormTable
   /** By slot. */
   readonly copies: (SharedCopy | undefined)[]
+  /** The two sides of the last step, once they have been found unchanged. */
+  stepGraphs?: readonly [before: ObjectGraph, after: ObjectGraph] | undefined
 }
 
 /** The plain fields of a program. */
@@ -37,6 +41,8 @@ export class PlainFields {
   /** The prototype of the state object, which may be an instance of a class. */
   readonly prototype: object
   readonly slotsByName: ReadonlyMap<string, number>
+  /** In the order of the state. */
+  readonly slots: readonly number[]
   /** By slot. */
   readonly names: string[] = []
   readonly #caches: WeakMap<TermTable, TableCaches> = new WeakMap()
@@ -49,6 +55,7 @@ export class PlainFields {
     this.registry = registry
     this.prototype = prototype
     this.slotsByName = slotsByName
+    this.slots = [...slotsByName.values()]
     this.#scratch = new ScratchForms(registry)
     for (const [name, slot] of slotsByName) this.names[slot] = name
   }
@@ -67,17 +74,25 @@ export class PlainFields {
       }
       return new PlainHeap(this, slots, converting, { forms, copies: [] })
     }
-    let caches = this.#caches.get(terms.table)
-    if (caches === undefined) {
-      caches = { forms: new FormTable(terms.table, this.registry), copies: [] }
-      this.#caches.set(terms.table, caches)
-    }
-    return new PlainHeap(this, slots, terms, caches)
+    return new PlainHeap(this, slots, terms, this.#findCaches(terms.table))
+  }
+
+  createGraph(forms: FormTable): ObjectGraph {
+    return new ObjectGraph(forms, this.prototype, [...this.slotsByName.keys()])
+  }
+
+  findForms(table: TermTable): FormTable {
+    return this.#findCaches(table).forms
+  }
+
+  #findCaches(table: TermTable): TableCaches {
+    return getOrMake(this.#caches, table, () => ({ forms: new FormTable(table, this.registry), copies: [] }))
   }
 }
 
 interface LoadedField extends FieldValue {
   readonly slot: number
+  readonly term: number
   value: unknown
   /** The result of `watchArray` that the function gets in place of the value. */
   watched: object | null
@@ -91,6 +106,8 @@ interface EncodedRun {
 
 export class PlainHeap implements FieldOwner {
   root: object | null = null
+  /** The fields of an `ObjectGraph`. If set, the heap only forwards to them. */
+  inPlace: Record<string, unknown> | null = null
   /** In a step property, the heaps of both states. */
   step: readonly [before: PlainHeap, after: PlainHeap] | null = null
   readonly fields: PlainFields
@@ -98,21 +115,22 @@ export class PlainHeap implements FieldOwner {
   readonly slots: SlotBoundary
   readonly forms: FormTable
   readonly #access: TermAccess
-  readonly #copies: TableCaches['copies']
+  readonly #caches: TableCaches
   /** By slot. */
   readonly #loaded: (LoadedField | undefined)[]
   #decoder: GraphDecoder | null = null
 
-  constructor(fields: PlainFields, slots: SlotBoundary, access: TermAccess, { forms, copies }: TableCaches) {
+  constructor(fields: PlainFields, slots: SlotBoundary, access: TermAccess, caches: TableCaches) {
     this.fields = fields
     this.slots = slots
-    this.forms = forms
+    this.forms = caches.forms
     this.#access = access
-    this.#copies = copies
+    this.#caches = caches
     this.#loaded = new Array(fields.names.length)
   }
 
   read(slot: number): unknown {
+    if (this.inPlace !== null) return this.inPlace[this.fields.names[slot] as string]
     const loaded = this.#loaded[slot]
     if (loaded !== undefined) return loaded.watched ?? loaded.value
     const array = this.step === null && calls.current?.isNative === false ? (this.#access.openArray?.(slot) ?? noTerm) : noTerm
@@ -132,6 +150,10 @@ export class PlainHeap implements FieldOwner {
 
   write(slot: number, value: unknown): void {
     if (!this.slots.isInEffect) fail('bad-operation', `assigns ${this.fields.names[slot]}; only \`then\` may change the state`)
+    if (this.inPlace !== null) {
+      this.inPlace[this.fields.names[slot] as string] = value
+      return
+    }
     // The old value is needed too, because other fields may refer to its objects.
     const field = this.#load(slot, this.#access.get(slot))
     field.value = value
@@ -204,10 +226,10 @@ export class PlainHeap implements FieldOwner {
 
   /** Loads a field's shared copy, and returns false if it cannot have one. */
   #tryBorrow(slot: number, term: number): boolean {
-    let copy = this.#copies[slot]
+    let copy = this.#caches.copies[slot]
     if (copy === undefined || copy.term !== term || copy.isInUse) {
       copy = createSharedCopy(this.forms, term, this.fields.names[slot] as string)
-      this.#copies[slot] = copy
+      this.#caches.copies[slot] = copy
     }
     if (copy.verify === null) return false
     copy.isInUse = true
@@ -218,25 +240,40 @@ export class PlainHeap implements FieldOwner {
 
   /** Loads a field on both sides of a step. If it has changed, loads all fields, because objects may have moved between them. */
   #loadInStep(wanted: number, before: PlainHeap, after: PlainHeap): void {
-    const tryShare = (slot: number): boolean => {
-      const term = before.#access.get(slot)
-      if (term !== after.#access.get(slot) || (before.#loaded[slot] === undefined && !before.#tryBorrow(slot, term))) return false
-      after.#loaded[slot] = before.#loaded[slot]
-      return true
+    const term = before.#access.get(wanted)
+    if (term === after.#access.get(wanted) && before.#tryBorrow(wanted, term)) {
+      after.#loaded[wanted] = before.#loaded[wanted]
+      return
     }
-    if (tryShare(wanted)) return
-    const { registry, slotsByName } = this.fields
-    const slots = [...slotsByName.values()].filter((slot) => !tryShare(slot))
-    const old = before.#reload(slots, null)
-    const now = after.#reload(slots, pairUnchangedObjects(old, after.#reload(slots, null), registry))
-    verifyAfterCall(createWriteCheck([...old.objects, ...now.objects], 'a field', registry))
+    const caches = before.#caches
+    const graphs = caches.stepGraphs ?? [this.fields.createGraph(this.forms), this.fields.createGraph(this.forms)]
+    caches.stepGraphs = undefined
+    const [old, now] = graphs
+    old.load(before.#listUnloadedTerms())
+    now.load(after.#listUnloadedTerms())
+    before.#keepFields(old)
+    const nodes = old.nodes.concat(shareUnchangedObjects(old, now))
+    after.#keepFields(now)
+    const withCodecs = nodes.filter(({ shape }) => shape.type.codec !== null).map(({ object }) => object)
+    if (withCodecs.length > 0) verifyAfterCall(createWriteCheck(withCodecs, 'a field', this.fields.registry))
+    verifyAfterCall(() => {
+      for (const { shape, object, values, decoded } of nodes)
+        if (shape.type.codec === null && !shape.matches(object, values, decoded.count)) rejectWrite('a field')
+      caches.stepGraphs = graphs
+    })
   }
 
-  #reload(slots: readonly number[], substitutes: GraphDecoder['substitutes']): DecodedState {
-    for (const slot of slots) this.#loaded[slot] = undefined
-    this.#decoder = new GraphDecoder(this.forms, this)
-    this.#decoder.substitutes = substitutes
-    return { root: this.root, values: slots.map((slot) => this.#load(slot).value), objects: this.#decoder.objects }
+  /** Lists the terms of all fields, with that of `null` for the loaded ones. */
+  #listUnloadedTerms(): number[] {
+    return this.fields.slots.map((slot) => (this.#loaded[slot] === undefined ? this.#access.get(slot) : this.forms.encodeAtom(null)))
+  }
+
+  #keepFields(graph: ObjectGraph): void {
+    graph.restore(this.root)
+    const { values, decoded } = graph.root
+    this.fields.slots.forEach((slot, i) => {
+      if (this.#loaded[slot] === undefined) this.#keep(slot, decoded.terms[i] as number, values[i])
+    })
   }
 }
 
@@ -274,9 +311,17 @@ function createSharedCopy(forms: FormTable, term: number, name: string): SharedC
 function createWriteCheck(objects: readonly object[], name: string, { classes }: ValueRegistry): () => void {
   const snapshot = new ObjectSnapshot(objects, classes)
   return () => {
-    if (!snapshot.isIntact) fail('bad-operation', `changes ${name} in place; only \`then\` may change the state`)
+    if (!snapshot.isIntact) rejectWrite(name)
   }
+}
+
+function rejectWrite(name: string): never {
+  return fail('bad-operation', `changes ${name} in place; only \`then\` may change the state`)
 }
 
 /** The key under which a state object with plain fields exposes its heap. */
 export const heapKey: unique symbol = Symbol('heap')
+
+export function findHeap(s: object): PlainHeap {
+  return (s as { [heapKey]?: PlainHeap })[heapKey] as PlainHeap
+}

@@ -18,8 +18,12 @@ export interface BoundaryRules {
 
 export class SlotBoundary implements SlotAccess {
   isInEffect = false
+  /** Whether the call runs in place, so that messages may be inspected as quickly as fields are. */
+  isInPlace = false
   /** Cleared while a network lists its messages as the arguments of steps. */
   decodesMessages = true
+  /** The last argument and result of `decodeMessages`. A network removes that envelope before the model can change it. */
+  #received: { readonly data: unknown; readonly value: unknown } | null = null
   readonly #access: SlotAccess
   readonly #rules: BoundaryRules
 
@@ -37,9 +41,7 @@ export class SlotBoundary implements SlotAccess {
   }
 
   operate(slot: number, operation: string, argument: unknown): void {
-    const { inboxes, codec } = this.#rules
-    const copy = inboxes.has(slot) ? codec.encodeCopy(argument, 'sent', false) : copyArgument(argument)
-    this.#access.operate(slot, operation, copy)
+    this.#access.operate(slot, operation, this.#rules.inboxes.has(slot) ? this.#encodeMessage(argument) : copyArgument(argument))
   }
 
   query(slot: number, query: string, argument: unknown): Json {
@@ -49,8 +51,20 @@ export class SlotBoundary implements SlotAccess {
     return answer
   }
 
+  /** Returns the elements of a collection as it stores them, with messages still encoded. */
+  listElements({ slot, query }: { readonly slot: number; readonly query: string }): readonly Json[] {
+    return this.#access.query(slot, query, null) as readonly Json[]
+  }
+
   decodeMessages(data: unknown): unknown {
-    return isReference(data) ? this.#rules.codec.decodeCopy(data).value : data
+    if (!isReference(data)) return data
+    this.#received = { data, value: this.#rules.codec.decodeCopy(data).value }
+    return this.#received.value
+  }
+
+  #encodeMessage(envelope: unknown): unknown {
+    if (this.#received !== null && envelope === this.#received.value) return this.#received.data
+    return this.#rules.codec.encodeCopy(envelope, 'sent', { isQuick: this.isInPlace })
   }
 
   /** Records that an effect got a value from a collection or monitor. */

@@ -30,7 +30,12 @@ export class StateObjects implements SlotAccess {
   twin: { readonly objects: StateObjects; readonly isUnchanged: (slot: number) => boolean } | null = null
   readonly #access: SlotAccess
   /** By node id. */
-  readonly #objects: (object | undefined)[] = []
+  #objects: (object | undefined)[] = []
+  /** By the node id of a composite slot, the record of its parts. */
+  readonly #parts: (object | undefined)[] = []
+
+  /** Whether `renew` has been called, so that the views of parts serve many calls. */
+  #isReused = false
 
   /** Present if the state has plain fields. */
   readonly heap: PlainHeap | undefined
@@ -112,10 +117,38 @@ export class StateObjects implements SlotAccess {
     const { slot } = node
     if (slot.kind === 'family') return new FamilyHandle(this, node).expose()
     if (slot.kind === 'accumulator') return (slot as AccumulatorSlot<unknown, unknown>).handle(this, node.from)
-    return (slot as CompositeSlot<unknown, unknown>).view(
-      new StateHandle(this, node.parts, isAlwaysOptional).expose() as Record<string, unknown>,
-    )
+    this.#parts[node.id] ??= this.#isReused ? this.#createParts(node) : new StateHandle(this, node.parts, isAlwaysOptional).expose()
+    return (slot as CompositeSlot<unknown, unknown>).view(this.#parts[node.id] as Record<string, unknown>)
   }
+
+  /** Returns the parts of a composite slot as an ordinary record, which is slower to create than a proxy but faster to use. */
+  #createParts({ parts }: SlotNode): object {
+    const record = {}
+    for (const [name, part] of parts) {
+      const descriptor: PropertyDescriptor =
+        part.members[0]?.slot.kind === 'accumulator'
+          ? { value: part.members.map((member) => this.read(member)) }
+          : { get: () => this.read(part), set: (value) => this.write(part, value) }
+      Object.defineProperty(record, name, { ...descriptor, enumerable: true })
+    }
+    return record
+  }
+
+  /** See `renewState`. */
+  renew(): void {
+    if (!this.#isReused) this.#parts.length = 0
+    this.#isReused = true
+    this.#objects = []
+    calls.version++
+  }
+}
+
+/**
+ * Returns a state object for another call, with the same access and heap. The views of the parts of networks and disks are reused, because
+ * the model never sees them. Neither call may use native objects.
+ */
+export function renewState(s: object): Record<string, unknown> {
+  return (View.of(s) as StateHandle).renew()
 }
 
 const isAlwaysOptional = (): boolean => true
@@ -130,6 +163,11 @@ class StateHandle extends View {
     this.#objects = objects
     this.#nodes = nodes
     this.#isOptional = isOptional
+  }
+
+  renew(): Record<string, unknown> {
+    this.#objects.renew()
+    return this.#objects.createRoot(this.#nodes, this.#isOptional)
   }
 
   protected read(key: string): unknown {

@@ -40,6 +40,8 @@ export interface FlatSlot {
 /** A layout flattened into numbered slots, with factories for the state objects that model functions receive. */
 export interface StateShape {
   readonly slots: readonly FlatSlot[]
+  /** Present if the state has plain fields. */
+  readonly fields?: PlainFields | undefined
   /** Creates the state object for one call of a model function. */
   build(access: SlotAccess): StateObject
   /** Creates the states before and after a step. They share the objects of families and collections whose slots are all unchanged. */
@@ -90,6 +92,7 @@ export function stateShape(layout: Layout, isOptional: (name: string) => boolean
   const fields = plain && createPlainFields(slots, layout, plain)
   return {
     slots,
+    fields,
     build: (access) => new StateObjects(access, fields?.createHeap(access)).createRoot(root, isOptional),
     buildStep: (before, after, isUnchanged) => {
       const one = new StateObjects(before, fields?.createHeap(before))

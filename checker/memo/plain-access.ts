@@ -10,6 +10,7 @@ import { isPlainContainer } from '../../core/canonical-key.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, plain, type Reveal, revealed } from '../../core/json.ts'
 import { PairMap } from '../../core/pair-map.ts'
+import { ReusedList } from '../../core/reused-list.ts'
 import type { CellPath } from '../language/arguments.ts'
 import { calls, rethrow, verifyAfterCall } from '../language/call.ts'
 import { type SlotAccess, shiftAccess, type TermAccess } from '../language/collections.ts'
@@ -35,20 +36,6 @@ const needsTracker = new Error('the checker is restarting this function with acc
 
 function giveUp(): never {
   return rethrow(needsTracker)
-}
-
-/** A list that keeps its storage when it is emptied. Setting the length of an array calls into V8's runtime. */
-class ReusedList<T> {
-  readonly items: T[] = []
-  length = 0
-
-  push(item: T): void {
-    this.items[this.length++] = item
-  }
-
-  toArray(): T[] {
-    return this.items.slice(0, this.length)
-  }
 }
 
 type SentObject = readonly [argument: unknown, term: number]
@@ -187,7 +174,8 @@ class PlainAccess implements DirectAccess {
 
   operate(slot: number, operation: string, argument: unknown): void {
     if (!this.#writing) giveUp()
-    const term = this.#encode(argument, noTerm)
+    const frozen = this.#terms.ofFrozen(argument)
+    const term = frozen || this.#encode(argument, noTerm)
     const key = term < 0 ? -2 * term - 1 : 2 * term
     const known = getOrMake(this.#operationIds, operation, createPairMap)
     let id = known.get(slot, key)
@@ -195,7 +183,7 @@ class PlainAccess implements DirectAccess {
       id = this.#values.operation(slot, operation, plain(argument, 'value', this.reveal))
       known.set(slot, key, id)
     }
-    if (term > 0) this.#sent.push([argument, term])
+    if (term > 0 && frozen === noTerm) this.#sent.push([argument, term])
     this.#operations.push([slot, id])
   }
 

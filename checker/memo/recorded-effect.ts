@@ -13,6 +13,23 @@ export const emptyEffect: RecordedEffect = { writes: [], operations: [], altered
 /** The operation that applies changes to parts of a cell. Its argument is the list of changes. */
 export const patchOperation = 'patch'
 
+/** The new value ID of each slot that a step changes. */
+export type SlotChanges = (readonly [slot: number, value: number])[]
+
+export function listChanges(
+  { writes, operations }: RecordedEffect,
+  state: Int32Array,
+  values: { apply(slot: number, operation: number, value: number): number },
+): SlotChanges {
+  const after = writes.slice()
+  for (const [slot, operation] of operations) {
+    const at = after.findIndex((write) => write[0] === slot)
+    const value = values.apply(slot, operation, at < 0 ? (state[slot] as number) : (after[at]?.[1] as number))
+    after[at < 0 ? after.length : at] = [slot, value]
+  }
+  return after.filter((write) => state[write[0]] !== write[1])
+}
+
 /** Whether two runs of an effect made the same writes. */
 export function isSameEffect(a: RecordedEffect, b: RecordedEffect): boolean {
   return a === b || (samePairs(a.writes, b.writes) && samePairs(a.operations, b.operations))

@@ -1,4 +1,5 @@
 /** Decodes terms into new, mutable objects. Model functions run fastest on these: V8's array methods take a slow path on frozen arrays. */
+import { tryCompile } from '../../core/compile.ts'
 import { setMember, type TermTable } from '../values/terms.ts'
 
 type Build = (words: Int32Array, term: number, primitives: readonly unknown[], copier: TermCopier) => object
@@ -76,13 +77,7 @@ export class TermCopier {
       if (name === '__proto__') return buildRecord
       members.push(`${JSON.stringify(name)}: (m = words[term + ${at + 1}]) < 0 ? primitives[~m] : copier.copy(m)`)
     }
-    try {
-      return new Function('words', 'term', 'primitives', 'copier', `let m; return { ${members.join()} }`) as Build
-    } catch (error) {
-      // Node runs with --disallow-code-generation-from-strings.
-      if (error instanceof EvalError) return buildRecord
-      throw error
-    }
+    return tryCompile<Build>(`return (words, term, primitives, copier) => { let m; return { ${members.join()} } }`, {}) ?? buildRecord
   }
 }
 

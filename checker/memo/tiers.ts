@@ -21,6 +21,7 @@ export interface TierHost {
   readonly successors: { readonly hasDirectGroup: boolean }
   /** The direct evaluator of a front end. */
   readonly evaluator?: object | null
+  readonly inPlace?: object | null
 }
 
 /** The weights of a lookup and a miss in the sampling interval. Lookups of groups are much cheaper than those of functions. */
@@ -34,15 +35,16 @@ interface TierCosts {
   readonly missRateMax: number
   /** Replaces `missRateMax` for a group while the WebAssembly loop, which needs the caches of all groups, is an option. */
   readonly investmentRateMax: number
+  /** The caches of groups miss often at first. While that loop is an option, they are kept until the model has run this often. */
+  readonly investedRuns: number
 }
 
 /** In the benchmarks, a miss costs as much as 4 to 40 direct evaluations of a TypeScript model. Those of a front end are cheaper. */
-const modelCosts: TierCosts = { missCost: 12, missRateMax: 0.35, investmentRateMax: 0.6 }
-const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRateMax: 0.15 }
+const modelCosts: TierCosts = { missCost: 12, missRateMax: 0.35, investmentRateMax: 0.6, investedRuns: 10_000 }
+const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRateMax: 0.15, investedRuns: 10_000 }
+const inPlaceCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.03, investedRuns: 2000 }
 /** The cost of adding an entry to a cache, without running the model. */
 const entryCost = 3
-/** The caches of groups miss often at first. While the WebAssembly loop is an option, they are kept until the model has run this often. */
-const investedRuns = 10_000
 const samplesPerReview = 16
 /** In a model with many tiers, the first review of each comes early: after `samples`, once all together have taken `total`. */
 const earlyReview = { samples: 4, total: 64 }
@@ -77,6 +79,7 @@ export class Tiers {
   }
 
   get costs(): TierCosts {
+    if (this.host.inPlace) return inPlaceCosts
     return this.host.evaluator ? frontEndCosts : modelCosts
   }
 
@@ -233,7 +236,7 @@ export class Tier {
     const { memo, successors } = this.#tiers.host
     if (this.#subject === 'function' || successors.hasDirectGroup) return false
     if (this.#subject === 'actions' && missRate > wastefulMissRate) return false
-    return memo.runs < investedRuns || missRate <= this.#tiers.costs.investmentRateMax
+    return memo.runs < this.#tiers.costs.investedRuns || missRate <= this.#tiers.costs.investmentRateMax
   }
 
   #leaveCache(untilTrial: number, shouldRelease: boolean): void {

@@ -4,6 +4,7 @@ import { tags } from '../../core/value-tags.ts'
 import { GraphDecoder } from './decoder.ts'
 import { GraphEncoder } from './encoder.ts'
 import { ScratchForms } from './forms.ts'
+import type { InspectionOptions } from './inspection.ts'
 import type { ValueRegistry } from './registry.ts'
 import { ObjectSnapshot } from './snapshot.ts'
 import { noTerm } from './terms.ts'
@@ -22,7 +23,7 @@ export class CellCodec {
 
   /** @throws UserError `not-plain-data`, naming the path inside the cell `name` */
   encode(value: unknown, name: string): Json {
-    return plain({ [tags.cell]: this.encodeCopy(value, name, true) })
+    return plain({ [tags.cell]: this.encodeCopy(value, name, { sortsKeys: true }) })
   }
 
   /** Returns new objects, and a snapshot that detects changes to them. */
@@ -32,12 +33,13 @@ export class CellCodec {
   }
 
   /** Returns the encoding of a deep copy, without the wrapper of a cell. */
-  encodeCopy(value: unknown, name: string, sortsKeys: boolean): Json {
+  encodeCopy(value: unknown, name: string, { sortsKeys = false, isQuick = false }: InspectionOptions = {}): Json {
     const forms = this.#scratch.get()
     const encoder = new GraphEncoder(forms, null, null, null)
     encoder.isByValue = true
     encoder.sortsKeys = sortsKeys
-    const [term = noTerm] = encoder.encodeFields([{ name, value, term: noTerm }])
+    encoder.isQuick = isQuick
+    const [term = noTerm] = encoder.encodeFields([{ name, value }])
     if (encoder.error !== null) throw encoder.error
     return forms.terms.value(term)
   }
@@ -45,6 +47,6 @@ export class CellCodec {
   decodeCopy(data: unknown): { readonly value: unknown; readonly objects: readonly object[] } {
     const forms = this.#scratch.get()
     const decoder = new GraphDecoder(forms, { root: null, loadField: () => {} })
-    return { value: decoder.decode(forms.terms.ofSimilar(data, noTerm)), objects: decoder.objects }
+    return { value: decoder.decode(forms.terms.ofFrozen(data) || forms.terms.ofSimilar(data, noTerm)), objects: decoder.objects }
   }
 }

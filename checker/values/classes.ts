@@ -97,7 +97,9 @@ export function listKeys(object: object, kind: ObjectKind): (string | symbol)[] 
   return kind === 'error' ? keys.filter((key) => key !== 'stack') : keys
 }
 
-function hasOnlyElements(array: readonly unknown[]): boolean {
+/** Whether an array certainly has no enumerable property besides its elements. */
+export function hasOnlyElements(array: readonly unknown[]): boolean {
+  if (array.length === 0) return Object.keys(array).length === 0
   return Object.values(array).length === array.length && !Array.prototype.includes.call(array, undefined)
 }
 

@@ -5,24 +5,28 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
-import { escapeKey, formatLiteral, hiddenPrefix, type Integrity, parseLiteral, tags, unescapeKey } from '../../core/value-tags.ts'
-import { isArrayIndex } from './classes.ts'
+import {
+  arrayHole,
+  escapeKey,
+  formatLiteral,
+  hiddenPrefix,
+  type Integrity,
+  isJsonPrimitive,
+  parseLiteral,
+  stateRoot,
+  tags,
+  unescapeKey,
+} from '../../core/value-tags.ts'
+import { isArrayIndex, isReference } from './classes.ts'
+import { type Anchor, PathTable, type ValuePath } from './paths.ts'
 import type { ObjectType, SpecialProperty, ValueRegistry } from './registry.ts'
+import { ObjectShape } from './shapes.ts'
 import { noTerm, TermTable } from './terms.ts'
 
-/** The value of `tags.anchor`. */
-export type Anchor = readonly [path: string, ...referrers: string[]]
-
-export interface ObjectShape {
-  readonly type: ObjectType
-  readonly integrity: Integrity
-  /** In the order of `listKeys`. */
-  readonly keys: readonly (string | symbol)[]
-}
-
-export interface ObjectForm extends ObjectShape {
+export interface ObjectForm {
   readonly is: 'object'
   readonly id: number
+  readonly shape: ObjectShape
   readonly anchor: Anchor | null
   /** The words of a term after its header, with `noTerm` in place of properties and contents. */
   readonly template: readonly number[]
@@ -30,8 +34,8 @@ export interface ObjectForm extends ObjectShape {
   readonly offsets: readonly number[]
   /** The index in `template` of the contents, or -1. */
   readonly contentsOffset: number
-  /** Whether assigning the keys creates own properties, because nothing inherited intercepts them. */
-  readonly isAssignable: boolean
+  /** The forms of the same shape, by anchor. */
+  readonly variants: Map<Anchor | null, ObjectForm>
 }
 
 export type Form =
@@ -39,9 +43,12 @@ export type Form =
   | { readonly is: 'atom'; readonly value: unknown }
   | { readonly is: 'reference'; readonly path: string; readonly field: string }
 
-/** A node in the trie of object forms. The edges are the type, the integrity, the anchor and then the keys. */
+/** A node in a trie of object forms. */
 interface FormNode {
   readonly next: Map<unknown, FormNode>
+  /** The edge that was followed last, which saves most lookups in `next`. */
+  lastEdge: unknown
+  last: FormNode | null
   form: ObjectForm | null
 }
 
@@ -51,6 +58,7 @@ const kindsWithContents = ['array', 'map', 'set', 'date', 'codec'] as const
 export class FormTable {
   readonly terms: TermTable
   readonly registry: ValueRegistry
+  readonly paths: PathTable = new PathTable()
   /** The form of an ordinary array, whose term is a list. */
   readonly list: ObjectForm
   /** Set while the initial state is encoded, whose key orders need no tag. */
@@ -58,45 +66,126 @@ export class FormTable {
   readonly #forms: Form[] = []
   /** By term. 0, the ID of `list`, if the form is not known yet. */
   #formIds: Int32Array = new Int32Array(1024)
+  /** The forms without an anchor. The edges are the type, the integrity and then the keys. */
   readonly #trie: FormNode = createNode()
-  /** By constant, or by the text of a literal. */
+  /** By constant or literal. */
   readonly #atoms: Map<unknown, number> = new Map()
 
   constructor(terms: TermTable, registry: ValueRegistry) {
     this.terms = terms
     this.registry = registry
-    this.list = this.intern({ type: registry.findType('', 'array'), integrity: 'extensible', keys: [] }, null)
+    this.list = this.intern(registry.findType('', 'array'), 'extensible', [])
   }
 
   /** Returns the form of a list or record. */
   at(term: number): Form {
     if (this.terms.isList(term)) return this.list
-    if (term >= this.#formIds.length || this.#formIds[term] === 0) this.assign(term, this.#parse(term))
+    if (term >= this.#formIds.length || this.#formIds[term] === 0) this.#assign(term, this.#parse(term))
     return this.#forms[this.#formIds[term] as number] as Form
   }
 
-  assign(term: number, formId: number): void {
+  /** Writes the terms of an object's members (see `ObjectShape`) to the start of `to`, and returns their number. */
+  listMemberTerms(term: number, form: ObjectForm, to: number[]): number {
+    const { words } = this.terms
+    const { offsets, contentsOffset } = form
+    let count = 0
+    if (contentsOffset >= 0) {
+      const { kind } = form.shape.type
+      const contents = form === this.list ? term : (words[term + 1 + contentsOffset] as number)
+      if (kind === 'date' || kind === 'codec') to[count++] = contents
+      else
+        for (let i = 1; i <= (words[contents] as number) >> 1; i++) {
+          const element = words[contents + i] as number
+          to[count++] = kind === 'map' ? (words[element + 1] as number) : element
+          if (kind === 'map') to[count++] = words[element + 2] as number
+        }
+    }
+    for (let i = 0; i < offsets.length; i++) to[count++] = words[term + 1 + (offsets[i] as number)] as number
+    return count
+  }
+
+  /** Pops the terms of an object's members from offset `from` of the stack, and returns the object's term. */
+  internMembers(form: ObjectForm, from: number): number {
+    const { terms } = this
+    if (form === this.list) return terms.internTop(from, 1)
+    const { stack } = terms
+    const { template, offsets, contentsOffset } = form
+    const record = stack.length
+    const properties = record - offsets.length
+    const contents = contentsOffset < 0 ? noTerm : this.#internContents(form, from, properties)
+    for (let i = 0; i < template.length; i++) stack.push(template[i] as number)
+    const { array } = stack
+    if (contentsOffset >= 0) array[record + contentsOffset] = contents
+    for (let i = 0; i < offsets.length; i++) array[record + (offsets[i] as number)] = array[properties + i] as number
+    const term = terms.internTop(record, 0)
+    stack.length = from
+    this.#assign(term, form.id)
+    return term
+  }
+
+  /** Returns the term of the contents between two offsets of the stack, and leaves them there. */
+  #internContents(form: ObjectForm, from: number, to: number): number {
+    const { stack } = this.terms
+    const { kind } = form.shape.type
+    if (kind === 'date' || kind === 'codec') return stack.array[from] as number
+    const list = stack.length
+    for (let at = from; at < to; at++) {
+      stack.push(stack.array[at] as number)
+      if (kind === 'map' && (at - from) % 2 === 1) stack.push(this.terms.internTop(stack.length - 2, 1))
+    }
+    return this.terms.internTop(list, 1)
+  }
+
+  #assign(term: number, formId: number): void {
     if (term >= this.#formIds.length) this.#formIds = extended(this.#formIds, 2 * term)
     this.#formIds[term] = formId
   }
 
-  intern(shape: ObjectShape, anchor: Anchor | null): ObjectForm {
-    let node = follow(follow(follow(this.#trie, shape.type), shape.integrity), anchor && canonicalKey(anchor))
-    for (const key of shape.keys) node = follow(node, key)
-    node.form ??= this.#create(shape, anchor)
+  /** Returns a form without an anchor. */
+  intern(type: ObjectType, integrity: Integrity, keys: ObjectShape['keys']): ObjectForm {
+    const node = this.#findNode(type, integrity, keys)
+    node.form ??= this.#create(new ObjectShape(type, integrity, keys), null, new Map())
     return node.form
   }
 
-  encodeLiteral(value: unknown): number {
-    const text = formatLiteral(value)
-    return getOrMake(this.#atoms, text, () => this.terms.of({ [tags.literal]: text }))
+  /** Like `intern`, but returns `null` for a new form. */
+  find(type: ObjectType, integrity: Integrity, keys: ObjectShape['keys']): ObjectForm | null {
+    return this.#findNode(type, integrity, keys).form
   }
 
-  encodeConstant(value: unknown): number {
-    return getOrMake(this.#atoms, value, () => this.terms.of(this.registry.constants.get(value)))
+  withAnchor(form: ObjectForm, anchor: Anchor | null): ObjectForm {
+    return form.anchor === anchor ? form : (form.variants.get(anchor) ?? this.#create(form.shape, anchor, form.variants))
   }
 
-  #create({ type, integrity, keys }: ObjectShape, anchor: Anchor | null): ObjectForm {
+  /** Returns the term of a primitive, a known constant, `arrayHole` or `stateRoot`, and `noTerm` for any other value. */
+  encodeAtom(value: unknown): number {
+    if (isJsonPrimitive(value)) return this.terms.ofPrimitive(value)
+    const isLiteral = typeof value === 'symbol' ? value === arrayHole || value === stateRoot : !isReference(value)
+    if (isLiteral) return this.#atoms.get(value) ?? this.#addAtom(value, { [tags.literal]: formatLiteral(value) })
+    const { constants } = this.registry
+    if (constants.size === 0 || !constants.has(value)) return noTerm
+    return this.#atoms.get(value) ?? this.#addAtom(value, constants.get(value))
+  }
+
+  encodeReference(path: ValuePath): number {
+    if (path.reference === noTerm) path.reference = this.terms.of({ [tags.reference]: [path.text, path.field] })
+    return path.reference
+  }
+
+  #findNode(type: ObjectType, integrity: Integrity, keys: ObjectShape['keys']): FormNode {
+    let node = follow(follow(this.#trie, type), integrity)
+    for (let i = 0; i < keys.length; i++) node = follow(node, keys[i])
+    return node
+  }
+
+  #addAtom(value: unknown, data: unknown): number {
+    const term = this.terms.of(data)
+    this.#atoms.set(value, term)
+    return term
+  }
+
+  #create(shape: ObjectShape, anchor: Anchor | null, variants: ObjectForm['variants']): ObjectForm {
+    const { type, integrity, keys } = shape
     const names = keys.map((key) => {
       const index = type.special.findIndex((special) => special.key === key && isHidden(special, type))
       return index < 0 ? escapeKey(key as string) : hiddenPrefix + index
@@ -106,7 +195,7 @@ export class FormTable {
     if (!sameJson(order, this.#findDefaultOrder(order))) members.set(tags.keys, order)
     if (type.name !== '') members.set(tags.type, type.name)
     if (integrity !== 'extensible') members.set(tags.integrity, integrity)
-    if (anchor !== null) members.set(tags.anchor, anchor)
+    if (anchor !== null) members.set(tags.anchor, [anchor.path, ...anchor.referrers])
     const contents = type.kind === 'record' || type.kind === 'error' ? null : tags[type.kind]
     if (contents !== null) members.set(contents, undefined)
     const sorted = [...members.keys()].sort()
@@ -115,16 +204,15 @@ export class FormTable {
     const form: ObjectForm = {
       is: 'object',
       id: this.#forms.length,
-      type,
-      integrity,
-      keys,
+      shape,
       anchor,
       template: sorted.flatMap((name) => [encode(name), encode(members.get(name))]),
       offsets: names.map(locate),
       contentsOffset: contents === null ? -1 : locate(contents),
-      isAssignable: !keys.some((key) => type.prototype !== null && key in type.prototype),
+      variants,
     }
     this.#forms.push(form)
+    variants.set(anchor, form)
     return form
   }
 
@@ -153,7 +241,8 @@ export class FormTable {
       ...hidden.filter((key) => typeof key === 'symbol'),
     ]
     const integrity = (data[tags.integrity] ?? 'extensible') as Integrity
-    return this.intern({ type, integrity, keys }, (data[tags.anchor] ?? null) as Anchor | null).id
+    const anchor = tags.anchor in data ? this.paths.findAnchor(data[tags.anchor] as [string]) : null
+    return this.withAnchor(this.intern(type, integrity, keys), anchor).id
   }
 }
 
@@ -180,9 +269,13 @@ function isHidden({ key, enumerable }: SpecialProperty, { kind }: ObjectType): b
 }
 
 function createNode(): FormNode {
-  return { next: new Map(), form: null }
+  return { next: new Map(), lastEdge: null, last: null, form: null }
 }
 
 function follow(node: FormNode, edge: unknown): FormNode {
-  return getOrMake(node.next, edge, createNode)
+  if (node.lastEdge !== edge) {
+    node.lastEdge = edge
+    node.last = getOrMake(node.next, edge, createNode)
+  }
+  return node.last as FormNode
 }

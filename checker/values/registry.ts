@@ -44,6 +44,8 @@ export class ValueRegistry {
   readonly initialOrders: Map<string, readonly string[]> = new Map()
   /** The registry of another program of the model, whose states this one can then decode. */
   peer: ValueRegistry = this
+  /** Set during a step that has no labels, and so cannot be added to `steps`. Learning a name then throws. */
+  isSealed = false
   readonly #constantsByKey: Map<string, unknown> = new Map()
   readonly #types: Map<ObjectClass, ObjectType[]> = new Map()
   readonly #typesByName: Map<string, ObjectType> = new Map()
@@ -65,12 +67,19 @@ export class ValueRegistry {
     const known = getOrMake(this.#types, base, () => [])
     for (const type of known) if (areSameProperties(type.special, special)) return type
     const stem = special.length === 0 ? base.name : base.name || (base.prototype as object).constructor.name
+    if (stem !== '') this.#requireUnsealed()
     let name = stem
     for (let count = 2; this.#typesByName.has(name); count++) name = `${stem}#${count}`
     const type = { ...base, name, special }
     known.push(type)
     if (name !== '') this.#typesByName.set(name, type)
     return type
+  }
+
+  /** Returns the type of a class if no instance has had a special property so far, and otherwise `null`. */
+  findOnlyType(base: ObjectClass): ObjectType | null {
+    const known = this.#types.get(base)
+    return known?.length === 1 && known[0]?.special.length === 0 ? known[0] : null
   }
 
   findType(name: string, kind: ObjectKind): ObjectType {
@@ -87,6 +96,7 @@ export class ValueRegistry {
 
   /** @param path where the state first held it */
   addConstant(value: object | symbol, path: string): void {
+    this.#requireUnsealed()
     if (typeof value === 'object') this.#watch(value, path)
     // Parts are named now, so that the numbers of equal ones do not depend on the order of steps.
     const parts = new Set([value])
@@ -106,6 +116,10 @@ export class ValueRegistry {
       'impure',
       `an object that was stored in ${this.#changedPath} has changed, but it was created outside the state, so all states share it; create it inside \`state\` or \`then\`, or store a copy, as in structuredClone(x)`,
     )
+  }
+
+  #requireUnsealed(): void {
+    if (this.isSealed) throw new Error('the checker is restarting this function to name a class or constant; do not catch this error')
   }
 
   #nameConstant(value: unknown): void {

@@ -44,6 +44,8 @@ export class TermTable {
   #count = 0
   readonly #primitives: Json[] = []
   readonly #ofPrimitives: Map<unknown, number> = new Map()
+  /** The results of `ofFrozen`. */
+  readonly #ofFrozen: WeakMap<object, number> = new WeakMap()
   /** Recently decoded values. */
   #decoded: DecodeCache = createDecodeCache()
   #decodedWords = 0
@@ -80,6 +82,17 @@ export class TermTable {
     } finally {
       this.stack.length = length
     }
+  }
+
+  /** Returns the term of deeply frozen plain data, such as an interned message, by its identity. Returns `noTerm` for any other value. */
+  ofFrozen(value: unknown): number {
+    if (typeof value !== 'object' || value === null) return noTerm
+    const known = this.#ofFrozen.get(value)
+    if (known !== undefined || Object.isExtensible(value)) return known ?? noTerm
+    const term = this.ofSimilar(value, noTerm)
+    if (term === noTerm || !isDeeplyFrozen(value)) return noTerm
+    this.#ofFrozen.set(value, term)
+    return term
   }
 
   /**
@@ -378,6 +391,10 @@ export class TermTable {
     built?.byTerm.set(term, data)
     return Object.freeze(data)
   }
+}
+
+function isDeeplyFrozen(value: unknown): boolean {
+  return typeof value !== 'object' || value === null || (Object.isFrozen(value) && Object.values(value).every(isDeeplyFrozen))
 }
 
 function createDecodeCache(): DecodeCache {

@@ -1,57 +1,112 @@
 /** Decides which objects a step property sees as the same before and after the step: those that are unchanged, in place or moved. */
-import { getOrMake } from '../../core/get-or-make.ts'
-import { isReference, listMembers, type ObjectMembers } from './classes.ts'
-import type { ValueRegistry } from './registry.ts'
+import type { ObjectGraph, ObjectNode } from './object-graph.ts'
+import type { ObjectShape } from './shapes.ts'
 
-export interface DecodedState {
-  readonly root: object | null
-  /** The values of the same fields on both sides. */
-  readonly values: readonly unknown[]
-  /** In preorder. */
-  readonly objects: readonly object[]
+/**
+ * Gives each node of `after` the object of its partner in `before`, and marks the nodes without one as stale. Partners have isomorphic
+ * graphs. Call it after restoring `before`, and before restoring `after`.
+ * @returns the nodes without a partner
+ */
+export function shareUnchangedObjects(before: ObjectGraph, after: ObjectGraph): ObjectNode[] {
+  const pairing = new Pairing(before, after)
+  pairing.pairMembers(after.root, before.root)
+  pairing.pairMoved(after.root)
+  for (const node of after.nodes) {
+    const partner = pairing.partners[node.index]
+    node.isStale = partner === undefined
+    if (partner !== undefined) node.object = partner.object
+  }
+  return after.nodes.filter((node) => node.isStale)
 }
 
-/** Returns the partner in `before` of each object of `after`, if it has one. Partners have isomorphic graphs. */
-export function pairUnchangedObjects(before: DecodedState, after: DecodedState, registry: ValueRegistry): (object | undefined)[] {
-  const { classes, constants } = registry
-  const partners = new Map<unknown, unknown>()
-  const taken = new Set<unknown>()
-  // The two states differ, so an object that refers to its state has no partner. It would lead from `after` back to `before`.
-  const isOwn = (value: unknown): value is object =>
-    isReference(value) && !constants.has(value) && value !== before.root && value !== after.root
-  const known = new Map<object, ObjectMembers>()
-  const getMembers = (object: object): ObjectMembers => getOrMake(known, object, () => listMembers(object, classes.classify(object)))
+/** In its methods, `now` is a node after the step and `old` one before it. */
+class Pairing {
+  /** By `now.index`. */
+  readonly partners: (ObjectNode | undefined)[]
+  readonly #isVisited: boolean[]
+  /** By `old.index`. */
+  readonly #isTaken: boolean[]
+  /** The nodes that have got a partner, in that order. */
+  readonly #paired: ObjectNode[] = []
+  readonly #oldRoot: ObjectNode
 
-  const match = (now: unknown, old: unknown, added: unknown[]): boolean => {
-    if (!isOwn(now) || !isOwn(old)) return Object.is(now, old)
-    if (partners.has(now)) return partners.get(now) === old
-    if (taken.has(old)) return false
-    const [members, others] = [getMembers(now), getMembers(old)]
-    if (members.keys.length !== others.keys.length || classes.classify(now) !== classes.classify(old)) return false
-    partners.set(now, old)
-    taken.add(old)
-    added.push(now)
-    for (let i = 0; i < members.keys.length; i++)
-      if (members.keys[i] !== others.keys[i] || !match(members.values[i], others.values[i], added)) return false
-    return true
+  constructor(before: ObjectGraph, after: ObjectGraph) {
+    this.partners = new Array(after.nodes.length)
+    this.#isVisited = new Array(after.nodes.length)
+    this.#isTaken = new Array(before.nodes.length)
+    this.#oldRoot = before.root
   }
-  const tryPair = (now: unknown, old: unknown): boolean => {
-    const added: unknown[] = []
-    if (match(now, old, added)) return true
-    for (const object of added) {
-      taken.delete(partners.get(object))
-      partners.delete(object)
+
+  /** Pairs the unchanged objects below two nodes that are at the same place. */
+  pairMembers(now: ObjectNode, old: ObjectNode): void {
+    this.#isVisited[now.index] = true
+    for (let i = 0; i < now.decoded.count; i++) {
+      const member = now.decoded.links[i]
+      const twin = member && findTwin(now, i, old)
+      if (twin && twin.parent !== null && !this.#isVisited[member.index] && !this.#tryPair(member, twin)) this.pairMembers(member, twin)
+    }
+  }
+
+  /** Gives each remaining node below `now` the first possible partner. Both sides are searched in preorder. */
+  pairMoved(now: ObjectNode): void {
+    for (const child of now.children)
+      if (child !== null && child.index >= 0 && this.partners[child.index] === undefined && !this.#tryPairBelow(child, this.#oldRoot))
+        this.pairMoved(child)
+  }
+
+  #tryPairBelow(now: ObjectNode, old: ObjectNode): boolean {
+    for (const child of old.children)
+      if (
+        child !== null &&
+        child.index >= 0 &&
+        !this.#isTaken[child.index] &&
+        (this.#tryPair(now, child) || this.#tryPairBelow(now, child))
+      )
+        return true
+    return false
+  }
+
+  #tryPair(now: ObjectNode, old: ObjectNode): boolean {
+    const { length } = this.#paired
+    if (this.#match(now, old)) return true
+    while (this.#paired.length > length) {
+      const { index } = this.#paired.pop() as ObjectNode
+      this.#isTaken[(this.partners[index] as ObjectNode).index] = false
+      this.partners[index] = undefined
     }
     return false
   }
 
-  const visited = new Set<unknown>()
-  const pairInPlace = (now: unknown, old: unknown): void => {
-    if (!isOwn(now) || !isOwn(old) || visited.has(now) || tryPair(now, old)) return
-    visited.add(now)
-    const [members, others] = [getMembers(now), getMembers(old)]
-    for (const [i, key] of members.keys.entries()) pairInPlace(members.values[i], others.values[others.keys.indexOf(key)])
+  #match(now: ObjectNode, old: ObjectNode): boolean {
+    // The two states differ, so an object that refers to its state has no partner. It would lead from `after` back to `before`.
+    if (now.parent === null || old.parent === null) return false
+    if (this.partners[now.index] !== undefined) return this.partners[now.index] === old
+    const { count, terms, links } = now.decoded
+    if (this.#isTaken[old.index] || count !== old.decoded.count || !areAlike(now.shape, old.shape)) return false
+    this.partners[now.index] = old
+    this.#isTaken[old.index] = true
+    this.#paired.push(now)
+    for (let i = 0; i < count; i++) {
+      const link = links[i]
+      const oldLink = old.decoded.links[i]
+      if (link && oldLink ? !this.#match(link, oldLink) : terms[i] !== old.decoded.terms[i]) return false
+    }
+    return true
   }
-  for (const [i, value] of after.values.entries()) pairInPlace(value, before.values[i])
-  return after.objects.map((now) => (partners.get(now) as object | undefined) ?? before.objects.find((old) => tryPair(now, old)))
+}
+
+/** Returns the member of `old` that has the same key or index as a member of `now`. */
+function findTwin(now: ObjectNode, position: number, old: ObjectNode): ObjectNode | null | undefined {
+  const property = position - now.decoded.count + now.shape.keys.length
+  const oldContents = old.decoded.count - old.shape.keys.length
+  if (property < 0) return position < oldContents ? old.decoded.links[position] : null
+  const oldProperty = old.shape.keys.indexOf(now.shape.keys[property] as string)
+  return oldProperty < 0 ? null : old.decoded.links[oldContents + oldProperty]
+}
+
+/** Ignores integrity, because immer freezes the objects that it leaves unchanged. */
+function areAlike(one: ObjectShape, other: ObjectShape): boolean {
+  if (one === other) return true
+  if (one.integrity === other.integrity || one.type !== other.type || one.keys.length !== other.keys.length) return false
+  return one.keys.findIndex((key, i) => key !== other.keys[i]) < 0
 }

@@ -1,0 +1,316 @@
+/**
+ * Evaluates a model with plain fields on one `ObjectGraph`. The unit of work is a state: its guards run in one call, followed by one
+ * comparison for writes, and then its effects. The steps get no labels and no action instances.
+ *
+ * If anything fails, the engine calls the model's labelled functions instead, which report the error or name the new class or constant. It
+ * also repeats a sample of the steps with those. They get new objects in each call, so they disagree if the model keeps hidden state in or
+ * about its objects, and effects then no longer run in place.
+ */
+import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
+import { hashPair } from '../../core/pair-table.ts'
+import { ReusedList } from '../../core/reused-list.ts'
+import { checkEffectResult, type UnlabelledMember } from '../language/actions.ts'
+import { type CallHost, callModel, calls } from '../language/call.ts'
+import { ChoiceOdometer, withChooser } from '../language/choices.ts'
+import type { TermAccess } from '../language/collections.ts'
+import { findHeap, type PlainFields } from '../language/plain-heap.ts'
+import type { StateObject } from '../language/state.ts'
+import { renewState } from '../language/state-view.ts'
+import { listChanges, type SlotChanges } from '../memo/recorded-effect.ts'
+import type { DirectAccess } from '../memo/state-access.ts'
+import { ChangeEncoder } from '../values/change-encoder.ts'
+import { isReference } from '../values/classes.ts'
+import type { ObjectGraph } from '../values/object-graph.ts'
+import type { ActionTable, Runtime } from './action-table.ts'
+import type { ExpandedShape } from './elements.ts'
+
+/** Stands for a successor outside the model's boundary, which is not encoded. */
+export const leavesBoundary: SlotChanges = []
+
+const noSuccessors: readonly SlotChanges[] = []
+/** The number of counters for the branches of effects. */
+const branchesMax = 4096
+
+/** A member, and its steps in the last state in which it was evaluated. States are numbered as they are selected. */
+interface MemberSteps {
+  readonly id: number
+  readonly functions: UnlabelledMember
+  requestedIn: number
+  evaluatedIn: number
+  enabled: readonly unknown[]
+  /** `null` if the evaluation failed. */
+  successors: readonly SlotChanges[] | null
+}
+
+export class InPlaceEvaluator {
+  /** Whether the caller accepts `leavesBoundary` as a successor. */
+  mayPrune = false
+  readonly #runtime: Runtime
+  readonly #actions: ActionTable
+  readonly #graph: ObjectGraph
+  readonly #encoder: ChangeEncoder
+  readonly #fieldSlots: readonly number[]
+  /** The terms of the fields in `#state`. */
+  readonly #fieldTerms: number[] = []
+  readonly #terms: TermAccess
+  /** The access to the model's slots, or `null` if it has none. */
+  readonly #slots: DirectAccess | null
+  /** The last state object of a model with slots, if `renewState` applies to it. */
+  #proxy: StateObject | null = null
+  /** By member ID; `null` for one that cannot run in place. */
+  readonly #members: (MemberSteps | null)[] = []
+  readonly #selected: Int32Array
+  #selection = 0
+  #prunes = false
+  /** The state that is loaded. */
+  #state: Int32Array
+  /** Receives the writes of `#terms`. */
+  #changes: SlotChanges = []
+  #choices: ChoiceOdometer = new ChoiceOdometer()
+  /** The number of steps, by a hash of the action and the fields that it changed. */
+  readonly #branches: Int32Array = new Int32Array(branchesMax)
+  readonly #host: CallHost<unknown>
+  #running: (s: StateObject) => unknown = () => undefined
+  /** The members that are being evaluated. */
+  readonly #batch: ReusedList<MemberSteps> = new ReusedList()
+
+  constructor(runtime: Runtime, actions: ActionTable, shape: ExpandedShape, fields: PlainFields, slots: DirectAccess) {
+    const { values, memo } = runtime
+    this.#runtime = runtime
+    this.#actions = actions
+    const forms = fields.findForms(values.terms)
+    this.#graph = fields.createGraph(forms)
+    this.#encoder = new ChangeEncoder(this.#graph, forms)
+    this.#fieldSlots = fields.slots
+    this.#slots = this.#fieldSlots.length < shape.modelSlotCount ? slots : null
+    this.#selected = new Int32Array(shape.slots.length)
+    this.#state = this.#selected
+    this.#terms = shape.joinTerms({
+      table: values.terms,
+      get: (slot) => values.termOf(slot, this.#state[slot] as number),
+      set: (slot, term) => this.#changes.push([slot, values.idOfTerm(slot, term)]),
+    })
+    this.#host = {
+      isNative: memo.needsRealObjects,
+      isCloning: memo.needsRealObjects,
+      run: this.#run,
+      rollBack: () => this.#reset(),
+      isSame: Object.is,
+    }
+    for (const id of actions.groups.flat()) {
+      const functions = actions.bindMember(id)
+      this.#members[id] = functions && { id, functions, requestedIn: -1, evaluatedIn: -1, enabled: [], successors: null }
+    }
+  }
+
+  /** Returns the result of a function that may only read the state. Its errors lack an explanation. */
+  read<T>(state: Int32Array, evaluate: (s: StateObject) => T): T {
+    this.#batch.length = 0
+    return this.#call(state, evaluate)
+  }
+
+  /** Returns a test that is true only if all of these functions return true. */
+  conjunction(checks: readonly ((s: StateObject) => unknown)[]): (state: Int32Array) => boolean {
+    const satisfiesAll = (s: StateObject): boolean => {
+      for (const check of checks) if (check(s) !== true) return false
+      return true
+    }
+    return (state) => {
+      try {
+        return checks.length === 0 || this.read(state, satisfiesAll)
+      } catch {
+        throwIfHalted()
+        return false
+      }
+    }
+  }
+
+  /** Sets the state for `listSuccessors`. */
+  select(state: Int32Array): void {
+    const selected = this.#selected
+    let slot = 0
+    while (slot < state.length && selected[slot] === state[slot]) slot++
+    if (slot < state.length || this.#prunes !== this.mayPrune) this.#selection++
+    for (; slot < state.length; slot++) selected[slot] = state[slot] as number
+    this.#prunes = this.mayPrune
+  }
+
+  /** Returns the successors of a member in the order of its instances, or `null` if its labelled functions must compute them. */
+  listSuccessors(id: number): readonly SlotChanges[] | null {
+    const member = this.#members[id] as MemberSteps | null
+    if (member === null) return null
+    member.requestedIn = this.#selection
+    if (member.evaluatedIn !== this.#selection) this.#evaluateMembers()
+    const { successors } = member
+    if (successors === null || successors.length === 0 || !this.#isSampled(id, successors) || this.#agrees(id, successors))
+      return successors
+    this.#members.fill(null)
+    this.#graph.clear()
+    return null
+  }
+
+  /** Evaluates the members that were requested in this state or the previous one. The transition cache serves the others. */
+  #evaluateMembers(): void {
+    const selection = this.#selection
+    const batch = this.#batch
+    batch.length = 0
+    for (const member of this.#members) {
+      if (member === null || member.requestedIn < selection - 1 || member.evaluatedIn === selection) continue
+      member.evaluatedIn = selection
+      batch.push(member)
+    }
+    try {
+      this.#call(this.#selected, this.#evaluateGuards)
+    } catch {
+      for (const member of batch.toArray()) member.successors = null
+      throwIfHalted()
+    }
+  }
+
+  /** Calls a function that may only read a state, and then takes the enabled steps of the batch. */
+  #call<T>(state: Int32Array, evaluate: (s: StateObject) => T): T {
+    const { registry } = this.#runtime.program
+    this.#state = state
+    this.#running = evaluate
+    registry.isSealed = true
+    try {
+      return callModel(this.#host) as T
+    } catch (error) {
+      this.#reset()
+      throw error
+    } finally {
+      registry.isSealed = false
+    }
+  }
+
+  readonly #run = (): unknown => {
+    const encoder = this.#encoder
+    for (let i = 0; i < this.#fieldSlots.length; i++) this.#fieldTerms[i] = this.#terms.get(this.#fieldSlots[i] as number)
+    this.#graph.load(this.#fieldTerms)
+    const result = this.#running(this.#createState(false))
+    // A value with a codec always seems to have changed, because the codec returns new objects.
+    if (this.#graph.findChanges()) {
+      encoder.encode()
+      if (encoder.newTerms.join() !== this.#fieldTerms.join()) throw new Error('a guard or property changes the state')
+    }
+    if (this.#batch.length > 0) {
+      calls.current?.verify?.()
+      withChooser(this.#choices.choose, this.#takeEnabledSteps)
+    }
+    return result
+  }
+
+  #reset(): void {
+    this.#graph.clear()
+    this.#proxy = null
+    this.#choices = new ChoiceOdometer()
+  }
+
+  readonly #evaluateGuards = (s: StateObject): void => {
+    for (let i = 0; i < this.#batch.length; i++) {
+      const member = this.#batch.items[i] as MemberSteps
+      member.enabled = member.functions.listEnabled(s)
+    }
+  }
+
+  readonly #takeEnabledSteps = (): void => {
+    for (let i = 0; i < this.#batch.length; i++) {
+      const member = this.#batch.items[i] as MemberSteps
+      member.successors = member.enabled.length === 0 ? noSuccessors : this.#takeSteps(member)
+    }
+    this.#encoder.requireSameShapes()
+    this.#runtime.program.registry.requireUnchangedConstants()
+  }
+
+  #takeSteps({ functions, enabled }: MemberSteps): SlotChanges[] {
+    const successors: SlotChanges[] = []
+    for (let i = 0; i < enabled.length; i++) {
+      do {
+        const changes = this.#takeStep(functions, enabled[i])
+        if (changes !== null) successors.push(changes)
+      } while (this.#choices.advance())
+    }
+    return successors
+  }
+
+  /** Returns `null` if the effect chooses from an empty list. */
+  #takeStep(functions: UnlabelledMember, argument: unknown): SlotChanges | null {
+    poll(modelCallCost)
+    const encoder = this.#encoder
+    const s = this.#createState(true)
+    const result = this.#runEffect(functions, s, argument)
+    const isChanged = this.#graph.findChanges()
+    if (this.#choices.isEmpty) return null
+    if (this.#prunes && this.#runtime.program.keeps?.inside(s) === false) return leavesBoundary
+
+    const changes = this.#slots === null ? [] : listChanges(this.#slots.finish(), this.#state, this.#runtime.values)
+    if (isChanged) encoder.encode()
+    if (isReference(result) && !encoder.holds(result)) checkEffectResult(result, s, { isTouched: isChanged, holds: () => false })
+    if (!isChanged) return changes
+    if (encoder.hasForeignObjects) {
+      this.#runEffect(functions, this.#createState(true), argument)
+      encoder.requireNoConstants()
+    }
+    this.#changes = changes
+    for (let i = 0; i < this.#fieldSlots.length; i++)
+      if (encoder.newTerms[i] !== this.#fieldTerms[i]) this.#terms.set(this.#fieldSlots[i] as number, encoder.newTerms[i] as number)
+    return changes
+  }
+
+  #runEffect(functions: UnlabelledMember, s: StateObject, argument: unknown): unknown {
+    this.#choices.rewind()
+    try {
+      return functions.runEffect(s, argument)
+    } catch (error) {
+      if (this.#choices.isEmpty) return undefined
+      throw error
+    }
+  }
+
+  #createState(isForEffect: boolean): StateObject {
+    this.#runtime.memo.runs++
+    if (this.#slots === null) return this.#graph.restore(null)
+    this.#slots.begin(this.#state)
+    const s = (this.#proxy && renewState(this.#proxy)) ?? this.#slots.stateOf(this.#runtime.program.shape)
+    this.#proxy = calls.current?.isNative ? null : s
+    const heap = findHeap(s)
+    heap.inPlace = this.#graph.restore(s)
+    heap.slots.isInEffect = isForEffect
+    heap.slots.isInPlace = true
+    if (isForEffect) this.#slots.write()
+    return s
+  }
+
+  /** Counts steps, and returns whether to repeat them. Each branch has its own count, because a uniform sample misses rare ones. */
+  #isSampled(member: number, successors: readonly SlotChanges[]): boolean {
+    const { familyOf } = this.#runtime.values
+    let isSampled = false
+    for (const changes of successors) {
+      let branch = this.#actions.actionOf(member)
+      for (const change of changes) branch = hashPair(branch, familyOf[change[0]] as number)
+      const count = (this.#branches[branch & (branchesMax - 1)] as number) + 1
+      this.#branches[branch & (branchesMax - 1)] = count
+      isSampled ||= isPowerOfFour(count)
+    }
+    return isSampled
+  }
+
+  /** Whether the labelled functions of a member give the same successors. Those also check that it is pure. */
+  #agrees(member: number, successors: readonly SlotChanges[]): boolean {
+    const actions = this.#actions
+    const state = this.#selected
+    const describe = (changes: SlotChanges): string => changes.map(String).sort().join(' ')
+    const expected: string[] = []
+    for (const instance of actions.instancesOf([member], state, null))
+      if (actions.isEnabled(instance, state, null))
+        actions.eachOutcome(instance, state, null, (chosen, effect) => expected.push(describe(actions.changesOf(chosen, effect, state))))
+    return (
+      successors.length === expected.length &&
+      successors.every((changes, i) => changes === leavesBoundary || describe(changes) === expected[i])
+    )
+  }
+}
+
+function isPowerOfFour(count: number): boolean {
+  return (count & (count - 1)) === 0 && count % 3 === 1
+}

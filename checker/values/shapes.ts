@@ -1,0 +1,161 @@
+/**
+ * The shape of an object is everything about it except its members. The members are its contents (see `listContents`), with `arrayHole` for
+ * a hole, followed by the values of its properties.
+ */
+import { arrayHole, type Integrity } from '../../core/value-tags.ts'
+import { compileAccessors, type RecordAccessors } from './accessors.ts'
+import { hasOnlyElements, listContents, listKeys } from './classes.ts'
+import type { ObjectType } from './registry.ts'
+
+/** Generating accessors costs about as much as this many uses of a shape without them. */
+const usesBeforeCompiling = 100
+
+export class ObjectShape {
+  readonly type: ObjectType
+  readonly integrity: Integrity
+  /** In the order of `listKeys`. */
+  readonly keys: readonly (string | symbol)[]
+  /** Whether the object has contents and no properties. */
+  readonly #isBareContainer: boolean
+  /** Whether it is also an `Array`, and not of a subclass. */
+  readonly #isList: boolean
+  /** Whether no member can change. */
+  readonly #isImmutable: boolean
+  /** Whether assigning the keys creates own properties, because nothing inherited intercepts them. */
+  readonly #isAssignable: boolean
+  /** Present for a frequent shape of records that have only ordinary properties. */
+  #accessors: RecordAccessors | null = null
+  #uses = 0
+
+  constructor(type: ObjectType, integrity: Integrity, keys: readonly (string | symbol)[]) {
+    this.type = type
+    this.integrity = integrity
+    this.keys = keys
+    this.#isBareContainer = keys.length === 0 && type.kind !== 'record'
+    this.#isList = type.kind === 'array' && type.name === '' && keys.length === 0
+    this.#isImmutable = integrity === 'frozen' && (type.kind === 'array' || type.kind === 'record')
+    this.#isAssignable = !keys.some((key) => type.prototype !== null && key in type.prototype)
+  }
+
+  /** Returns a new object with the first `count` of these members. */
+  build(members: readonly unknown[], count: number): object {
+    if (this.#accessors !== null) return this.#restrict(this.#accessors.build(members))
+    if (this.#isList) return this.#restrict(removeHoles(members.slice(0, count)))
+    this.#countUse()
+    return this.fill(this.type.codec?.decode(members[0]) ?? this.create(), members, count)
+  }
+
+  /** Returns an empty object for `fill`, so that its members can refer to it. The type must have no codec. */
+  create(): object {
+    const { kind, name, prototype } = this.type
+    if (kind === 'record') return prototype === Object.prototype ? {} : Object.create(prototype)
+    let object: object
+    if (kind === 'array') object = []
+    else if (kind === 'map') object = new Map()
+    else if (kind === 'set') object = new Set()
+    else object = kind === 'date' ? new Date(0) : new Error()
+    return name === '' ? object : Object.setPrototypeOf(object, prototype)
+  }
+
+  fill(object: object, members: readonly unknown[], count: number): object {
+    const { keys, type } = this
+    const size = count - keys.length
+    if (type.kind === 'array') removeHoles(Object.assign(object, members.slice(0, size)))
+    else if (type.kind === 'map') for (let i = 0; i < size; i += 2) Map.prototype.set.call(object, members[i], members[i + 1])
+    else if (type.kind === 'set') for (let i = 0; i < size; i++) Set.prototype.add.call(object, members[i])
+    else if (type.kind === 'date') Date.prototype.setTime.call(object, Date.parse(members[0] as string))
+    for (let i = 0; i < keys.length; i++) {
+      const key = keys[i] as string
+      const value = members[size + i]
+      if (this.#isAssignable) (object as Record<string, unknown>)[key] = value
+      else Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true })
+    }
+    for (const special of type.special) Object.defineProperty(object, special.key, special)
+    return this.#restrict(object)
+  }
+
+  /** Returns the members of an object that has this shape. The result may be the object itself. */
+  read(object: object): readonly unknown[] {
+    if (this.#accessors !== null) return this.#accessors.read(object)
+    const contents = this.type.kind === 'array' ? markHoles(object as unknown[]) : listContents(object, this.type)
+    if (this.keys.length === 0) return contents
+    this.#countUse()
+    const members = [...contents]
+    for (const key of this.keys) members.push((object as Record<PropertyKey, unknown>)[key])
+    return members
+  }
+
+  /** Whether an object that was built from these members still has them. The slower tests below complete the comparison. */
+  matches(object: object, members: readonly unknown[], count: number): boolean {
+    if (this.#isImmutable) return true
+    if (this.#accessors !== null) return this.#accessors.matches(object, members)
+    if (this.#isList) return hasElements(object as unknown[], members, count)
+    return this.hasKeys(object) && hasElements(this.read(object), members, count)
+  }
+
+  /** The part of `matches` that ignores the members. It may overlook a new `SpecialProperty`. */
+  hasKeys(object: object): boolean {
+    if (this.#accessors !== null) return this.#accessors.hasKeys(object)
+    if (this.#isBareContainer) return true
+    const { keys, type } = this
+    this.#countUse()
+    return Object.getPrototypeOf(object) === type.prototype && hasElements(listKeys(object, type.kind), keys, keys.length)
+  }
+
+  hasIntegrity(object: object): boolean {
+    return this.integrity === 'frozen' || findIntegrity(object) === this.integrity || this.type.codec !== null
+  }
+
+  /** Returns false if an array, map or set without properties may have got one, as in `list[-1] = x`. */
+  hasNoFirstProperty(object: object): boolean {
+    if (!this.#isBareContainer || this.integrity === 'frozen' || this.type.codec !== null) return true
+    return this.type.kind === 'array' ? hasOnlyElements(object as unknown[]) : Object.keys(object).length === 0
+  }
+
+  #restrict(object: object): object {
+    if (this.integrity === 'extensible') return object
+    if (this.integrity === 'frozen') return Object.freeze(object)
+    return this.integrity === 'sealed' ? Object.seal(object) : Object.preventExtensions(object)
+  }
+
+  #countUse(): void {
+    if (++this.#uses !== usesBeforeCompiling) return
+    const { kind, prototype, special } = this.type
+    if (kind !== 'record' || prototype === null || special.length > 0 || !this.#isAssignable) return
+    // The generated code lists keys with `for...in`, which includes inherited ones.
+    for (const _ in prototype) return
+    this.#accessors = compileAccessors(prototype, this.keys as readonly string[])
+  }
+}
+
+export function findIntegrity(object: object): Integrity {
+  if (Object.isExtensible(object)) return 'extensible'
+  if (Object.isFrozen(object)) return 'frozen'
+  return Object.isSealed(object) ? 'sealed' : 'non-extensible'
+}
+
+/** `Object.is`, in a form that V8 compiles without a call in most cases. */
+export function isSameValue(one: unknown, other: unknown): boolean {
+  return one === other ? Object.is(one, -0) === Object.is(other, -0) : Number.isNaN(one) && Number.isNaN(other)
+}
+
+function hasElements(list: readonly unknown[], elements: readonly unknown[], count: number): boolean {
+  if (list.length !== count) return false
+  for (let i = 0; i < count; i++) {
+    const element = list[i]
+    // A site that compares only objects needs no call.
+    if (typeof element === 'object' && typeof elements[i] === 'object' && element === elements[i]) continue
+    if (!isSameValue(element === undefined && !(i in list) ? arrayHole : element, elements[i])) return false
+  }
+  return true
+}
+
+function markHoles(array: readonly unknown[]): readonly unknown[] {
+  if (!Array.prototype.includes.call(array, undefined)) return array
+  return Array.from({ length: array.length }, (_, i) => (i in array ? array[i] : arrayHole))
+}
+
+function removeHoles(array: unknown[]): unknown[] {
+  for (let i = 0; i < array.length; i++) if (typeof array[i] === 'symbol' && array[i] === arrayHole) delete array[i]
+  return array
+}
