@@ -1,34 +1,77 @@
-/** `npm run bench -- ordinary`: compares the engine with the naive search on models with plain state. `--smoke` uses tiny sizes. */
+/**
+ * `npm run bench -- ordinary`: checks users' models with the packaged command line and one worker. With plain fields, the peer is a naive
+ * search. If `RELEASE` is the folder of an earlier, built release, that is a peer too, also with slots. `--smoke` uses tiny sizes.
+ */
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
 import { runChild } from './child.ts'
 import type { Measurement } from './measurement.ts'
+import { measureProcess } from './process-usage.ts'
 import { median } from './statistics.ts'
 import { formatCount, formatMegabytes, printTable } from './table.ts'
-import { ordinaryWorkloads } from './workloads.ts'
+import { ordinaryWorkloads, type Workload } from './workloads.ts'
+
+type Figures = Pick<Measurement, 'distinct' | 'cpuSeconds' | 'peakBytes'>
+type Storage = 'plain' | 'slots'
 
 const smoke = process.argv.includes('--smoke')
-const rows = Object.entries(ordinaryWorkloads(smoke)).map(([name, { title }]) => {
-  process.stderr.write(`${title} ...\n`)
-  const runs = Array.from({ length: smoke ? 1 : 3 }, () =>
-    ['engine', 'naive'].map((explorer) => runChild<Measurement>('measure.ts', [name, explorer, String(smoke)])),
-  )
-  const [engine, naive] = [0, 1].map((i) => ({
-    distinct: runs[0]?.[i]?.distinct ?? 0,
-    seconds: median(runs.map((run) => run[i]?.cpuSeconds ?? 0)),
-    bytes: median(runs.map((run) => run[i]?.peakBytes ?? 0)),
-  })) as [Figures, Figures]
-  if (naive.distinct !== engine.distinct)
-    throw new Error(`${title}: the engine found ${engine.distinct} states, but the naive search ${naive.distinct}`)
-  const columns = [engine, naive].flatMap(({ distinct, seconds, bytes }) => [
-    formatCount(distinct),
-    seconds.toFixed(2),
-    formatMegabytes(bytes),
-  ])
-  return [title, ...columns, (engine.seconds / naive.seconds).toFixed(2)]
-})
-printTable(['model', 'states', 'cpu s', 'peak MB', 'naive states', 'naive cpu s', 'naive MB', 'ratio'], rows)
+const release = process.env['RELEASE']
 
-interface Figures {
-  readonly distinct: number
-  readonly seconds: number
-  readonly bytes: number
+/** Checks a model in a project that has one version of the package. Returns `null` if that version rejects the model. */
+async function measurePackage(root: string, name: string, { options }: Workload, storage: Storage): Promise<Figures | null> {
+  const project = mkdtempSync(join(tmpdir(), 'counterpoint-bench-'))
+  try {
+    cpSync(join(import.meta.dirname, 'ordinary'), project, { recursive: true })
+    mkdirSync(join(project, 'node_modules'))
+    symlinkSync(root, join(project, 'node_modules', 'counterpoint'))
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
+    const source = [
+      `import * as models from './${name}.ts'`,
+      `import { storeInSlots } from './in-slots.ts'`,
+      'const [model] = Object.values(models)',
+      `export default ${storage === 'slots' ? 'storeInSlots(model)' : 'model'}`,
+    ]
+    writeFileSync(join(project, 'model.ts'), source.join('\n'))
+    const settings = Object.entries(options.constants ?? {}).flatMap(([constant, value]) => ['--set', `${constant}=${value}`])
+    const command = [process.execPath, join(root, 'dist/cli/main.js'), 'check', './model.ts', '--json', '--workers', '1', ...settings]
+    const { output, cpuSeconds, peakBytes } = await measureProcess(command, project)
+    const { verdict, distinct } = JSON.parse(output || '{}') as { verdict?: string; distinct: number }
+    return verdict === 'holds' ? { distinct, cpuSeconds, peakBytes } : null
+  } finally {
+    rmSync(project, { recursive: true })
+  }
 }
+
+async function measureRow(name: string, workload: Workload, storage: Storage): Promise<string[]> {
+  const rounds: (Figures | null)[][] = []
+  while (rounds.length < (smoke ? 1 : 3))
+    rounds.push([
+      await measurePackage(resolve(import.meta.dirname, '..'), name, workload, storage),
+      storage === 'plain' ? runChild<Measurement>('measure.ts', [name, 'naive', String(smoke)]) : null,
+      release === undefined ? null : await measurePackage(resolve(release), name, workload, storage),
+    ])
+  const [own, ...peers] = [0, 1, 2].map((column) => summarize(rounds.flatMap((round) => round[column] ?? [])))
+  if (!own) throw new Error(`${workload.title}: expected the verdict holds`)
+  const comparisons = peers.flatMap((peer) => {
+    if (peer === null) return ['', '', '']
+    if (peer.distinct !== own.distinct)
+      throw new Error(`${workload.title}: found ${own.distinct} states, but a peer found ${peer.distinct}`)
+    return [peer.cpuSeconds.toFixed(2), formatMegabytes(peer.peakBytes), (own.cpuSeconds / peer.cpuSeconds).toFixed(2)]
+  })
+  return [workload.title, storage, formatCount(own.distinct), own.cpuSeconds.toFixed(2), formatMegabytes(own.peakBytes), ...comparisons]
+}
+
+function summarize(runs: readonly Figures[]): Figures | null {
+  const [first] = runs
+  if (first === undefined) return null
+  return { ...first, cpuSeconds: median(runs.map((run) => run.cpuSeconds)), peakBytes: median(runs.map((run) => run.peakBytes)) }
+}
+
+const rows: string[][] = []
+for (const storage of ['plain', 'slots'] as const)
+  for (const [name, workload] of Object.entries(ordinaryWorkloads(smoke))) {
+    process.stderr.write(`${workload.title}, ${storage} ...\n`)
+    rows.push(await measureRow(name, workload, storage))
+  }
+printTable(['model', 'state', 'states', 'cpu s', 'peak MB', 'naive', 'MB', 'ratio', 'release', 'MB', 'ratio'], rows)

@@ -18,7 +18,7 @@ export const taskGroups: Readonly<Record<string, TaskGroup>> = {
       engine: 'npm run build && tsx bench/main.ts',
       estimates: 'tsx bench/estimates.ts',
       histories: 'npm run build && tsx bench/histories-peer.ts',
-      ordinary: 'npm run build && tsx bench/ordinary-models.ts',
+      ordinary: 'npm run build:package && tsx bench/ordinary-models.ts',
       races: 'npm run build && tsx bench/races.ts',
       sessions: 'npm run build && tsx bench/sessions.ts',
       report: 'npm run build:page && tsx bench/report.ts',
