@@ -1,6 +1,7 @@
 /**
  * Compares an implementation with a model: `fuzz` runs random walks on it, `replayOn` runs one counterexample, and `validate` checks its
- * log. The functions with `Driver` or `Maelstrom` in their names test programs in any language.
+ * log. `defineSystem` replays known anomalies on a store, a replica set or a lock.
+ * The functions with `Driver` or `Maelstrom` in their names test programs in any language.
  *
  * @example
  * import { fuzz, implementation, showFuzz } from 'counterpoint/drivers'
@@ -17,6 +18,13 @@
  * console.log(showFuzz(await fuzz(model, target)))
  * @module
  */
+
+// Stores, replica sets and locks
+
+export type { ClientSession, CommonSystemSpec, LockGuarantee, LockSpec, ReplicaGuarantee, ReplicaSetSpec, StoreSpec, SystemSpec } from '../traces/replay/system/contract.ts'
+export { defineSystem, type SystemCheckOptions, type SystemUnderTest } from '../traces/replay/system/define-system.ts'
+export type { SystemResult } from '../traces/replay/system/show-system.ts'
+export type { AnomalyResult } from '../traces/replay/system/system-check.ts'
 
 // Fuzzing
 

@@ -73,7 +73,7 @@ export const commands: readonly CommandEntry[] = [
     name: 'replay',
     summary: 'replay a trace on its model or on a real system',
     about: 'Replay a trace on its model or on a real system, and report whether the violation occurs.',
-    argument: ['<trace>', 'trace file, saved with --out'],
+    argument: ['[trace]', 'trace file, saved with --out; omit it to replay all known anomalies on your own system'],
     load: async () => (await import('./commands/replay.ts')).defineReplay,
   },
   {

@@ -18,7 +18,7 @@ import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
-import { loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
+import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
 import { targetOptions } from './replay-on.ts'
 import { saveTrace } from './trace-file.ts'
 
@@ -73,6 +73,8 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }) }
   const loaded = await loadModel(name, io.cwd)
   const target = on === undefined ? null : await loadTarget(on, options, io.cwd)
+  if (isSystem(target))
+    throw new UserError('bad-option', `fuzz compares a model's actions, but ${on} has client operations; use counterpoint replay --on instead`)
   validateOutputs(
     writes,
     [

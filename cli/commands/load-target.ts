@@ -6,6 +6,7 @@ import { UserError } from '../../core/errors.ts'
 import { redactUrl } from '../../core/redact.ts'
 import { requirePosix } from '../../io/posix.ts'
 import { isTarget } from '../../traces/fuzz/implementation.ts'
+import type { SystemUnderTest } from '../../traces/replay/system/define-system.ts'
 import type { Target, TargetOptions } from '../../traces/replay/target.ts'
 import { targetNamed, targets } from '../../traces/replay/targets.ts'
 import { type ExportKind, loadDefaultExport, looksLikeFile } from '../loading/default-export.ts'
@@ -22,7 +23,7 @@ const option = optionGroup('On a real system:')
 export const targetChoiceOptions: OptionTable<TargetChoice> = {
   on: option(
     '--on <target>',
-    `system to run on: ${targets.map(({ name }) => name).join(', ')}, or a module that default-exports an implementation`,
+    `system to run on: ${targets.map(({ name }) => name).join(', ')}, or a module that default-exports an adapter`,
     text,
   ),
   level: option('--level <level>', "target configuration, such as the isolation level 'repeatable read'", text),
@@ -34,13 +35,17 @@ export const targetChoiceOptions: OptionTable<TargetChoice> = {
 }
 
 /** @throws UserError if the target is unknown or not installed, or does not support the level */
-export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target> {
+export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target | SystemUnderTest> {
   if (isOtherProgram(name, cwd))
     throw new UserError(
       'bad-option',
       `--on ${name}: not a built-in target or a JavaScript or TypeScript file; for a program in another language, give the command that starts it with --driver (docs/reference/drivers.md)`,
     )
   const target = looksLikeFile(name) ? await loadDefaultExport(name, cwd, targetKind) : targetNamed(name, options)
+  if (isSystem(target)) {
+    if (options.url === undefined && !options.keep) return target
+    throw new UserError('bad-option', `${name} starts and stops its own system; remove ${options.keep ? '--keep' : '--target'}`)
+  }
   // Check the platform first: on an unsupported one, advice to install the server would not help.
   if (!looksLikeFile(name) && !target.isInProcess && options.url === undefined)
     requirePosix(
@@ -60,4 +65,10 @@ function isOtherProgram(name: string, cwd: string): boolean {
   return /\.[cm]?[jt]s$/.test(name) ? !isFile && /^\w+ /.test(name) : isFile || /\s|\.[a-z]+$/.test(name)
 }
 
-const targetKind: ExportKind<Target> = { is: isTarget, noun: 'implementation', factory: 'implementation' }
+/** Tests structurally for the result of `defineSystem`, which may come from another copy of this package. */
+export function isSystem(value: unknown): value is SystemUnderTest {
+  const { model, check } = (value ?? {}) as Partial<SystemUnderTest>
+  return typeof model === 'string' && typeof check === 'function'
+}
+
+const targetKind: ExportKind<Target | SystemUnderTest> = { is: (value) => isTarget(value) || isSystem(value), noun: 'implementation', factory: 'implementation' }

@@ -31,7 +31,8 @@ import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import { loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
+import type { SystemUnderTest } from '../../traces/replay/system/define-system.ts'
+import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
 
@@ -62,54 +63,86 @@ export interface TargetReplayRequest {
   readonly process?: DriverProcess
 }
 
-export async function replayOnTarget(
-  { file, replayed, flags, json, process }: TargetReplayRequest,
-  printing: TextOutputOptions,
-  baseIo: Io,
-): Promise<number> {
+/** The runs of a trace, and what the report says besides their steps. */
+interface ReplayOutcome {
+  readonly runs: readonly RealRun[]
+  /** The plan whose remaining steps are listed as not executed. */
+  readonly scenario: Pick<Scenario, 'steps' | 'continuation'>
+  readonly kept: string | null
+  readonly warnings: readonly string[]
+  /** Further fields of the JSON document. */
+  readonly details?: object
+}
+
+export async function replayOnTarget(request: TargetReplayRequest, printing: TextOutputOptions, baseIo: Io): Promise<number> {
+  const { replayed, flags, json, process } = request
   const { level, target: url, keep, on = '' } = flags
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
   const io = redirectForOutputs(baseIo, writes, json)
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
   const driver = process === undefined ? null : new DriverTarget(process, replayed.program.model)
   const target = driver ?? (await loadTarget(on, options, io.cwd))
-  if (!target.models.includes(replayed.trace.model))
+  if (!isSystem(target) && !target.models.includes(replayed.trace.model))
     throw new UserError(
       'bad-option',
       `--on ${target.name} supports only traces of ${target.models.join(', ')}; this is a trace of ${replayed.trace.model}`,
     )
   validateOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
   const interrupted = handleInterrupts(io, silentProgress(), 'after this step', looksLikeFile(on))
-  const supervise = (adapter: Adapter): Adapter => (looksLikeFile(on) ? superviseSteps(adapter, interrupted.signal, io) : adapter)
+  const { signal } = interrupted
+  const finish = (outcome: ReplayOutcome): number => {
+    const status = reportRuns(request, outcome, printing, io)
+    return signal.aborted ? exitStatus.interrupted : status
+  }
+  if (isSystem(target)) return finish(await replayOnSystem(target, request, signal).finally(() => interrupted.end()))
+  const supervise = (adapter: Adapter): Adapter => (looksLikeFile(on) ? superviseSteps(adapter, signal, io) : adapter)
   const ready = new ReusableTarget(target, options, driver === null ? `--on ${target.name}` : target.name)
   try {
     const scenario = scenarioOf(target, replayed)
-    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise }, interrupted.signal)
-    const [first] = runs
+    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise }, signal)
     // Ctrl-C also reaches a server that is still starting, and stops it.
-    if (first === undefined) return exitStatus.interrupted
-    const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
-    // A walk may take a different branch than the trace, so its remaining steps are omitted.
-    const recorded = recordedRun(run, replayed.trace.kind === 'path' ? { steps: [] } : scenario)
-    const kept = keep ? ready.where : null
-    const { warnings: driverWarnings = [], ...compared } = driver?.conclude() ?? {}
-    const warnings = [...ready.warnings, ...driverWarnings]
-    const notes = [
-      ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
-      ...saveOutputs({ file, replayed, flags, json }, run, recorded, warnings, io),
-      ...(kept === null ? [] : [`kept: ${kept}`]),
-    ]
-    io.stdout.write(
-      json
-        ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...compared, kept, warnings }, null, 2)}\n`
-        : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
-    )
-    if (interrupted.signal.aborted) return exitStatus.interrupted
-    return run === first ? statuses[run.verdict] : exitStatus.inconclusive
+    if (runs.length === 0) return exitStatus.interrupted
+    const { warnings = [], ...details } = driver?.conclude() ?? {}
+    return finish({
+      runs,
+      // A walk may take a different branch than the trace, so its remaining steps are omitted.
+      scenario: replayed.trace.kind === 'path' ? { steps: [] } : scenario,
+      kept: keep ? ready.where : null,
+      warnings: [...ready.warnings, ...warnings],
+      details,
+    })
   } finally {
     await ready.close()
     interrupted.end()
   }
+}
+
+async function replayOnSystem(system: SystemUnderTest, { replayed, flags }: TargetReplayRequest, signal: AbortSignal): Promise<ReplayOutcome> {
+  const runs: RealRun[] = []
+  do {
+    const { anomalies } = await system.check({ trace: replayed, signal, ...(flags.level !== undefined && { guarantee: flags.level.split(',') }) })
+    runs.push(anomalies[0]?.run as RealRun)
+  } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive')
+  return { runs, scenario: { steps: [] }, kept: null, warnings: [] }
+}
+
+/** Prints and saves the first run, or the first that disagrees with it. Returns the exit status. */
+function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, printing: TextOutputOptions, io: Io): number {
+  const { runs, scenario, kept, warnings, details } = outcome
+  const first = runs[0] as RealRun
+  const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
+  const recorded = recordedRun(run, scenario)
+  const notes = [
+    ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
+    ...saveOutputs(request, run, recorded, warnings, io),
+    ...(kept === null ? [] : [`kept: ${kept}`]),
+  ]
+  io.stdout.write(
+    request.json
+      ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...details, kept, warnings }, null, 2)}\n`
+      : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
+  )
+  return run === first ? statuses[run.verdict] : exitStatus.inconclusive
 }
 
 interface ReplayPlan {
@@ -155,7 +188,7 @@ function tallyText(runs: readonly RealRun[]): string {
     .join(', ')
 }
 
-function toJsonDocument({ target, scenario, verdict, reason, at, steps, history, finding, seconds }: RealRun): object {
+export function toJsonDocument({ target, scenario, verdict, reason, at, steps, history, finding, seconds }: RealRun): object {
   return {
     target,
     scenario,

@@ -19,14 +19,17 @@ import { type Command, collect } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import { targetChoiceOptions } from './load-target.ts'
+import type { CatalogueFlags } from './replay-catalogue.ts'
 import type { NodeReplayFlags } from './replay-nodes.ts'
 import { replayOnTarget, type TargetFlags } from './replay-on.ts'
 import { openTrace, readDocument } from './trace-file.ts'
 
-interface Flags extends TargetFlags, NodeReplayFlags {}
+interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags {}
 
 /** The options that only a search on real nodes uses. */
 const guidedSearchOptions = ['set', 'property', 'maxStates', 'time', 'memory']
+
+const catalogueOptions = ['only', 'skip', 'schedules']
 
 export const defineReplay: Command = (command, io, end) => {
   command
@@ -39,6 +42,10 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--out <file>', 'save the client history for `verify` (.edn or .json); with a node driver, save the counterexample')
     .option('--record <file>', 'save the trace with the observed outcome of every step, for `show` and `replay`')
     .option('--html <file>', 'write an HTML report that compares the model with the real system')
+    .optionsGroup('On your own system, without a trace:')
+    .option('--only <anomaly>', 'replay only this anomaly (repeatable)', collect)
+    .option('--skip <anomaly>', 'leave out this anomaly (repeatable)', collect)
+    .option('--schedules <n>', 'maximum schedules per anomaly (default: all, or 6 if the system uses files or sockets)', integerAtLeast(1))
     .optionsGroup('On a driver:')
   addDriverOptions(command, 'shell command that starts a driver for your implementation')
     .option('--set <name=value>', 'override a budget of the guided search, such as restarts=3 (repeatable)', collect)
@@ -48,7 +55,14 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--memory <size>', 'maximum memory of the process, such as 4g', validatedText(parseBytes))
   addSpecificationOptions(command, 'option')
     .addHelpText('after', help)
-    .action(async (file: string, flags: Flags) => {
+    .action(async (file: string | undefined, flags: Flags) => {
+      if (file === undefined) {
+        const others = Object.keys(flags).filter((name) => ![...catalogueOptions, 'on', 'level', 'json'].includes(name))
+        rejectOptions(command, others, 'requires a trace')
+        const { replayCatalogue } = await import('./replay-catalogue.ts')
+        return end(await replayCatalogue(flags, io))
+      }
+      rejectOptions(command, catalogueOptions, 'cannot be combined with a trace')
       if (flags.driver !== undefined) return end(await replayWithDriver(command, file, flags, io))
       rejectOptions(command, guidedSearchOptions, 'requires a node driver (--driver)')
       const replayed = await openTrace(file, io.cwd, flags.model)
@@ -73,12 +87,13 @@ Examples:
   counterpoint replay trace.json
   counterpoint replay trace.json --model ./fixed-model.ts
   counterpoint replay trace.json --on postgres --level 'repeatable read'
+  counterpoint replay --on ./my-store.ts
   counterpoint replay trace.json --driver 'python3 driver.py' --out real.json
 
 Exit status: 0 the violation no longer occurs, 1 it still occurs, 2 bad usage or
 input, such as a trace that the model does not allow, 3 a witness no longer holds.
 On a real system or an implementation driver: 0 prevented or conforms, 1 reproduced,
-3 diverged from the model, or inconclusive.
+3 inconclusive, or a walk diverged from the model.
 On a node driver: 1 reproduced, 3 not reproduced.`
 
 /** Starts the driver, and replays the trace in the way that its first line selects. */

@@ -30,9 +30,10 @@ const networkActions: readonly string[] = ['drop', 'partition', 'heal', 'suspect
 /**
  * Returns the writes and the completed reads of a trace, in the order in which they start.
  *
+ * @param ignored Further actions that the caller replays itself.
  * @throws UserError `bad-option` if the trace has a step that is neither part of a request nor a network fault
  */
-export function collectRequests({ trace, states, simulation }: Replay): readonly TraceRequest[] {
+export function collectRequests({ trace, states, simulation }: Replay, ignored: readonly string[] = []): readonly TraceRequest[] {
   const requests: TraceRequest[] = []
   const open = new Map<number, TraceRequest>()
   for (const [i, { action, args }] of trace.steps.entries()) {
@@ -58,7 +59,7 @@ export function collectRequests({ trace, states, simulation }: Replay): readonly
       for (const request of requests)
         if (request.write !== null && request.replicas[0] === from && areSame(request.versions, message.versions))
           request.replicas = [...request.replicas, id]
-    } else if (!networkActions.includes(action)) throw unsupportedStepError(action)
+    } else if (!networkActions.includes(action) && !ignored.includes(action)) throw unsupportedStepError(action)
     for (const [client, request] of open) if (!(after[`client[${client}]`] as unknown as DynamoClient).isWaiting) request.end ??= i + 1
   }
   return requests.filter(({ write, end }) => write !== null || end !== null)

@@ -152,7 +152,7 @@ function findAnomalies(history: readonly HistoryEvent<Value>[], level: Isolation
   return { verdict: levels[0]?.verdict ?? 'unknown', names: [...new Set(anomalies.map(({ name }) => name))] }
 }
 
-function checkIsolationLevel(history: readonly HistoryEvent<Value>[], level: IsolationLevel): HistoryFinding {
+export function checkIsolationLevel(history: readonly HistoryEvent<Value>[], level: IsolationLevel): HistoryFinding {
   const { verdict, names } = findAnomalies(history, level)
   return { violated: verdict === 'violated', text: `${level} ${verdict}${names.length > 0 ? `: ${names.join(', ')}` : ''}` }
 }

@@ -1,0 +1,48 @@
+/** `counterpoint replay --on FILE` without a trace: replays the known anomalies of a model on a user's system. */
+import { badOption } from '../../core/errors.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
+import { isViolation, showSystem } from '../../traces/replay/system/show-system.ts'
+import { handleInterrupts } from '../interrupt.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { looksLikeFile } from '../loading/default-export.ts'
+import { commandText } from '../output/command-text.ts'
+import { silentProgress } from '../output/progress.ts'
+import { isSystem, loadTarget, type TargetChoice } from './load-target.ts'
+import { targetOptions, toJsonDocument } from './replay-on.ts'
+
+export interface CatalogueFlags extends TargetChoice {
+  readonly only?: readonly string[]
+  readonly skip?: readonly string[]
+  readonly schedules?: number
+  readonly json?: boolean
+}
+
+export async function replayCatalogue(flags: CatalogueFlags, io: Io): Promise<number> {
+  const { on = '', level, only, skip, schedules } = flags
+  const system = looksLikeFile(on) ? await loadTarget(on, {}, io.cwd) : null
+  if (!isSystem(system))
+    throw badOption("missing required argument 'trace'; give a trace file, or --on with a file that exports the result of defineSystem")
+  const { signal, end } = handleInterrupts(io, silentProgress(), 'after this step', true)
+  try {
+    const { text: _, ...result } = await system.check({
+      signal,
+      ...(level !== undefined && { guarantee: level.split(',') }),
+      ...(only !== undefined && { only }),
+      ...(skip !== undefined && { skip }),
+      ...(schedules !== undefined && { schedules }),
+    })
+    if (flags.json) {
+      const anomalies = result.anomalies.map((anomaly) => ({ ...anomaly, run: anomaly.run && toJsonDocument(anomaly.run) }))
+      io.stdout.write(`${JSON.stringify({ ...result, anomalies, warnings: [] }, null, 2)}\n`)
+    } else {
+      const { width, colour } = textOptionsFor(io)
+      io.stdout.write(showSystem(result, { width, colours: colour }))
+      const violation = result.anomalies.find(isViolation)
+      const command = `${commandText('replay', [], targetOptions(flags))}${schedules === undefined ? '' : ` --schedules ${schedules}`}`
+      if (violation !== undefined) io.stdout.write(`reproduce: ${command} --only ${shellQuote(violation.name)}\n`)
+    }
+    return signal.aborted ? exitStatus.interrupted : exitStatus[result.verdict]
+  } finally {
+    end()
+  }
+}

@@ -1,0 +1,169 @@
+/** The entry point for testing a user's store, replica set or lock through its client operations. */
+import { AssertionError } from 'node:assert'
+import { readFileSync } from 'node:fs'
+import type { Model } from '../../../checker/index.ts'
+import { badOption, isUserError, thrownText, UserError } from '../../../core/errors.ts'
+import { suggest } from '../../../core/names.ts'
+import { requireOptions } from '../../../core/options.ts'
+import { decodeText } from '../../../io/text-file.ts'
+import { chubby, dynamo, replication, transactions } from '../../../models/index.ts'
+import type { TraceDocument } from '../../document/format.ts'
+import { readTrace } from '../../document/read-trace.ts'
+import { type Replay, replay } from '../../document/replay.ts'
+import type { SystemSpec } from './contract.ts'
+import { isGap, isViolation, type SystemResult, showSystem } from './show-system.ts'
+import { type AnomalyResult, createKind, resolveGuarantees, SystemCheck } from './system-check.ts'
+import { withVirtualTime } from './system-runtime.ts'
+
+/** Selects what a system replays. By default, that is the whole catalogue of its model. */
+export interface SystemCheckOptions {
+  /** A counterexample to replay instead: a trace or its file. For a model of your own, pass the result of `replay(model, trace)`. */
+  readonly trace?: string | URL | TraceDocument | Replay
+  /** Overrides the guarantee that the adapter claims. */
+  readonly guarantee?: string | readonly string[]
+  /** The names of the only anomalies to replay. */
+  readonly only?: string | readonly string[]
+  /** The names of anomalies to leave out. */
+  readonly skip?: string | readonly string[]
+  /** The maximum number of schedules per anomaly. Defaults to all, or to 6 if the system uses files or sockets. */
+  readonly schedules?: number
+  /** Stops the check, which leaves the remaining anomalies not run. */
+  readonly signal?: AbortSignal
+}
+
+/** A system under test. As the default export of a file, it is a target for `counterpoint replay --on`. */
+export interface SystemUnderTest {
+  /** The model whose anomalies and traces apply. */
+  readonly model: SystemSpec['model']
+  /** Replays the catalogue or a trace in this process, and returns the verdicts. */
+  check(options?: SystemCheckOptions): Promise<SystemResult>
+  /** Like `check`, but rejects with an `AssertionError` unless the verdict is `holds`. */
+  assert(options?: SystemCheckOptions): Promise<void>
+}
+
+/** The functions of a kind of adapter. */
+interface Contract {
+  readonly model: Model
+  readonly required: readonly string[]
+  readonly optional: readonly string[]
+  /** The hooks that may also be null. */
+  readonly faults: readonly string[]
+}
+
+const replicaOperations = { required: ['read', 'write'], optional: ['delete', 'replicate'] }
+const explicitTransactions = ['begin', 'commit', 'rollback']
+
+const contracts: Readonly<Record<SystemSpec['model'], Contract>> = {
+  transactions: { model: transactions, required: ['read', 'write'], optional: [...explicitTransactions, 'transaction', 'scan', 'delete'], faults: [] },
+  replication: { model: replication, ...replicaOperations, faults: ['cut', 'heal', 'restart', 'failover'] },
+  dynamo: { model: dynamo, ...replicaOperations, faults: ['cut', 'heal', 'restart'] },
+  chubby: { model: chubby, required: ['acquire', 'release'], optional: ['use', 'renew'], faults: ['expire', 'restart'] },
+}
+
+/**
+ * Connects a transactional store, a replica set or a lock through its client operations, so that known anomalies and counterexamples can
+ * be replayed on it. Verdicts depend only on what the operations return.
+ *
+ * @throws UserError `bad-option` if the adapter lacks an operation or has an unknown field
+ * @example
+ * const system = defineSystem({
+ *   model: 'transactions',
+ *   guarantee: 'serializable',
+ *   start: () => new Store(),
+ *   begin: (store) => store.begin(),
+ *   read: (tx, key) => tx.get(key),
+ *   write: (tx, key, value) => tx.put(key, value),
+ *   commit: (tx) => tx.commit(),
+ *   rollback: (tx) => tx.rollback(),
+ * })
+ * await system.assert()
+ */
+export function defineSystem<Instance, Handle>(spec: SystemSpec<Instance, Handle>): SystemUnderTest {
+  const untyped = spec as SystemSpec
+  validateSpec(untyped)
+  return {
+    model: spec.model,
+    check: (options) => checkSystem(untyped, options),
+    assert: async (options) => {
+      const { verdict, text } = await checkSystem(untyped, options)
+      if (verdict !== 'holds') throw new AssertionError({ message: text })
+    },
+  }
+}
+
+function validateSpec(spec: SystemSpec): void {
+  const fail = (problem: string): UserError => badOption(`defineSystem: ${problem}`)
+  if (typeof spec?.model !== 'string' || !Object.hasOwn(contracts, spec.model))
+    throw fail(`"model" must be one of the strings ${Object.keys(contracts).join(', ')}; test Raft with a node driver`)
+  const fields = spec as unknown as Readonly<Record<string, unknown>>
+  const { required, optional, faults } = contracts[spec.model]
+  const functions = ['start', 'stop', 'isRefusal', ...required, ...optional, ...faults]
+  const known = ['name', 'model', 'guarantee', 'blockedAfterMs', ...(faults.includes('cut') ? ['nodes'] : []), ...functions]
+  // An instance of a class may have fields of its own.
+  if (spec.constructor?.name === 'Object') requireOptions('defineSystem', fields, Object.fromEntries(known.map((name) => [name, true] as const)), badOption)
+  const needed = [
+    'start',
+    ...required,
+    ...(spec.model === 'transactions' && spec.transaction === undefined ? explicitTransactions : []),
+    ...(fields['cut'] || fields['heal'] ? ['cut', 'heal'] : []),
+  ]
+  for (const name of functions) {
+    const isAbsent = fields[name] === undefined || (fields[name] === null && faults.includes(name))
+    if (typeof fields[name] !== 'function' && (needed.includes(name) || !isAbsent)) throw fail(`"${name}" must be a function; see docs/reference/systems.md`)
+  }
+  if (fields['transaction'] && explicitTransactions.some((name) => fields[name])) throw fail('"transaction" replaces "begin", "commit" and "rollback"; remove one or the others')
+  requireInteger('nodes', fields['nodes'], 2)
+  requireInteger('blockedAfterMs', spec.blockedAfterMs, 1)
+  resolveGuarantees(createKind(spec), spec.guarantee)
+}
+
+function requireInteger(name: string, value: unknown, min: number): void {
+  if (value !== undefined && !(Number.isInteger(value) && Number(value) >= min)) throw badOption(`"${name}" must be an integer of at least ${min}`)
+}
+
+async function checkSystem(spec: SystemSpec, options: SystemCheckOptions = {}): Promise<SystemResult> {
+  requireOptions('check', options, { trace: true, guarantee: true, only: true, skip: true, schedules: true, signal: true }, badOption)
+  requireInteger('schedules', options.schedules, 1)
+  const check = new SystemCheck(spec, options.guarantee ?? spec.guarantee, options.signal)
+  const anomalies = await runSelection(check, spec, options)
+  const isComplete = !anomalies.some(isGap) && anomalies.some(({ schedules }) => schedules > 0) && !options.signal?.aborted
+  const verdict = anomalies.some(isViolation) ? 'violated' : isComplete ? 'holds' : 'inconclusive'
+  const result = { name: check.name, guarantees: check.claims, verdict, anomalies } as const
+  return { ...result, text: showSystem(result, { width: 100, colours: false }) }
+}
+
+async function runSelection(check: SystemCheck, spec: SystemSpec, options: SystemCheckOptions): Promise<readonly AnomalyResult[]> {
+  if (options.trace !== undefined) {
+    const unused = (['only', 'skip', 'schedules'] as const).find((name) => options[name] !== undefined)
+    if (unused !== undefined) throw badOption(`"${unused}" applies to the catalogue; remove it or "trace"`)
+    const replayed = openTrace(options.trace, contracts[spec.model].model)
+    return [await withVirtualTime(() => check.runTrace(replayed))]
+  }
+  const catalogue = check.kind.listAnomalies()
+  const names = catalogue.map(({ name }) => name)
+  const [only, skip] = [[options.only ?? names].flat(), [options.skip ?? []].flat()]
+  const unknown = [...only, ...skip].find((name) => !names.includes(name))
+  if (unknown !== undefined) throw badOption(`unknown anomaly "${unknown}"${suggest(unknown, names, names.length)}`)
+  const selected = catalogue.filter(({ name }) => only.includes(name))
+  return withVirtualTime(() => check.runCatalogue(selected, skip, options.schedules))
+}
+
+function openTrace(source: NonNullable<SystemCheckOptions['trace']>, model: Model): Replay {
+  const given = typeof source === 'string' || 'href' in source ? readTraceFile(source) : source
+  const trace = 'states' in given ? given.trace : given
+  const family = trace.model.replace(/^my-/, '')
+  if (family !== model.name && (Object.hasOwn(contracts, family) || family.startsWith('raft')))
+    throw badOption(`the system replays traces of ${model.name}, but this is a trace of ${trace.model}`)
+  if ('states' in given) return given
+  if (trace.model !== model.name) throw badOption(`this is a trace of ${trace.model}; import that model, and pass { trace: replay(model, trace) }`)
+  return replay(model, trace)
+}
+
+function readTraceFile(file: string | URL): TraceDocument {
+  try {
+    return readTrace(decodeText(readFileSync(file)), String(file))
+  } catch (error) {
+    if (isUserError(error)) throw error
+    throw new UserError('bad-file', `${file}: cannot read the trace (${thrownText(error)}); save one with counterpoint check --out`)
+  }
+}

@@ -1,0 +1,296 @@
+/** One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return. */
+import { inspect } from 'node:util'
+import { thrownText } from '../../../core/errors.ts'
+import type { Json } from '../../../core/json.ts'
+import { redactText } from '../../../core/redact.ts'
+import type { CompletedOperation, OperationResult } from '../../../servers/operation-result.ts'
+import { isAllowed, type PlannedStep, type ReplayedStep } from '../scenario.ts'
+import type { CommonSystemSpec } from './contract.ts'
+import type { ScheduleStep } from './schedule.ts'
+import { type IoUsage, SystemRuntime } from './system-runtime.ts'
+
+/** A call of one of the adapter's functions. `began` and `ended` are positions in the order of all calls and returns. */
+export interface SystemCall {
+  readonly step: ScheduleStep
+  readonly text: string
+  readonly began: number
+  /** Infinite while the call is pending. */
+  ended: number
+  outcome: OperationResult
+}
+
+/** What the earlier runs of a check have shown about the system's timing. */
+export interface SystemProfile extends IoUsage {
+  /** The longest virtual time that a client's call took without contention. */
+  latencyMs: number
+}
+
+interface LogEntry {
+  readonly call: SystemCall
+  /** Whether the schedule went on before the call returned. */
+  wasBlocked: boolean
+  readonly completed: CompletedOperation[]
+}
+
+/** A refusal that the system expressed without throwing. */
+export class Refusal extends Error {
+  override readonly name = 'refused'
+}
+
+/** Compared by name, because a test runner may load the adapter in another realm. */
+const programmingErrors = ['TypeError', 'ReferenceError', 'SyntaxError', 'RangeError', 'AssertionError']
+/** Errors of the environment, which say nothing about the schedule. */
+const environmentCodes = ['EMFILE', 'ENOSPC', 'ENOMEM', 'ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND']
+
+const blocked: OperationResult = { kind: 'blocked', on: 'a later step' }
+const defaultBlockedAfterMs = 100
+/** Long enough for the usual timeouts of locks and replication to fire. */
+const timeoutMs = 120_000
+/** The same in real time, as a multiple of `blockedAfterMs`. */
+const realTimeoutFactor = 50
+/** A hook may sleep through a long lease. */
+const hookTimeoutMs = 2 ** 31
+const maxHookAdvances = 100_000
+/** A system with heartbeats is never idle, so its background work gets this many rounds of timers. */
+const maxBackgroundAdvances = 300
+
+export class Execution {
+  readonly isControl: boolean
+  readonly #spec: CommonSystemSpec<unknown>
+  readonly #profile: SystemProfile
+  readonly #runtime: SystemRuntime
+  readonly #signal: AbortSignal | undefined
+  readonly #log: LogEntry[] = []
+  /** By client, the end of its queue of tasks. A client without tasks has no entry. */
+  readonly #queues = new Map<string, Promise<void>>()
+  #started: { readonly instance: unknown } | null = null
+  #failure: Error | null = null
+  #events = 0
+  #isOver = false
+  #hasFault = false
+
+  constructor(spec: CommonSystemSpec<unknown>, profile: SystemProfile, isControl: boolean, signal?: AbortSignal) {
+    this.#spec = spec
+    this.#profile = profile
+    this.#runtime = new SystemRuntime(profile)
+    this.isControl = isControl
+    this.#signal = signal
+  }
+
+  get calls(): readonly SystemCall[] {
+    return this.#log.map(({ call }) => call)
+  }
+
+  get pendingCalls(): readonly SystemCall[] {
+    return this.calls.filter(({ outcome }) => outcome.kind === 'blocked')
+  }
+
+  get nowMs(): number {
+    return this.#runtime.uptimeMs
+  }
+
+  get isRealTime(): boolean {
+    return this.#runtime.isRealTime
+  }
+
+  /** The calls in the form that reports use. */
+  get steps(): readonly ReplayedStep[] {
+    let of = 0
+    return this.#log.map(({ call: { step, text, outcome: final }, wasBlocked, completed }) => {
+      of = step.of ?? of
+      const planned: PlannedStep = {
+        step: { kind: 'operation', actor: step.client ?? 'environment', operation: step.operation, argument: step.key ?? null },
+        text: step.overlapsNext ? `${text} &` : text,
+        of,
+        allowed: [step.predicted === undefined ? { kind: 'ok' } : { kind: 'ok', value: step.predicted }],
+        show: (value) => (typeof value === 'string' ? value : JSON.stringify(value)),
+        ...(step.operation === 'read' && { showsNull: true }),
+      }
+      const outcome = wasBlocked ? blocked : final
+      return { planned, outcome, completed, isAllowed: isAllowed(outcome, planned.allowed), facts: {} }
+    })
+  }
+
+  /** Creates the instance, and returns it. */
+  async start(create: () => unknown): Promise<unknown> {
+    await this.#runLifecycleHook('start', async () => {
+      this.#started = { instance: await create() }
+    })
+    return this.#started?.instance
+  }
+
+  /** Ends the recording, and releases the instance. */
+  async stop(): Promise<void> {
+    const started = this.#started
+    this.#isOver = true
+    this.#failure = null
+    try {
+      if (started !== null && this.#spec.stop !== undefined) await this.#runLifecycleHook('stop', () => this.#spec.stop?.(started.instance))
+    } finally {
+      this.#runtime.isOpen = false
+    }
+  }
+
+  /** Runs a task once the client's earlier tasks have finished. */
+  enqueue(client: string, task: () => Promise<unknown>): void {
+    const previous = this.#queues.get(client) ?? Promise.resolve()
+    const last: Promise<void> = previous
+      .then(() => (this.#isOver || this.#failure !== null ? undefined : this.#runtime.enter(task)))
+      .catch((error: unknown) => this.#fail(client, error))
+      .then(() => {
+        if (this.#queues.get(client) === last) this.#queues.delete(client)
+      })
+    this.#queues.set(client, last)
+  }
+
+  /** Tests whether a client, or by default every client, has finished its tasks. */
+  isIdle(client?: string): boolean {
+    return client === undefined ? this.#queues.size === 0 : !this.#queues.has(client)
+  }
+
+  /** Makes and records a call, within a task. Resolves to whether it succeeded. */
+  async call(step: ScheduleStep, text: string, perform: () => Promise<Json>): Promise<boolean> {
+    if (this.#isOver || this.#failure !== null) return false
+    const call: SystemCall = { step, text, began: this.#events++, ended: Number.POSITIVE_INFINITY, outcome: blocked }
+    const entry: LogEntry = { call, wasBlocked: false, completed: [] }
+    const beganMs = this.nowMs
+    this.#log.push(entry)
+    let outcome: OperationResult
+    try {
+      outcome = { kind: 'ok', value: await perform() }
+    } catch (error) {
+      outcome = this.#classifyError(text, error)
+    }
+    if (this.#isOver) return false
+    call.outcome = outcome
+    call.ended = this.#events++
+    entry.wasBlocked &&= entry !== this.#log.at(-1)
+    if (entry.wasBlocked) this.#log.at(-1)?.completed.push({ actor: step.client ?? 'environment', outcome })
+    if (this.isControl && step.client !== undefined && !this.#hasFault)
+      this.#profile.latencyMs = Math.max(this.#profile.latencyMs, this.nowMs - beganMs)
+    return outcome.kind === 'ok'
+  }
+
+  /** Runs a function that must return, and that may not refuse. */
+  async runHook(name: string, hook: () => unknown): Promise<void> {
+    const isDone = (): boolean => this.isIdle(name)
+    let thrown: Error | undefined
+    const task = this.#runtime.enter(async () => hook())
+    const ended = task.catch((error: unknown) => {
+      thrown = describeFailure(name, error)
+    })
+    this.#queues.set(name, ended.then(() => void this.#queues.delete(name)))
+    await this.#wait(() => isDone() || this.#runtime.isRealTime, hookTimeoutMs, maxHookAdvances)
+    if (!isDone()) await this.#wait(isDone, timeoutMs)
+    await this.#runtime.awaitUnseenWork(isDone, realTimeoutFactor * this.#blockedAfterMs)
+    if (thrown !== undefined) throw thrown
+    if (!isDone()) throw new Error(`${name} did not return`)
+  }
+
+  /** Runs a hook, and records it as a step. */
+  async injectFault(step: ScheduleStep, text: string, hook: () => unknown): Promise<void> {
+    this.#hasFault = true
+    await this.call(step, text, async () => null)
+    await this.runHook(step.operation, hook)
+  }
+
+  /** Waits for as long as a call without contention may take. Timeouts and leases do not run out meanwhile. */
+  async waitBriefly(isDone: () => boolean): Promise<void> {
+    if (this.isControl) return this.waitForTimeouts(isDone)
+    await this.#wait(isDone, Math.max(4 * this.#profile.latencyMs, this.#profile.isRemote ? this.#blockedAfterMs : 0))
+  }
+
+  /** Waits for long enough that retries, timeouts and deadlock detection take place. */
+  async waitForTimeouts(isDone: () => boolean): Promise<void> {
+    const realLimitMs = realTimeoutFactor * this.#blockedAfterMs
+    await this.#wait(isDone, this.#runtime.isRealTime ? realLimitMs : timeoutMs)
+    if (this.isControl) await this.#runtime.awaitUnseenWork(isDone, realLimitMs / 5)
+  }
+
+  /** Lets background work, such as replication, take place. */
+  async waitForBackground(isDone: () => boolean = () => false): Promise<void> {
+    await this.#wait(isDone, this.#runtime.isRealTime ? this.#blockedAfterMs : timeoutMs, maxBackgroundAdvances)
+  }
+
+  /** Lets time pass. */
+  async sleep(delayMs: number): Promise<void> {
+    this.#runtime.setAlarm(delayMs, () => {})
+    await this.#wait(() => false, delayMs)
+  }
+
+  /** @throws if a call is still pending */
+  requireIdle(): void {
+    const [pending] = this.pendingCalls
+    if (pending !== undefined) throw new Error(`"${pending.text}" never returned`)
+  }
+
+  get #blockedAfterMs(): number {
+    return this.#spec.blockedAfterMs ?? defaultBlockedAfterMs
+  }
+
+  async #wait(isDone: () => boolean, limitMs: number, maxAdvances?: number): Promise<void> {
+    const isInterrupted = (): boolean => this.#signal?.aborted === true && !this.#isOver
+    try {
+      await this.#runtime.runUntil(() => isDone() || this.#failure !== null || isInterrupted(), limitMs, maxAdvances)
+    } catch (error) {
+      this.#fail('a timer', error)
+    }
+    // Successive steps get different timestamps.
+    this.#runtime.uptimeMs += 1
+    for (const entry of this.#log) entry.wasBlocked ||= entry.call.outcome.kind === 'blocked'
+    if (this.#failure !== null) throw this.#failure
+    if (isInterrupted()) throw new Error('the run was interrupted')
+  }
+
+  /** The I/O of `start` and `stop`, such as loading a module, says nothing about the operations. */
+  async #runLifecycleHook(name: string, hook: () => unknown): Promise<void> {
+    const { usesFiles, isRemote } = this.#profile
+    await this.runHook(name, hook)
+    Object.assign(this.#profile, { usesFiles, isRemote })
+  }
+
+  #classifyError(text: string, error: unknown): OperationResult {
+    const { name = 'thrown', code, message = String(error) } = Object(error) as Partial<NodeJS.ErrnoException>
+    const isUnexpected = programmingErrors.includes(name) || environmentCodes.includes(code ?? '')
+    const definite = error instanceof Refusal || (!isUnexpected && (this.#spec.isRefusal === undefined || Boolean(this.#spec.isRefusal(error))))
+    if (!definite) this.#fail(`"${text}"`, error)
+    const className = name === 'Error' ? (error as Error).constructor.name : name
+    return { kind: 'error', code: String(code ?? className), message: redactText(String(message)), definite }
+  }
+
+  #fail(where: string, error: unknown): void {
+    if (!this.#isOver) this.#failure ??= describeFailure(where, error)
+  }
+}
+
+function describeFailure(where: string, error: unknown): Error {
+  const { name, stack } = Object(error) as Partial<Error>
+  const location = error instanceof ResultError ? undefined : /^\s+at (?:.*\()?(?!node:)([^\s()]+:\d+):\d+\)?$/m.exec(stack ?? '')?.[1]
+  const problem = error instanceof ResultError ? error.message : `threw ${name === undefined ? '' : `${name}: `}${thrownText(error)}`
+  return new Error(`${where} ${problem}${location === undefined ? '' : ` (${location})`}`, { cause: error })
+}
+
+/** A result of the adapter that the contract does not allow. */
+export class ResultError extends TypeError {
+  constructor(result: unknown, expected: string) {
+    super(`returned ${formatResult(result)}; return ${expected}`)
+  }
+}
+
+export function formatResult(result: unknown): string {
+  return inspect(result, { depth: 0, breakLength: Number.POSITIVE_INFINITY, compact: true })
+}
+
+/** Converts the result of a read. A store may hand a number back as text, bytes or a bigint. */
+export function parseValue(result: unknown): number | null {
+  if (result === null || result === undefined) return null
+  const value = ArrayBuffer.isView(result) ? new TextDecoder().decode(result as Uint8Array) : result
+  if (typeof value !== 'object' && /^[1-9]\d*$/.test(String(value))) return Number(value)
+  throw new ResultError(result, 'the number that was written, or null or undefined for a missing key')
+}
+
+/** @throws Refusal if an operation returned false */
+export function requireAccepted(result: unknown): null {
+  if (result === false) throw new Refusal('returned false')
+  return null
+}

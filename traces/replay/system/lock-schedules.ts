@@ -1,0 +1,114 @@
+/**
+ * The schedules for a lock: the catalogue, and those of traces.
+ *
+ * Sources: Burrows, The Chubby lock service, 2006, section 2.4; Kleppmann, How to do distributed locking, 2016.
+ */
+import type { Replay } from '../../document/replay.ts'
+import { clientName, lockPlan } from '../locks/lock-plan.ts'
+import type { LockGuarantee } from './contract.ts'
+import type { Control, KnownAnomaly, Schedule, ScheduleStep } from './schedule.ts'
+import { unobservableError, unsupportedActionError } from './trace-errors.ts'
+
+/**
+ * A step is an operation and its client. `&` starts the next step at the same moment, and `hold` lets a part of a lease pass. A client
+ * that waits or holds does not acquire again.
+ */
+const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...schedules: string[]])[] = [
+  ['double-grant', 'mutual-exclusion', 'acquire A, acquire B, acquire C, acquire B, hold, acquire D'],
+  ['acquire-race', 'mutual-exclusion', 'acquire A &, acquire B &, acquire C'],
+  [
+    'handover-race',
+    'mutual-exclusion',
+    'acquire A, acquire B, acquire C, release A, acquire B, acquire A, release B, acquire C, acquire D',
+    'acquire A, acquire B, release A &, acquire C, acquire D',
+    'acquire A, acquire B &, release A, acquire C',
+    'acquire A, acquire B, release A, acquire B, acquire C',
+  ],
+  ['takeover-race', 'mutual-exclusion', 'acquire A, expire, acquire B &, acquire C &, acquire D', 'acquire A, expire, acquire B, acquire C'],
+  [
+    'late-release',
+    'mutual-exclusion',
+    'acquire A, expire, acquire B, release A, acquire C',
+    'acquire A, expire, release A &, acquire B, acquire C',
+    'acquire A, expire, acquire B &, release A, acquire C',
+    'acquire A, expire, release A, acquire B, acquire C',
+    // The timer of an earlier lease fires during one of the later ones.
+    ...[3, 4, 5].map((holds) => `${'acquire A, hold, release A, '.repeat(holds)}acquire B, hold, acquire C`),
+  ],
+  [
+    'late-renewal',
+    'mutual-exclusion',
+    'acquire A, expire, acquire B, renew A, release A, acquire C',
+    'acquire A, expire, renew A, acquire B',
+    'acquire A, expire, renew A &, acquire B',
+  ],
+  ['grant-forgotten', 'mutual-exclusion', 'acquire A, restart, acquire B'],
+  [
+    'late-write',
+    'fencing',
+    'acquire A, expire, acquire B, use B, use A',
+    'acquire A, use A, expire, acquire B, use B, release B, use A, use A',
+    'acquire A, expire, acquire B, release B, acquire C, use C, use A',
+    // Tokens that are compared as text go wrong between 9 and 10.
+    ...[8, 9].map((grants) => `${'acquire A, release A, '.repeat(grants)}acquire A, expire, acquire B, use B, use A`),
+  ],
+  ['token-reused', 'fencing', 'acquire A, release A, acquire A, expire, restart, acquire B, use B, use A'],
+]
+
+export const lockControls: readonly Control[] = [
+  { hook: null, schedule: parseSchedule('acquire A, release A, acquire B, release B') },
+  { hook: 'use', schedule: parseSchedule('acquire A, use A, release A') },
+  { hook: 'renew', schedule: parseSchedule('acquire A, renew A, release A') },
+  { hook: 'expire', schedule: parseSchedule('acquire A, expire, acquire B, measure') },
+  { hook: 'restart', schedule: parseSchedule('acquire A, release A, restart') },
+]
+
+/** @param neverExpires whether time can pass while the lock is held, so that waiters can give up */
+export function listLockAnomalies(neverExpires: boolean): readonly KnownAnomaly[] {
+  const timeouts: typeof catalogue = [['waiter-timeout', 'mutual-exclusion', 'acquire A, acquire B, wait, acquire C, release A, acquire C, acquire D']]
+  return [...catalogue, ...(neverExpires ? timeouts : [])].map(([name, violates, ...texts]) => ({ name, violates, schedules: addStaggered(texts.map(parseSchedule)) }))
+}
+
+/** Repeats the schedules that have overlapping steps with small offsets, to reach the gaps between the `await`s of an operation. */
+function addStaggered(schedules: readonly Schedule[]): readonly Schedule[] {
+  const overlapping = schedules.filter(({ steps }) => steps.some(({ overlapsNext }) => overlapsNext))
+  return [...schedules, ...[1, 2, 3, 4, 6, 8].flatMap((stagger) => overlapping.map((schedule) => ({ ...schedule, stagger })))]
+}
+
+function parseSchedule(text: string): Schedule {
+  const steps = text.split(', ').map((step): ScheduleStep => {
+    const [operation = '', client, overlap] = step.split(' ')
+    return { operation, ...(client !== undefined && { client }), overlapsNext: overlap !== undefined }
+  })
+  return { steps }
+}
+
+/** Plans a trace of `chubby`, or of the model that `init --from chubby` writes. Other properties depend on the clients' own clocks. */
+export function planLockTrace(replayed: Replay): KnownAnomaly {
+  const { trace } = replayed
+  if (trace.property !== 'ordered') throw unobservableError(trace)
+  const steps = trace.model === 'chubby' ? planBundledTrace(replayed) : planStarterTrace(replayed)
+  return { name: trace.property, violates: 'fencing', schedules: [{ steps }] }
+}
+
+function planBundledTrace(replayed: Replay): readonly ScheduleStep[] {
+  return lockPlan(replayed).steps.flatMap(({ step, of }): readonly ScheduleStep[] => {
+    if (step.kind === 'operation') return [{ operation: step.operation, client: step.actor, of }]
+    return step.kind === 'expire' ? [{ operation: 'expire', of }] : []
+  })
+}
+
+const starterActions = ['tick', 'keepAlive', 'write', 'release', 'masterReceives', 'clientReceives', 'resourceReceives', 'endSession']
+
+function planStarterTrace({ trace, states, simulation }: Replay): readonly ScheduleStep[] {
+  const holders = states.map((state) => (simulation.view(state) as { readonly lock?: { readonly holder: number | null } }).lock?.holder)
+  return trace.steps.flatMap(({ action, args }, i): readonly ScheduleStep[] => {
+    const [before, after] = [holders[i], holders[i + 1]]
+    const of = i + 1
+    if (!starterActions.includes(action) || before === undefined || after === undefined) throw unsupportedActionError(trace, i)
+    if (action === 'resourceReceives') return [{ operation: 'use', client: clientName((args[1] as { readonly from: number }).from), of }]
+    if (before === after) return []
+    if (after !== null) return [{ operation: 'acquire', client: clientName(after), of }]
+    return [action === 'endSession' ? { operation: 'expire', of } : { operation: 'release', client: clientName(before as number), of }]
+  })
+}

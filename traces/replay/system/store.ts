@@ -1,0 +1,193 @@
+/** Runs schedules on a transactional store, and checks the isolation of what its clients saw. */
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { groupsOf } from '../../../core/groups.ts'
+import type { Json } from '../../../core/json.ts'
+import { rows } from '../../../models/transactions/database.ts'
+import type { HistoryEvent, IsolationLevel, Value } from '../../../properties/index.ts'
+import { implies, isolationLevels, meaningOf } from '../../../properties/isolation/lattice.ts'
+import { observer } from '../transactions/history.ts'
+import { checkIsolationLevel } from '../transactions/plan.ts'
+import { type OpenTransaction, openCallbackTransaction } from './callback-transaction.ts'
+import type { StoreSpec } from './contract.ts'
+import { type Execution, parseValue, ResultError, requireAccepted, type SystemCall } from './execution.ts'
+import type { Schedule, ScheduleStep, SystemKind } from './schedule.ts'
+import { initialValue, listStoreAnomalies, planStoreTrace, storeControls } from './store-schedules.ts'
+
+type Spec = StoreSpec<unknown, unknown>
+type MicroOperation = readonly [f: 'r' | 'w', key: string, value: Value]
+
+/** The client that writes the initial values. */
+const setup = 'setup'
+/** In a history, null is a key's initial value, so this stands for the absence of a key that existed. */
+const deleted = 'deleted'
+
+export function createStoreKind(spec: Spec): SystemKind {
+  /** By level and history. Many interleavings have the same history. */
+  const violations = new Map<string, string | null>()
+  return {
+    guarantees: isolationLevels,
+    controls: storeControls,
+    implies,
+    listAnomalies: listStoreAnomalies,
+    planTrace: planStoreTrace,
+    run: (schedule, execution) => runSchedule(spec, schedule, execution),
+    observe: ({ existingKeys = [] }, { calls }) => ({
+      history: buildHistory(calls, existingKeys, true),
+      findViolation: (level: IsolationLevel) => {
+        const history = buildHistory(calls, existingKeys, !['repeatable-read', 'item-cut-isolation'].includes(meaningOf(level).base))
+        return getOrMake(violations, JSON.stringify([level, history]), () => findViolation(history, level))
+      },
+    }),
+  }
+}
+
+async function runSchedule(spec: Spec, { steps, existingKeys = [] }: Schedule, execution: Execution): Promise<void> {
+  const store = await execution.start(() => spec.start())
+  const open = new Map<string, OpenTransaction>()
+
+  const perform = async ({ operation, client = '', key = '', value = 0 }: ScheduleStep): Promise<Json> => {
+    const transaction = open.get(client) as OpenTransaction
+    switch (operation) {
+      case 'begin':
+        open.set(client, await beginTransaction(spec, store))
+        return null
+      case 'read':
+        return parseValue(await transaction.execute((handle) => spec.read(handle, key, store)))
+      case 'scan':
+        return parseRows(await transaction.execute((handle) => spec.scan?.(handle, 'p', 'q', store)))
+      case 'write':
+        return requireAccepted(await transaction.execute((handle) => spec.write(handle, key, value, store)))
+      case 'delete':
+        return requireAccepted(await transaction.execute((handle) => spec.delete?.(handle, key, store)))
+      case 'commit':
+        return requireAccepted(await transaction.commit())
+      default:
+        await transaction.rollback()
+        return null
+    }
+  }
+  const submit = (step: ScheduleStep): void => {
+    const { client = '', operation } = step
+    execution.enqueue(client, async () => {
+      if (operation !== 'begin' && !open.has(client)) return
+      if (await execution.call(step, describeStep(step), () => perform(step))) return
+      const aborted = open.get(client)
+      open.delete(client)
+      try {
+        if (operation !== 'rollback') await aborted?.rollback()
+      } catch {
+        // The store may already have discarded the transaction. A control shows that `rollback` works otherwise.
+      }
+    })
+  }
+  const runAlone = async (client: string, statements: readonly ScheduleStep[]): Promise<void> => {
+    for (const step of [{ operation: 'begin' }, ...statements, { operation: 'commit' }]) {
+      submit({ ...step, client })
+      await execution.waitForTimeouts(() => execution.isIdle())
+      execution.requireIdle()
+    }
+    if (!open.has(client)) throw new Error(`the store aborted the ${client} transaction, although no other was open`)
+  }
+
+  if (existingKeys.length > 0) await runAlone(setup, existingKeys.map((key) => ({ operation: 'write', key, value: initialValue })))
+  for (const step of steps) {
+    const isBlocked = execution.pendingCalls.some((call) => call.step.client === step.client)
+    const mayUnblock = step.operation === 'commit' || step.operation === 'rollback'
+    submit(step)
+    if (!step.overlapsNext) await execution.waitBriefly(() => isBlocked || execution.isIdle(mayUnblock ? undefined : step.client))
+  }
+  await execution.waitForTimeouts(() => execution.isIdle())
+  // A store without deadlock detection prevents an anomaly by blocking forever. That takes two transactions that have begun.
+  if (execution.pendingCalls.filter(({ step }) => step.operation !== 'begin').length > 1) return
+  execution.requireIdle()
+  const keys = new Set(steps.flatMap(({ key }) => key ?? []))
+  await runAlone(observer, [...keys].sort().map((key) => ({ operation: 'read', key })))
+}
+
+async function beginTransaction(spec: Spec, store: unknown): Promise<OpenTransaction> {
+  if (spec.transaction !== undefined) return openCallbackTransaction((body) => spec.transaction?.(store, body))
+  const handle = await spec.begin?.(store)
+  return {
+    execute: (statement) => statement(handle),
+    commit: () => spec.commit?.(handle, store),
+    rollback: () => spec.rollback?.(handle, store),
+  }
+}
+
+async function parseRows(result: unknown): Promise<Json> {
+  const expected = 'an iterable of [key, value] pairs'
+  if (!(Symbol.iterator in Object(result) || Symbol.asyncIterator in Object(result))) throw new ResultError(result, expected)
+  const found: Record<string, number | null> = {}
+  for await (const row of result as AsyncIterable<unknown>) {
+    if (!Array.isArray(row)) throw new ResultError(result, expected)
+    found[String(row[0])] = parseValue(row[1])
+  }
+  return found
+}
+
+function describeStep({ client, operation, key, value }: ScheduleStep): string {
+  if (operation === 'scan') return `${client}: scan p to q`
+  return `${client}: ${operation}${key === undefined ? '' : ` ${key}`}${value === undefined ? '' : ` := ${value}`}`
+}
+
+/** @param hasPhantoms whether a scan counts as a read of the rows that it did not find */
+function buildHistory(calls: readonly SystemCall[], existingKeys: readonly string[], hasPhantoms: boolean): readonly HistoryEvent<Value>[] {
+  const toRead = (key: string, value: Value): MicroOperation => {
+    if (!existingKeys.includes(key)) return ['r', key, value]
+    return ['r', key, value === initialValue ? null : (value ?? deleted)]
+  }
+  const toMicroOperations = ({ step: { operation, key = '', value }, outcome }: SystemCall): readonly MicroOperation[] => {
+    if (operation === 'write' || operation === 'delete') return [['w', key, value ?? deleted]]
+    if (outcome.kind !== 'ok') return []
+    if (operation === 'read') return [toRead(key, outcome.value as Value)]
+    if (operation !== 'scan') return []
+    const found = outcome.value as Readonly<Record<string, number>>
+    return rows.filter((row) => hasPhantoms || row in found).map((row) => toRead(row, found[row] ?? null))
+  }
+  const transactions = groupsOf(calls.filter(({ step }) => step.client !== setup), ({ step }) => step.client ?? '')
+  const events = [...transactions].flatMap(([process, own]): HistoryEvent<Value>[] => {
+    const last = own.at(-1) as SystemCall
+    const type = classifyEnd(last)
+    const executed = own.flatMap(toMicroOperations)
+    const requested = executed.map(([f, key, value]): Value => [f, key, f === 'r' ? null : value])
+    return [
+      { index: own[0]?.began ?? 0, process, type: 'invoke', f: 'txn', value: requested },
+      { index: last.ended, process, type, f: 'txn', value: type === 'ok' ? executed : requested },
+    ]
+  })
+  return events.sort((a, b) => a.index - b.index).map((event, index) => ({ ...event, index }))
+}
+
+function classifyEnd({ step, outcome }: SystemCall): 'ok' | 'fail' | 'info' {
+  if (step.operation === 'rollback' || (outcome.kind === 'error' && outcome.definite)) return 'fail'
+  return step.operation === 'commit' && outcome.kind === 'ok' ? 'ok' : 'info'
+}
+
+function findViolation(history: readonly HistoryEvent<Value>[], level: IsolationLevel): string | null {
+  const committed = history.filter(({ type }) => type === 'ok')
+  if (committed.length === 0) return null
+  const { violated, text } = checkIsolationLevel(history, level)
+  if (violated) return text
+  const problem = implies(level, 'read-uncommitted') ? findWrongFinalState(committed) : null
+  return problem === null ? null : `${level} violated: ${problem}`
+}
+
+/** The observer reads the last version of each key. The isolation checker cannot assume that, because most levels allow stale reads. */
+function findWrongFinalState(committed: readonly HistoryEvent<Value>[]): string | null {
+  const finalReads = (committed.find(({ process }) => process === observer)?.value ?? []) as readonly MicroOperation[]
+  const writes = committed.flatMap(({ process, value }) =>
+    (value as readonly MicroOperation[]).filter(([f]) => f === 'w').map(([, key, written]) => ({ process, key, written })),
+  )
+  const overwrites = new Set<string>()
+  for (const [, key, value] of finalReads) {
+    const candidates = writes.filter((write) => write.key === key)
+    const winner = candidates.find(({ written }) => written === value)?.process
+    for (const { process } of candidates) {
+      if (value === null) return `${process} committed a write of ${key}, which is lost`
+      if (winner === undefined || winner === process) continue
+      if (overwrites.has(`${process} ${winner}`)) return `G0: ${winner} and ${process} each overwrote the other`
+      overwrites.add(`${winner} ${process}`)
+    }
+  }
+  return null
+}

@@ -1,0 +1,14 @@
+/** The errors for traces that client operations cannot replay. */
+import { badOption, type UserError } from '../../../core/errors.ts'
+import type { TraceDocument } from '../../document/format.ts'
+
+const remedy = 'see docs/reference/systems.md#traces for the traces that a system can replay'
+
+export function unobservableError({ model, property }: TraceDocument): UserError {
+  return badOption(`this system's clients cannot observe a violation of ${property} of ${model}; ${remedy}`)
+}
+
+/** @param index the 0-based index of the step */
+export function unsupportedActionError({ model, steps }: TraceDocument, index: number): UserError {
+  return badOption(`step ${index + 1}: action ${steps[index]?.action} of ${model} corresponds to no operation of this system; ${remedy}`)
+}
