@@ -42,7 +42,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   histories: ['io', 'properties', 'runtime', 'races'],
   cluster: ['properties', 'runtime', 'races', 'histories'],
   servers: ['io'],
-  traces: ['io', 'checker', 'properties', 'models', 'cluster', 'servers'],
+  traces: ['io', 'checker', 'properties', 'models', 'runtime', 'cluster', 'servers'],
   maelstrom: ['io', 'checker', 'properties', 'runtime', 'histories', 'cluster'],
   databases: ['properties', 'histories', 'servers'],
   reports: ['checker', 'properties', 'traces', 'races', 'histories'],
@@ -171,6 +171,8 @@ describe('the source and documentation', () => {
       /^core\/clock\.ts$/,
       // These replace or trap the clocks, or follow a user's fake timers.
       /^(runtime|races|cluster|maelstrom|histories\/recording)\/|^checker\/language\/mistakes/,
+      // These systems under test read the virtual clock.
+      /^traces\/replay\/system\/(testing\/|.*\.test\.ts$)/,
       // These compare with the timestamps of files.
       /^cli\/(watch\/watch|checkpoint\/directory-lock\.test)\.ts$/,
       // These wait for another thread, or for code that never reads a clock.

@@ -21,7 +21,16 @@
 
 // Stores, replica sets and locks
 
-export type { ClientSession, CommonSystemSpec, LockGuarantee, LockSpec, ReplicaGuarantee, ReplicaSetSpec, StoreSpec, SystemSpec } from '../traces/replay/system/contract.ts'
+export type {
+  CommonSystemSpec,
+  LockGuarantee,
+  LockSpec,
+  ReplicaGuarantee,
+  ReplicaSession,
+  ReplicaSetSpec,
+  StoreSpec,
+  SystemSpec,
+} from '../traces/replay/system/contract.ts'
 export { defineSystem, type SystemCheckOptions, type SystemUnderTest } from '../traces/replay/system/define-system.ts'
 export type { SystemResult } from '../traces/replay/system/show-system.ts'
 export type { AnomalyResult } from '../traces/replay/system/system-check.ts'

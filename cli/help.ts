@@ -24,6 +24,7 @@ const startingPoints: readonly StartingPoint[] = [
     call: ['checkCluster', 'library call: import it from counterpoint/cluster in a test'],
     tutorial: 'first-cluster',
   },
+  { title: 'A store, replica set or lock', commands: ['replay'], tutorial: 'first-system' },
   { title: 'A model and its implementation', commands: ['fuzz'], tutorial: 'first-implementation' },
   { title: 'A recorded run or live database', commands: ['verify', 'database'], tutorial: 'first-history' },
 ]

@@ -74,7 +74,10 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
   const loaded = await loadModel(name, io.cwd)
   const target = on === undefined ? null : await loadTarget(on, options, io.cwd)
   if (isSystem(target))
-    throw new UserError('bad-option', `fuzz compares a model's actions, but ${on} has client operations; use counterpoint replay --on instead`)
+    throw new UserError(
+      'bad-option',
+      `fuzz compares a model's actions, but ${on} has client operations; use counterpoint replay --on instead`,
+    )
   validateOutputs(
     writes,
     [

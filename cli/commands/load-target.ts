@@ -71,4 +71,8 @@ export function isSystem(value: unknown): value is SystemUnderTest {
   return typeof model === 'string' && typeof check === 'function'
 }
 
-const targetKind: ExportKind<Target | SystemUnderTest> = { is: (value) => isTarget(value) || isSystem(value), noun: 'implementation', factory: 'implementation' }
+const targetKind: ExportKind<Target | SystemUnderTest> = {
+  is: (value) => isTarget(value) || isSystem(value),
+  noun: 'implementation',
+  factory: 'implementation',
+}

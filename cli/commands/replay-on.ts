@@ -20,6 +20,7 @@ import { type RealRun, replayOn } from '../../traces/replay/replayer.ts'
 import { ReusableTarget } from '../../traces/replay/reusable-target.ts'
 import type { Scenario } from '../../traces/replay/scenario.ts'
 import { showRun } from '../../traces/replay/show-run.ts'
+import type { SystemUnderTest } from '../../traces/replay/system/define-system.ts'
 import { scenarioOf, type Target } from '../../traces/replay/target.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
@@ -31,7 +32,6 @@ import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
-import type { SystemUnderTest } from '../../traces/replay/system/define-system.ts'
 import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
@@ -117,10 +117,18 @@ export async function replayOnTarget(request: TargetReplayRequest, printing: Tex
   }
 }
 
-async function replayOnSystem(system: SystemUnderTest, { replayed, flags }: TargetReplayRequest, signal: AbortSignal): Promise<ReplayOutcome> {
+async function replayOnSystem(
+  system: SystemUnderTest,
+  { replayed, flags }: TargetReplayRequest,
+  signal: AbortSignal,
+): Promise<ReplayOutcome> {
   const runs: RealRun[] = []
   do {
-    const { anomalies } = await system.check({ trace: replayed, signal, ...(flags.level !== undefined && { guarantee: flags.level.split(',') }) })
+    const { anomalies } = await system.check({
+      trace: replayed,
+      signal,
+      ...(flags.level !== undefined && { guarantee: flags.level.split(',') }),
+    })
     runs.push(anomalies[0]?.run as RealRun)
   } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive')
   return { runs, scenario: { steps: [] }, kept: null, warnings: [] }

@@ -4,15 +4,15 @@ import { type Json, type Model, type Simulation, type State, UserError } from '.
 import { blameModel } from '../../checker/internal.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { sameJson } from '../../core/json.ts'
-import type { TraceDocument } from '../document/format.ts'
 import { type Replay, stepText } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
 import { removeTags } from '../drawing/tagged-values.ts'
-import { correctStates } from '../replay/correct-model.ts'
-import type { HistoryFinding, Scenario } from '../replay/scenario.ts'
+import { correctStates, findCorrectDesigns } from '../replay/correct-model.ts'
+import type { Scenario } from '../replay/scenario.ts'
 import { openInProcess, type Target } from '../replay/target.ts'
 import { CallAdapter, type CalledSystem, toPlainJson } from './call-adapter.ts'
 import type { CallStep } from './call-step.ts'
+import { assessMatchingRun, findDecisiveSlots } from './matching-run.ts'
 
 /** A model step, as passed to `returns`. `before` and `after` have the same form as the states that the model's functions receive. */
 export interface ImplementationStep<State> {
@@ -169,7 +169,14 @@ function callsOf(actions: ReadonlyMap<string, ResolvedAction>): CalledSystem['ca
 function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>, replayed: Replay): Scenario {
   const { trace, simulation: sim, states, transitions } = replayed
   const correct = trace.kind === 'path' || trace.bugs.length === 0 ? [] : correctStates(spec.model, replayed)
-  let differs = trace.bugs.length === 0
+  const designs = findCorrectDesigns(spec.model, replayed)
+  /** The correct designs that the observations cannot tell from the trace. */
+  const lookalikes = new Set(designs)
+  let differs = false
+  const isShown = (): boolean => {
+    if (trace.bugs.length > 0) return differs
+    return designs.length > 0 ? lookalikes.size === 0 : seesViolation(spec, replayed)
+  }
   return {
     name: `${trace.property} of ${trace.model}`,
     steps: transitions.map(({ action, args: labels, process }, i): CallStep => {
@@ -190,6 +197,13 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         ...(fromHere === undefined ? [] : [{ ...step, after: viewAt(sim, fromHere) }]),
       ].flatMap((other) => tryExpectedValue(spec, resolvedAction, other))
       differs ||= refusals.some((other) => !sameJson(other, value))
+      for (const design of lookalikes) {
+        const [before, after] = [i, i + 1].map((at) => viewAt(design.simulation, design.states[at]))
+        const [other] = tryExpectedValue(spec, resolvedAction, { before, after, args })
+        if (other !== undefined && sameJson(other, value)) continue
+        lookalikes.delete(design)
+        if (other !== undefined) refusals.push(other)
+      }
       const argumentList = toPlainJson(resolvedAction.with?.(...(args as readonly never[])) ?? args, `${spec.name}: "with" of ${action}`)
       return {
         step: {
@@ -208,21 +222,15 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
     }),
     history: () => [],
     // A witness trace has no violation to confirm.
-    judge: trace.kind === 'sometimes' ? null : () => assessMatchingRun(trace, differs, 'expose more state in "see"'),
+    judge: trace.kind === 'sometimes' ? null : () => assessMatchingRun(trace, isShown(), 'expose more state in "see"'),
   }
 }
 
-/**
- * Decides whether a run that matched the trace at every step demonstrates the violation.
- *
- * @param differs Whether any step's expected outcome differs from that of the model without bugs.
- * @param remedy What to do if none does.
- */
-export function assessMatchingRun({ loop, bugs, property, message }: TraceDocument, differs: boolean, remedy: string): HistoryFinding {
-  const open = (text: string): HistoryFinding => ({ violated: false, isOpen: true, text: `every step matched the model, but ${text}` })
-  if (loop !== undefined) return open('a finite run cannot confirm that the loop repeats forever')
-  if (!differs) return open(`the observations would be the same without ${bugs.join(' and ')}; ${remedy}`)
-  return { violated: true, text: `${property}: ${message}` }
+/** Tests whether `see` reads any of the state that decides the violation. */
+function seesViolation({ see }: UntypedSpec, replayed: Replay): boolean {
+  if (see === undefined) return false
+  const { reads } = replayed.simulation.observe(replayed.states.at(-1) as State, 'see.model', (s) => toPlainJson(see.model(s), 'see.model'))
+  return findDecisiveSlots(replayed).some((slot) => reads.includes(slot))
 }
 
 /**

@@ -3,10 +3,20 @@
  * trace's own state, and to the state that the correct model has reached independently. Message contents may differ in the latter, so
  * messages are matched by receiver, sender and kind.
  */
-import { type Json, type Model, program, type Simulation, type State, simulation, type TraceStep } from '../../checker/index.ts'
+import {
+  isUserError,
+  type Json,
+  type Model,
+  program,
+  type Simulation,
+  type State,
+  simulation,
+  type TraceStep,
+} from '../../checker/index.ts'
+import { initialStateOf } from '../../checker/internal.ts'
 import { sameJson } from '../../core/json.ts'
 import { propertiesOf } from '../document/format.ts'
-import type { Replay } from '../document/replay.ts'
+import { findClaim, type Replay } from '../document/replay.ts'
 
 /**
  * Returns the states that a correct system may be in after each step: the independently reached state, then the successor of the trace's
@@ -24,6 +34,52 @@ export function correctStates(model: Model, { trace, states, program: { registry
     independent = take(correct, independent, step) ?? takeSimilar(correct, independent, step) ?? independent
     return fromHere === null ? [independent] : [independent, fromHere]
   })
+}
+
+/** The states of a trace's steps in another configuration of its model. */
+export type DesignRun = Pick<Replay, 'simulation' | 'states'>
+
+/**
+ * For a counterexample without bugs, whose constants select the faulty design: returns the runs of the designs that take the same steps
+ * without violating the property. Each differs from the trace in one flag or choice.
+ */
+export function findCorrectDesigns(model: Model, replayed: Replay): readonly DesignRun[] {
+  const { trace } = replayed
+  if (trace.bugs.length > 0 || (trace.kind !== 'always' && trace.kind !== 'step')) return []
+  return Object.entries(model.constants).flatMap(([name, declaration]) => {
+    const current = trace.constants[name]
+    const choices = typeof declaration === 'object' && 'oneOf' in declaration ? (declaration.oneOf ?? []) : []
+    const others = typeof current === 'boolean' ? [!current] : choices.filter((choice) => choice !== current)
+    return others.flatMap((value) => {
+      try {
+        const run = runWithoutViolation(model, { ...trace, constants: { ...trace.constants, [name]: value } })
+        return run === null || behavesAlike(run, replayed) ? [] : [run]
+      } catch (error) {
+        // The model may reject the combination, or lack the property in it.
+        if (isUserError(error)) return []
+        throw error
+      }
+    })
+  })
+}
+
+/** Tests whether two runs end with the same values in their common cells, as they do if a constant only weakens the property. */
+function behavesAlike(one: DesignRun, other: DesignRun): boolean {
+  const [mine = {}, theirs = {}] = [one, other].map(({ simulation: sim, states }) => sim.record(states.at(-1) ?? []))
+  const cells = one.simulation.program.shape.slots.filter(({ name, slot }) => slot.kind === 'cell' && name in theirs)
+  return cells.every(({ name }) => sameJson(mine[name], theirs[name]))
+}
+
+function runWithoutViolation(model: Model, trace: Replay['trace']): DesignRun | null {
+  const sim = simulation(program(model, { constants: trace.constants, properties: propertiesOf(trace) }))
+  const states = [initialStateOf(sim, trace.initial) ?? sim.initialStates()[0] ?? []]
+  for (const step of trace.steps) {
+    const before = states.at(-1) as State
+    const after = take(sim, before, step)
+    if (after === null || findClaim(sim, { property: trace.property, part: null }, before, after) !== null) return null
+    states.push(after)
+  }
+  return { simulation: sim, states }
 }
 
 /** Returns the state after exactly this step, or null if the correct model lacks the action or refuses the step. */

@@ -6,8 +6,8 @@ import { suggest } from '../../../core/names.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { type Replay, stepText } from '../../document/replay.ts'
 import type { CallStep } from '../../fuzz/call-step.ts'
-import { assessMatchingRun } from '../../fuzz/implementation.ts'
-import { correctStates } from '../../replay/correct-model.ts'
+import { assessMatchingRun, findDecisiveSlots } from '../../fuzz/matching-run.ts'
+import { correctStates, findCorrectDesigns } from '../../replay/correct-model.ts'
 import type { HistoryFinding, Scenario } from '../../replay/scenario.ts'
 import { type OpenTarget, openInProcess, type Target, type TargetOptions } from '../../replay/target.ts'
 import type { DriverProcess } from '../driver-process.ts'
@@ -60,7 +60,13 @@ export class DriverTarget implements Target {
     // Lazy, because most plans are candidates for another branch, and are discarded.
     const withoutBugs = memoize(() => {
       const correct = trace.kind === 'path' || trace.bugs.length === 0 ? [] : correctStates(this.#model, replayed)
-      return correct.map((candidates) => candidates.map((state) => this.#variablesOf(sim, state)))
+      const designs = findCorrectDesigns(this.#model, replayed)
+      return transitions.map((_, i) => [
+        ...(correct[i] ?? []).map((state) => this.#variablesOf(sim, state)),
+        ...designs
+          .map((design) => this.#variablesOf(design.simulation, design.states[i + 1] as State))
+          .filter((variables) => this.adapter.variables.compared.every((name) => variables.has(name))),
+      ])
     })
     const steps = transitions.map((transition, i) => {
       const planStep = (): CallStep => this.#planStep(sim, states[i] as State, transition, i + 1, () => withoutBugs()[i] ?? [])
@@ -161,26 +167,16 @@ export class DriverTarget implements Target {
   #assess(replayed: Replay, withoutBugs: readonly (readonly ModelVariables[])[]): HistoryFinding {
     const { trace, simulation: sim, states } = replayed
     const { compared } = this.adapter.variables
-    const read = trace.bugs.length === 0 ? this.#findVariablesOfInvariant(replayed) : []
-    if (read.length > 0 && !read.some((name) => compared.includes(name))) {
-      const text = `every step matched the model, but ${trace.property} depends only on variables that were not compared; report ${read.join(' and ')}`
-      return { violated: false, isOpen: true, text }
+    if (trace.bugs.length === 0) {
+      const slots = findDecisiveSlots(replayed).map((slot) => sim.program.shape.slots[slot]?.name ?? '')
+      const read = [...this.#variablesOf(sim, states.at(-1) as State).keys()].filter((name) => slots.some((slot) => isPartOf(slot, name)))
+      return assessMatchingRun(trace, read.length === 0 || read.some((name) => compared.includes(name)), `report ${read.join(' and ')}`)
     }
     const differs = withoutBugs.some((candidates, i) => {
       const observed = encodeVariables(this.#variablesOf(sim, states[i + 1] as State))
       return candidates.some((variables) => this.#describeDifference(variables, observed) !== null)
     })
-    return assessMatchingRun(trace, differs || trace.bugs.length === 0, 'report more variables')
-  }
-
-  /** Returns the variables that the trace's property reads in the last state, or none if it is not an invariant. */
-  #findVariablesOfInvariant({ trace, simulation: sim, states, finding }: Replay): readonly string[] {
-    const property = sim.program.properties.get(trace.property)
-    const check = property?.kind === 'always' ? property.parts[finding?.part ?? ''] : undefined
-    if (check === undefined) return []
-    const last = states.at(-1) as State
-    const slots = sim.observe(last, `property ${trace.property}`, check).reads.map((slot) => sim.program.shape.slots[slot]?.name ?? '')
-    return [...this.#variablesOf(sim, last).keys()].filter((name) => slots.some((slot) => isPartOf(slot, name)))
+    return assessMatchingRun(trace, differs, 'report more variables')
   }
 
   #validateActions(instance: Program): void {

@@ -71,8 +71,8 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
       return step.step.kind === 'operation' ? [{ ...step, allowed: [{ kind: 'ok' } as const] }] : []
     })
     expect(await run({ ...plan, steps }, 'serializable')).toMatchObject({
-      verdict: 'diverged',
-      reason: 'client 0: read at 1: observed 1, but the model predicts nothing',
+      verdict: 'prevented',
+      reason: expect.stringContaining('client 0: read at 1: observed 1, but the model predicts nothing'),
     })
   })
 
@@ -101,7 +101,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     const check: Scenario['judge'] = (history) => checkRegister(history, 'linearizable')
     expect(await run(scenario('isolated', steps('serializable'), check), 'serializable')).toMatchObject({ verdict: 'reproduced' })
     expect(await run(scenario('isolated', steps('linearizable'), check), 'linearizable')).toMatchObject({
-      verdict: 'diverged',
+      verdict: 'prevented',
       reason: expect.stringContaining('linearizable holds'),
     })
   })
@@ -142,7 +142,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
   it('a write accepted by a connected leader survives an election', { repeats }, async () => {
     const steps = [writeStep('A', 0, 1), writeStep('B', 0, 2), electStep(1), readStep('C', 1, 2), writeStep('C', 1, 3), readStep('C', 1, 3)]
     expect(await run(scenario('no lost write', steps, lostWrite(2)), 'linearizable')).toMatchObject({
-      verdict: 'diverged',
+      verdict: 'prevented',
       reason: expect.stringContaining('the write of 2 is not lost: it was answered'),
     })
   })

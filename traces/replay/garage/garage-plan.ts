@@ -80,7 +80,7 @@ export function garagePlan(replayed: Replay): Scenario {
     const predicted = requests.map((request, i) => {
       const value = results[i] ?? null
       const outcome: OperationResult = request.end === null ? { kind: 'unknown' } : { kind: 'ok', value }
-      return { planned: planRequest(request, timeOf(request), value, correct[i] ?? null), outcome }
+      return { planned: planRequest(request, timeOf(request), value), outcome }
     })
     if (finalCheck !== null && !finalCheck(history(predicted)).violated) continue
     const steps = predicted.map(({ planned }) => planned)
@@ -131,8 +131,8 @@ function requireReplayable({ kind, property, constants, bugs }: TraceDocument): 
     throw unsupportedError(`with versions=${versions}, Garage replays only traces of ${properties.join(', ')}; this one is of ${property}`)
 }
 
-/** `expected` and `correct` are the request's results with and without the trace's bugs. */
-function planRequest({ client, write, replicas, end }: TraceRequest, of: number, expected: Value, correct: Value): PlannedStep {
+/** `expected` is the request's result in the model. */
+function planRequest({ client, write, replicas, end }: TraceRequest, of: number, expected: Value): PlannedStep {
   const argument: GarageRequest = { write, replicas, isPending: end === null }
   const verb = write === null ? 'read from' : `write ${write} to`
   const noQuorum: OutcomePattern = { kind: 'error', codes: [noQuorumCode] }
@@ -141,7 +141,7 @@ function planRequest({ client, write, replicas, end }: TraceRequest, of: number,
     text: client === auditor ? `${client}: read at ${replicas[0]}` : `${client}: ${verb} ${replicas.join(', ')}`,
     of,
     allowed: [...(argument.isPending ? [noQuorum] : []), { kind: 'ok', value: expected }],
-    refusals: [noQuorum, { kind: 'ok', value: correct }],
+    refusals: [noQuorum],
     show: formatSiblings,
   }
 }

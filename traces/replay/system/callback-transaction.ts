@@ -1,6 +1,6 @@
 /** Drives a transaction of the form `db.transaction(async (tx) => ...)` one statement at a time. */
 import { AsyncResource } from 'node:async_hooks'
-import { Refusal, ResultError } from './execution.ts'
+import { RefusalError, ResultError } from './execution.ts'
 
 export interface OpenTransaction {
   /** Runs a statement with the store's own transaction object. */
@@ -15,7 +15,7 @@ export function openCallbackTransaction(run: (body: (handle: unknown) => Promise
     let attempts = 0
     let isBodyPending = true
     const body = (handle: unknown): Promise<void> => {
-      if (++attempts > 1) return Promise.reject(new Refusal('the store asked for a retry'))
+      if (++attempts > 1) return Promise.reject(new RefusalError('the store asked for a retry'))
       // A store may find its current transaction through an `AsyncLocalStorage`.
       const scope = new AsyncResource('Transaction')
       const pending = new Promise<void>((finish, abort) => {
@@ -30,7 +30,7 @@ export function openCallbackTransaction(run: (body: (handle: unknown) => Promise
           rollback: () => {
             if (!isBodyPending) return undefined
             isBodyPending = false
-            abort(new Refusal('the client rolled back'))
+            abort(new RefusalError('the client rolled back'))
             // The store passes the error on, possibly wrapped in one of its own.
             return ended.catch(() => {})
           },
@@ -43,7 +43,7 @@ export function openCallbackTransaction(run: (body: (handle: unknown) => Promise
     const ended = (async (): Promise<unknown> => {
       const result = await run(body)
       if (isBodyPending && result !== false) throw new ResultError(result, 'from "transaction" a promise that waits for the body')
-      if (isBodyPending) throw new Refusal('returned false')
+      if (isBodyPending) throw new RefusalError('returned false')
       return result
     })()
     ended.catch(reject)

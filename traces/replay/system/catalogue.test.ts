@@ -33,8 +33,14 @@ describe('the catalogue of transactions', () => {
     ['timers', () => sleep(300)],
     ['files', () => stat(import.meta.dirname)],
   ])('tells an atomic commit from a racy one if operations wait for %s', async (_, pause) => {
-    await expectPass(connectStore(() => createOptimisticStore('', pause)), { schedules: 8 })
-    await expectViolation(connectStore(() => createOptimisticStore('commit not atomic', pause)), { only: 'lost-update' })
+    await expectPass(
+      connectStore(() => createOptimisticStore('', pause)),
+      { schedules: 8 },
+    )
+    await expectViolation(
+      connectStore(() => createOptimisticStore('commit not atomic', pause)),
+      { only: 'lost-update' },
+    )
   })
 
   it.each([
@@ -46,7 +52,12 @@ describe('the catalogue of transactions', () => {
     ['deletes unchecked', 'lost-delete'],
     ['own writes unseen', 'own-write-missed'],
     ['whole snapshot written', 'dirty-write'],
-  ])('finds "%s" in an optimistic store as %s', (bug, only) => expectViolation(connectStore(() => createOptimisticStore(bug)), { only }))
+  ])('finds "%s" in an optimistic store as %s', (bug, only) =>
+    expectViolation(
+      connectStore(() => createOptimisticStore(bug)),
+      { only },
+    ),
+  )
 
   it.each([
     ['no locks', 'dirty-write', 'read-uncommitted'],
@@ -57,18 +68,39 @@ describe('the catalogue of transactions', () => {
     ['undo overwritten', 'aborted-read', 'read-committed'],
     ['upgrade unchecked', 'lost-update', 'serializable'],
     ['wakes all', 'lost-update', 'serializable'],
-  ])('finds "%s" in a locking store as %s', (bug, only, guarantee) => expectViolation(connectStore(() => createLockingStore(bug)), { only, guarantee }))
+  ])('finds "%s" in a locking store as %s', (bug, only, guarantee) =>
+    expectViolation(
+      connectStore(() => createLockingStore(bug)),
+      { only, guarantee },
+    ),
+  )
 
   it('reproduces the anomalies that a weaker level allows, and passes', async () => {
-    const listAllowed = (variant: string, guarantee: string) => expectPass(connectStore(() => createOptimisticStore(variant)), { guarantee })
+    const listAllowed = (variant: string, guarantee: string) =>
+      expectPass(
+        connectStore(() => createOptimisticStore(variant)),
+        { guarantee },
+      )
     expect(await listAllowed('reads unchecked', 'snapshot-isolation')).toEqual(['write-skew', 'read-only-anomaly', 'phantom-constraint'])
     expect(await listAllowed('ranges untracked', 'repeatable-read')).toEqual(['phantom-constraint'])
-    expect(await listAllowed('read committed', 'READ COMMITTED')).toEqual(expect.arrayContaining(['fuzzy-read', 'read-skew', 'lost-update', 'long-fork', 'phantom']))
-    expect(await expectPass(connectStore(() => createLockingStore('no read locks')), { guarantee: 'read-uncommitted' })).toContain('aborted-read')
+    expect(await listAllowed('read committed', 'READ COMMITTED')).toEqual(
+      expect.arrayContaining(['fuzzy-read', 'read-skew', 'lost-update', 'long-fork', 'phantom']),
+    )
+    expect(
+      await expectPass(
+        connectStore(() => createLockingStore('no read locks')),
+        { guarantee: 'read-uncommitted' },
+      ),
+    ).toContain('aborted-read')
   })
 
   it('allows phantoms at repeatable read', async () => {
-    expect(await expectPass(connectStore(() => createLockingStore('no range locks')), { guarantee: 'repeatable-read' })).toContain('phantom')
+    expect(
+      await expectPass(
+        connectStore(() => createLockingStore('no range locks')),
+        { guarantee: 'repeatable-read' },
+      ),
+    ).toContain('phantom')
   })
 
   it('drives callback transactions that retry and use an AsyncLocalStorage', async () => {
@@ -92,8 +124,12 @@ describe('the catalogue of transactions', () => {
       read: (_, key) => current.getStore()?.get(key),
       write: (_, key, value) => current.getStore()?.put(key, value),
     })
-    for (const start of [createOptimisticStore, () => createLockingStore('global mutex'), () => createLockingStore('no wait')]) await expectPass(connect(start), { schedules: 12 })
-    await expectViolation(connect(() => createOptimisticStore('reads unchecked')), { only: 'write-skew' })
+    for (const start of [createOptimisticStore, () => createLockingStore('global mutex'), () => createLockingStore('no wait')])
+      await expectPass(connect(start), { schedules: 12 })
+    await expectViolation(
+      connect(() => createOptimisticStore('reads unchecked')),
+      { only: 'write-skew' },
+    )
     current.disable()
   })
 })
@@ -156,9 +192,15 @@ describe('the catalogue of replication', () => {
 
   it.each([
     [['replicas refuse'], ['linearizable']],
-    [['async', 'tokens'], ['read-your-writes', 'monotonic-reads', 'convergence']],
+    [
+      ['async', 'tokens'],
+      ['read-your-writes', 'monotonic-reads', 'convergence'],
+    ],
     [['local reads'], ['eventual', 'monotonic-writes', 'writes-follow-reads']],
-    [['async', 'local reads'], ['convergence', 'monotonic-writes', 'writes-follow-reads']],
+    [
+      ['async', 'local reads'],
+      ['convergence', 'monotonic-writes', 'writes-follow-reads'],
+    ],
   ])('passes %j, which claims %j', async (variants, guarantee) => {
     await expectPass(connectPrimaryBackup(...variants), { guarantee })
   })

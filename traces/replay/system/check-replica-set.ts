@@ -13,7 +13,7 @@ interface ReplicaDesign {
 }
 
 /** A successful read, or a write with any outcome. A deletion is a write of its own number, which later reads of nothing return. */
-interface Access {
+interface ReplicaAccess {
   readonly client: string
   readonly node: number
   readonly key: string
@@ -54,7 +54,7 @@ export function impliesGuarantee(stronger: string, weaker: string): boolean {
 export function observeReplicas(calls: readonly SystemCall[], design: ReplicaDesign): Observation {
   const accesses = listAccesses(calls)
   const history = buildHistory(accesses, ({ values }) => (values.length > 1 ? values : (values[0] ?? null)))
-  const findInKeys = (find: (ofKey: readonly Access[]) => string | null): string | null =>
+  const findInKeys = (find: (ofKey: readonly ReplicaAccess[]) => string | null): string | null =>
     [...groupsOf(accesses, ({ key }) => key).values()].map(find).find((problem) => problem !== null) ?? null
 
   const findProblem = (guarantee: string): string | null => {
@@ -78,13 +78,14 @@ export function observeReplicas(calls: readonly SystemCall[], design: ReplicaDes
   }
 }
 
-function listAccesses(calls: readonly SystemCall[]): readonly Access[] {
-  return calls.flatMap((call): readonly Access[] => {
+function listAccesses(calls: readonly SystemCall[]): readonly ReplicaAccess[] {
+  return calls.flatMap((call): readonly ReplicaAccess[] => {
     const { step, outcome, began, ended } = call
     const { client = '', node = 0, key, value = 0 } = step
     if (key === undefined) return []
     const common = { client, node, key, began, call }
-    if (step.operation !== 'read') return [{ ...common, f: 'write', values: [value], ended: outcome.kind === 'ok' ? ended : Number.POSITIVE_INFINITY }]
+    if (step.operation !== 'read')
+      return [{ ...common, f: 'write', values: [value], ended: outcome.kind === 'ok' ? ended : Number.POSITIVE_INFINITY }]
     if (outcome.kind !== 'ok') return []
     const values = [outcome.value ?? []].flat() as number[]
     const deletion = calls.find((other) => other.step.operation === 'delete' && other.step.key === key && other.began < ended)
@@ -93,7 +94,11 @@ function listAccesses(calls: readonly SystemCall[]): readonly Access[] {
 }
 
 /** An unacknowledged write stays open forever, so it gets a process of its own, unless `keepsClients` is set. */
-function buildHistory(accesses: readonly Access[], encode: (access: Access) => Value, keepsClients = false): readonly HistoryEvent<Value>[] {
+function buildHistory(
+  accesses: readonly ReplicaAccess[],
+  encode: (access: ReplicaAccess) => Value,
+  keepsClients = false,
+): readonly HistoryEvent<Value>[] {
   const events = accesses.flatMap((access): HistoryEvent<Value>[] => {
     const { client, f, key, began, ended, values } = access
     const isOpen = !Number.isFinite(ended)
@@ -107,27 +112,27 @@ function buildHistory(accesses: readonly Access[], encode: (access: Access) => V
 }
 
 /** Returns the last audit of each node that answered one. */
-function listFinalReads(ofKey: readonly Access[]): readonly Access[] {
+function listFinalReads(ofKey: readonly ReplicaAccess[]): readonly ReplicaAccess[] {
   const audits = ofKey.filter(({ client }) => client.startsWith(auditor))
   return [...new Map(audits.map((read) => [read.node, read])).values()]
 }
 
-function describeResult({ node, call: { outcome } }: Access): string {
+function describeResult({ node, call: { outcome } }: ReplicaAccess): string {
   return `node ${node} returns ${formatSiblings(outcome.kind === 'ok' ? [outcome.value ?? []].flat() : [])}`
 }
 
-function findDivergence(ofKey: readonly Access[]): string | null {
+function findDivergence(ofKey: readonly ReplicaAccess[]): string | null {
   const reads = listFinalReads(ofKey)
   if (new Set(reads.map(({ values }) => values.join())).size <= 1) return null
   return `after all links have healed, ${reads.map(describeResult).join(', ')} for ${reads[0]?.key}`
 }
 
 /** Looks for an acknowledged write such that every node, or the primary, ends with an older value. */
-function findLostWrite(ofKey: readonly Access[], { hasPrimary }: ReplicaDesign): string | null {
+function findLostWrite(ofKey: readonly ReplicaAccess[], { hasPrimary }: ReplicaDesign): string | null {
   const finalReads = listFinalReads(ofKey)
   const atPrimary = finalReads.filter(({ call }) => hasPrimary && call.step.isAtPrimary)
   const reads = atPrimary.length > 0 ? atPrimary : finalReads
-  const isOlder = (value: number, write: Access): boolean =>
+  const isOlder = (value: number, write: ReplicaAccess): boolean =>
     ofKey.some(
       ({ values, ended, client, node }) =>
         values.includes(value) && ended < write.began && (hasPrimary || (client === write.client && node === write.node)),
@@ -143,7 +148,7 @@ function findLostWrite(ofKey: readonly Access[], { hasPrimary }: ReplicaDesign):
  * Looks for a node that shows a write, and then lacks something that the writer had written or read before. Both reads are at one node and
  * without a fault between them, because a lagging second node would violate only monotonic reads.
  */
-function findMissingDependency(accesses: readonly Access[], dependsOn: Access['f']): string | null {
+function findMissingDependency(accesses: readonly ReplicaAccess[], dependsOn: ReplicaAccess['f']): string | null {
   const reads = accesses.filter(({ f }) => f === 'read')
   for (const seen of reads) {
     const write = accesses.find(({ f, key, values }) => f === 'write' && key === seen.key && seen.values.includes(values[0] ?? 0))
@@ -153,18 +158,20 @@ function findMissingDependency(accesses: readonly Access[], dependsOn: Access['f
       ({ f, client, key, values, ended }) =>
         f === dependsOn && client === write.client && key === next.key && values.length > 0 && ended < write.began,
     )
-    if (dependency !== undefined) return `node ${seen.node} shows "${write.call.text}", but not the value of the earlier "${dependency.call.text}"`
+    if (dependency !== undefined)
+      return `node ${seen.node} shows "${write.call.text}", but not the value of the earlier "${dependency.call.text}"`
   }
   return null
 }
 
-function findSiblingProblem(ofKey: readonly Access[], guarantee: string): string | null {
+function findSiblingProblem(ofKey: readonly ReplicaAccess[], guarantee: string): string | null {
   const [property = ''] = [...guaranteeOfProperty].find(([, name]) => name === guarantee) ?? []
   const finalReads = property === 'durability' ? listFinalReads(ofKey) : []
-  const sequential = ofKey.map((access): Access => {
+  const sequential = ofKey.map((access): ReplicaAccess => {
     if (finalReads.includes(access)) return { ...access, client: auditor }
     // The checker takes a read to happen when it returns, but a read may miss a write that was acknowledged meanwhile.
-    const isConcurrent = access.f === 'write' && ofKey.some(({ f, began, ended }) => f === 'read' && began < access.ended && access.ended < ended)
+    const isConcurrent =
+      access.f === 'write' && ofKey.some(({ f, began, ended }) => f === 'read' && began < access.ended && access.ended < ended)
     return isConcurrent ? { ...access, ended: Number.POSITIVE_INFINITY } : access
   })
   const history = buildHistory(sequential, ({ f, values }) => (f === 'read' ? values : (values[0] ?? null)), true)

@@ -55,7 +55,7 @@ export type ReplicaGuarantee =
   | 'convergence'
 
 /** One client's state, in which an adapter can keep a session token, a causal context or a connection. */
-export interface ClientSession {
+export interface ReplicaSession {
   /** The client's name. */
   readonly client: string
   // biome-ignore lint/suspicious/noExplicitAny: only the adapter knows what it stores
@@ -73,11 +73,11 @@ export interface ReplicaSetSpec<Instance> extends CommonSystemSpec<Instance> {
   /** Creates empty, connected nodes. Called for each schedule. */
   readonly start: (nodes: number) => Instance | PromiseLike<Instance>
   /** Returns the key's value, null or undefined if it has none, or an array of siblings. It may forward, wait, or refuse by throwing. */
-  readonly read: (cluster: Instance, node: number, key: string, session: ClientSession) => unknown
+  readonly read: (cluster: Instance, node: number, key: string, session: ReplicaSession) => unknown
   /** Returns once the write is acknowledged. If it throws or returns false, the write may or may not take effect. */
-  readonly write: (cluster: Instance, node: number, key: string, value: number, session: ClientSession) => unknown
+  readonly write: (cluster: Instance, node: number, key: string, value: number, session: ReplicaSession) => unknown
   /** Removes a key, and is acknowledged like a write. */
-  readonly delete?: (cluster: Instance, node: number, key: string, session: ClientSession) => unknown
+  readonly delete?: (cluster: Instance, node: number, key: string, session: ReplicaSession) => unknown
   /** Holds back or drops the traffic between two nodes, in both directions. `a` is less than `b`. */
   readonly cut?: ((cluster: Instance, a: number, b: number) => unknown) | null
   /** Undoes `cut`. */
@@ -116,4 +116,7 @@ export interface LockSpec<Instance, Token> extends CommonSystemSpec<Instance> {
 }
 
 /** The argument of `defineSystem`. `Handle` is the type of a store's transactions, or of a lock's tokens. */
-export type SystemSpec<Instance = unknown, Handle = unknown> = StoreSpec<Instance, Handle> | ReplicaSetSpec<Instance> | LockSpec<Instance, Handle>
+export type SystemSpec<Instance = unknown, Handle = unknown> =
+  | StoreSpec<Instance, Handle>
+  | ReplicaSetSpec<Instance>
+  | LockSpec<Instance, Handle>

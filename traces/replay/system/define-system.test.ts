@@ -2,12 +2,8 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { describe, expect, it, vi } from 'vitest'
 import { check, type Model } from '../../../checker/index.ts'
-import myChubby from '../../../examples/protocols/chubby-model.ts'
-import myDynamo from '../../../examples/protocols/dynamo-model.ts'
-import myReplication from '../../../examples/protocols/replication-model.ts'
-import myTransactions from '../../../examples/protocols/transactions-model.ts'
-import { chubby, dynamo, replication, transactions } from '../../../models/index.ts'
 import { clock } from '../../../core/clock.ts'
+import { chubby, dynamo, replication, transactions } from '../../../models/index.ts'
 import type { TraceDocument } from '../../document/format.ts'
 import { type Replay, replay } from '../../document/replay.ts'
 import type { SystemSpec } from './contract.ts'
@@ -15,6 +11,13 @@ import { defineSystem } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
 import { connectPrimaryBackup, connectQuorum } from './testing/replica-sets.ts'
 import { connectStore, createLockingStore, createOptimisticStore } from './testing/stores.ts'
+
+// The starter models import the package by its name, which only the test runner can resolve.
+const loadStarter = async (protocol: string): Promise<Model> => (await import(`../../../examples/protocols/${protocol}-model.ts`)).default
+const myChubby = await loadStarter('chubby')
+const myDynamo = await loadStarter('dynamo')
+const myReplication = await loadStarter('replication')
+const myTransactions = await loadStarter('transactions')
 
 const store = connectStore(createOptimisticStore)
 const skewed = connectStore(() => createOptimisticStore('reads unchecked'))
@@ -24,7 +27,11 @@ const define = (spec: object) => defineSystem(spec as SystemSpec)
 
 describe('a broken adapter', () => {
   it.each<readonly [string, object, RegExp]>([
-    ['throws a TypeError', { ...store, isRefusal: () => true, read: (tx: { load(): void }) => tx.load() }, /TypeError: tx.load is not a function \(.*define-system.test.ts/],
+    [
+      'throws a TypeError',
+      { ...store, isRefusal: () => true, read: (tx: { load(): void }) => tx.load() },
+      /TypeError: tx.load is not a function \(.*define-system.test.ts/,
+    ],
     ['aborts every commit', { ...store, commit: refuse }, /even without contention, "setup: commit" failed/],
     ['drops its writes', { ...store, write: () => {} }, /returned null after 100 was written/],
     ['returns rows', { ...store, read: () => ({ value: 1 }) }, /returned \{ value: 1 \}; return the number/],
@@ -76,6 +83,11 @@ describe('a check', () => {
     expect(await define(lock).check({ signal: AbortSignal.abort() })).toMatchObject({ verdict: 'inconclusive' })
   })
 
+  it.each([false, { ok: false }, { success: false }])('takes a commit that returns %j for an abort', async (result) => {
+    const system = defineSystem({ ...store, commit: (tx) => tx.commit().catch(() => result) })
+    expect(await system.check({ only: 'lost-update', schedules: 1 })).toMatchObject({ verdict: 'holds' })
+  })
+
   it('does not report a skipped anomaly under another name', { tags: 'slow' }, async () => {
     const { verdict, text } = await define(skewed).check({ skip: ['write-skew', 'read-only-anomaly', 'phantom-constraint'], schedules: 8 })
     expect(verdict, text).toBe('holds')
@@ -120,10 +132,14 @@ describe('a check', () => {
     await once(server, 'listening')
     const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
     const ping = () => {
- socket.write('.')
- return once(socket, 'data')
-}
-    const checkRemote = (bug: string) => define({ ...connectStore(() => createOptimisticStore(bug, ping)), blockedAfterMs: 60_000 }).check({ only: 'write-skew', schedules: 1 })
+      socket.write('.')
+      return once(socket, 'data')
+    }
+    const checkRemote = (bug: string) =>
+      define({ ...connectStore(() => createOptimisticStore(bug, ping)), blockedAfterMs: 60_000 }).check({
+        only: 'write-skew',
+        schedules: 1,
+      })
     try {
       expect([(await checkRemote('')).verdict, (await checkRemote('reads unchecked')).verdict]).toEqual(['holds', 'violated'])
     } finally {

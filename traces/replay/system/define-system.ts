@@ -54,7 +54,12 @@ const replicaOperations = { required: ['read', 'write'], optional: ['delete', 'r
 const explicitTransactions = ['begin', 'commit', 'rollback']
 
 const contracts: Readonly<Record<SystemSpec['model'], Contract>> = {
-  transactions: { model: transactions, required: ['read', 'write'], optional: [...explicitTransactions, 'transaction', 'scan', 'delete'], faults: [] },
+  transactions: {
+    model: transactions,
+    required: ['read', 'write'],
+    optional: [...explicitTransactions, 'transaction', 'scan', 'delete'],
+    faults: [],
+  },
   replication: { model: replication, ...replicaOperations, faults: ['cut', 'heal', 'restart', 'failover'] },
   dynamo: { model: dynamo, ...replicaOperations, faults: ['cut', 'heal', 'restart'] },
   chubby: { model: chubby, required: ['acquire', 'release'], optional: ['use', 'renew'], faults: ['expire', 'restart'] },
@@ -100,7 +105,8 @@ function validateSpec(spec: SystemSpec): void {
   const functions = ['start', 'stop', 'isRefusal', ...required, ...optional, ...faults]
   const known = ['name', 'model', 'guarantee', 'blockedAfterMs', ...(faults.includes('cut') ? ['nodes'] : []), ...functions]
   // An instance of a class may have fields of its own.
-  if (spec.constructor?.name === 'Object') requireOptions('defineSystem', fields, Object.fromEntries(known.map((name) => [name, true] as const)), badOption)
+  if (spec.constructor?.name === 'Object')
+    requireOptions('defineSystem', fields, Object.fromEntries(known.map((name) => [name, true] as const)), badOption)
   const needed = [
     'start',
     ...required,
@@ -109,16 +115,19 @@ function validateSpec(spec: SystemSpec): void {
   ]
   for (const name of functions) {
     const isAbsent = fields[name] === undefined || (fields[name] === null && faults.includes(name))
-    if (typeof fields[name] !== 'function' && (needed.includes(name) || !isAbsent)) throw fail(`"${name}" must be a function; see docs/reference/systems.md`)
+    if (typeof fields[name] !== 'function' && (needed.includes(name) || !isAbsent))
+      throw fail(`"${name}" must be a function; see docs/reference/systems.md`)
   }
-  if (fields['transaction'] && explicitTransactions.some((name) => fields[name])) throw fail('"transaction" replaces "begin", "commit" and "rollback"; remove one or the others')
+  if (fields['transaction'] && explicitTransactions.some((name) => fields[name]))
+    throw fail('"transaction" replaces "begin", "commit" and "rollback"; remove one or the others')
   requireInteger('nodes', fields['nodes'], 2)
   requireInteger('blockedAfterMs', spec.blockedAfterMs, 1)
   resolveGuarantees(createKind(spec), spec.guarantee)
 }
 
 function requireInteger(name: string, value: unknown, min: number): void {
-  if (value !== undefined && !(Number.isInteger(value) && Number(value) >= min)) throw badOption(`"${name}" must be an integer of at least ${min}`)
+  if (value !== undefined && !(Number.isInteger(value) && Number(value) >= min))
+    throw badOption(`"${name}" must be an integer of at least ${min}`)
 }
 
 async function checkSystem(spec: SystemSpec, options: SystemCheckOptions = {}): Promise<SystemResult> {
@@ -155,7 +164,8 @@ function openTrace(source: NonNullable<SystemCheckOptions['trace']>, model: Mode
   if (family !== model.name && (Object.hasOwn(contracts, family) || family.startsWith('raft')))
     throw badOption(`the system replays traces of ${model.name}, but this is a trace of ${trace.model}`)
   if ('states' in given) return given
-  if (trace.model !== model.name) throw badOption(`this is a trace of ${trace.model}; import that model, and pass { trace: replay(model, trace) }`)
+  if (trace.model !== model.name)
+    throw badOption(`this is a trace of ${trace.model}; import that model, and pass { trace: replay(model, trace) }`)
   return replay(model, trace)
 }
 

@@ -6,12 +6,12 @@ import { redactText } from '../../../core/redact.ts'
 import type { CompletedOperation, OperationResult } from '../../../servers/operation-result.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../scenario.ts'
 import type { CommonSystemSpec } from './contract.ts'
-import type { ScheduleStep } from './schedule.ts'
+import type { SystemStep } from './schedule.ts'
 import { type IoUsage, SystemRuntime } from './system-runtime.ts'
 
 /** A call of one of the adapter's functions. `began` and `ended` are positions in the order of all calls and returns. */
 export interface SystemCall {
-  readonly step: ScheduleStep
+  readonly step: SystemStep
   readonly text: string
   readonly began: number
   /** Infinite while the call is pending. */
@@ -25,7 +25,7 @@ export interface SystemProfile extends IoUsage {
   latencyMs: number
 }
 
-interface LogEntry {
+interface CallEntry {
   readonly call: SystemCall
   /** Whether the schedule went on before the call returned. */
   wasBlocked: boolean
@@ -33,7 +33,7 @@ interface LogEntry {
 }
 
 /** A refusal that the system expressed without throwing. */
-export class Refusal extends Error {
+export class RefusalError extends Error {
   override readonly name = 'refused'
 }
 
@@ -54,13 +54,13 @@ const maxHookAdvances = 100_000
 /** A system with heartbeats is never idle, so its background work gets this many rounds of timers. */
 const maxBackgroundAdvances = 300
 
-export class Execution {
+export class SystemExecution {
   readonly isControl: boolean
   readonly #spec: CommonSystemSpec<unknown>
   readonly #profile: SystemProfile
   readonly #runtime: SystemRuntime
   readonly #signal: AbortSignal | undefined
-  readonly #log: LogEntry[] = []
+  readonly #log: CallEntry[] = []
   /** By client, the end of its queue of tasks. A client without tasks has no entry. */
   readonly #queues = new Map<string, Promise<void>>()
   #started: { readonly instance: unknown } | null = null
@@ -149,10 +149,10 @@ export class Execution {
   }
 
   /** Makes and records a call, within a task. Resolves to whether it succeeded. */
-  async call(step: ScheduleStep, text: string, perform: () => Promise<Json>): Promise<boolean> {
+  async call(step: SystemStep, text: string, perform: () => Promise<Json>): Promise<boolean> {
     if (this.#isOver || this.#failure !== null) return false
     const call: SystemCall = { step, text, began: this.#events++, ended: Number.POSITIVE_INFINITY, outcome: blocked }
-    const entry: LogEntry = { call, wasBlocked: false, completed: [] }
+    const entry: CallEntry = { call, wasBlocked: false, completed: [] }
     const beganMs = this.nowMs
     this.#log.push(entry)
     let outcome: OperationResult
@@ -179,7 +179,10 @@ export class Execution {
     const ended = task.catch((error: unknown) => {
       thrown = describeFailure(name, error)
     })
-    this.#queues.set(name, ended.then(() => void this.#queues.delete(name)))
+    this.#queues.set(
+      name,
+      ended.then(() => void this.#queues.delete(name)),
+    )
     await this.#wait(() => isDone() || this.#runtime.isRealTime, hookTimeoutMs, maxHookAdvances)
     if (!isDone()) await this.#wait(isDone, timeoutMs)
     await this.#runtime.awaitUnseenWork(isDone, realTimeoutFactor * this.#blockedAfterMs)
@@ -188,7 +191,7 @@ export class Execution {
   }
 
   /** Runs a hook, and records it as a step. */
-  async injectFault(step: ScheduleStep, text: string, hook: () => unknown): Promise<void> {
+  async injectFault(step: SystemStep, text: string, hook: () => unknown): Promise<void> {
     this.#hasFault = true
     await this.call(step, text, async () => null)
     await this.runHook(step.operation, hook)
@@ -252,7 +255,8 @@ export class Execution {
   #classifyError(text: string, error: unknown): OperationResult {
     const { name = 'thrown', code, message = String(error) } = Object(error) as Partial<NodeJS.ErrnoException>
     const isUnexpected = programmingErrors.includes(name) || environmentCodes.includes(code ?? '')
-    const definite = error instanceof Refusal || (!isUnexpected && (this.#spec.isRefusal === undefined || Boolean(this.#spec.isRefusal(error))))
+    const definite =
+      error instanceof RefusalError || (!isUnexpected && (this.#spec.isRefusal === undefined || Boolean(this.#spec.isRefusal(error))))
     if (!definite) this.#fail(`"${text}"`, error)
     const className = name === 'Error' ? (error as Error).constructor.name : name
     return { kind: 'error', code: String(code ?? className), message: redactText(String(message)), definite }
@@ -289,8 +293,9 @@ export function parseValue(result: unknown): number | null {
   throw new ResultError(result, 'the number that was written, or null or undefined for a missing key')
 }
 
-/** @throws Refusal if an operation returned false */
+/** @throws RefusalError if an operation returned false, or an object whose `ok` or `success` is false */
 export function requireAccepted(result: unknown): null {
-  if (result === false) throw new Refusal('returned false')
+  const { ok, success } = Object(result) as { readonly ok?: unknown; readonly success?: unknown }
+  if ([result, ok, success].includes(false)) throw new RefusalError(`returned ${formatResult(result)}`)
   return null
 }

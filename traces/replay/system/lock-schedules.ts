@@ -6,7 +6,7 @@
 import type { Replay } from '../../document/replay.ts'
 import { clientName, lockPlan } from '../locks/lock-plan.ts'
 import type { LockGuarantee } from './contract.ts'
-import type { Control, KnownAnomaly, Schedule, ScheduleStep } from './schedule.ts'
+import type { Control, KnownAnomaly, SystemSchedule, SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
 /**
@@ -24,7 +24,12 @@ const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...s
     'acquire A, acquire B &, release A, acquire C',
     'acquire A, acquire B, release A, acquire B, acquire C',
   ],
-  ['takeover-race', 'mutual-exclusion', 'acquire A, expire, acquire B &, acquire C &, acquire D', 'acquire A, expire, acquire B, acquire C'],
+  [
+    'takeover-race',
+    'mutual-exclusion',
+    'acquire A, expire, acquire B &, acquire C &, acquire D',
+    'acquire A, expire, acquire B, acquire C',
+  ],
   [
     'late-release',
     'mutual-exclusion',
@@ -65,18 +70,24 @@ export const lockControls: readonly Control[] = [
 
 /** @param neverExpires whether time can pass while the lock is held, so that waiters can give up */
 export function listLockAnomalies(neverExpires: boolean): readonly KnownAnomaly[] {
-  const timeouts: typeof catalogue = [['waiter-timeout', 'mutual-exclusion', 'acquire A, acquire B, wait, acquire C, release A, acquire C, acquire D']]
-  return [...catalogue, ...(neverExpires ? timeouts : [])].map(([name, violates, ...texts]) => ({ name, violates, schedules: addStaggered(texts.map(parseSchedule)) }))
+  const timeouts: typeof catalogue = [
+    ['waiter-timeout', 'mutual-exclusion', 'acquire A, acquire B, wait, acquire C, release A, acquire C, acquire D'],
+  ]
+  return [...catalogue, ...(neverExpires ? timeouts : [])].map(([name, violates, ...texts]) => ({
+    name,
+    violates,
+    schedules: addStaggered(texts.map(parseSchedule)),
+  }))
 }
 
 /** Repeats the schedules that have overlapping steps with small offsets, to reach the gaps between the `await`s of an operation. */
-function addStaggered(schedules: readonly Schedule[]): readonly Schedule[] {
+function addStaggered(schedules: readonly SystemSchedule[]): readonly SystemSchedule[] {
   const overlapping = schedules.filter(({ steps }) => steps.some(({ overlapsNext }) => overlapsNext))
   return [...schedules, ...[1, 2, 3, 4, 6, 8].flatMap((stagger) => overlapping.map((schedule) => ({ ...schedule, stagger })))]
 }
 
-function parseSchedule(text: string): Schedule {
-  const steps = text.split(', ').map((step): ScheduleStep => {
+function parseSchedule(text: string): SystemSchedule {
+  const steps = text.split(', ').map((step): SystemStep => {
     const [operation = '', client, overlap] = step.split(' ')
     return { operation, ...(client !== undefined && { client }), overlapsNext: overlap !== undefined }
   })
@@ -91,8 +102,8 @@ export function planLockTrace(replayed: Replay): KnownAnomaly {
   return { name: trace.property, violates: 'fencing', schedules: [{ steps }] }
 }
 
-function planBundledTrace(replayed: Replay): readonly ScheduleStep[] {
-  return lockPlan(replayed).steps.flatMap(({ step, of }): readonly ScheduleStep[] => {
+function planBundledTrace(replayed: Replay): readonly SystemStep[] {
+  return lockPlan(replayed).steps.flatMap(({ step, of }): readonly SystemStep[] => {
     if (step.kind === 'operation') return [{ operation: step.operation, client: step.actor, of }]
     return step.kind === 'expire' ? [{ operation: 'expire', of }] : []
   })
@@ -100,9 +111,9 @@ function planBundledTrace(replayed: Replay): readonly ScheduleStep[] {
 
 const starterActions = ['tick', 'keepAlive', 'write', 'release', 'masterReceives', 'clientReceives', 'resourceReceives', 'endSession']
 
-function planStarterTrace({ trace, states, simulation }: Replay): readonly ScheduleStep[] {
+function planStarterTrace({ trace, states, simulation }: Replay): readonly SystemStep[] {
   const holders = states.map((state) => (simulation.view(state) as { readonly lock?: { readonly holder: number | null } }).lock?.holder)
-  return trace.steps.flatMap(({ action, args }, i): readonly ScheduleStep[] => {
+  return trace.steps.flatMap(({ action, args }, i): readonly SystemStep[] => {
     const [before, after] = [holders[i], holders[i + 1]]
     const of = i + 1
     if (!starterActions.includes(action) || before === undefined || after === undefined) throw unsupportedActionError(trace, i)

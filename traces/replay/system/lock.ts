@@ -4,11 +4,12 @@ import { clip } from '../../../core/text/text.ts'
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
 import { checkFencedLock, checkMutex } from '../locks/check-lock.ts'
 import type { LockSpec } from './contract.ts'
-import { type Execution, formatResult, Refusal } from './execution.ts'
+import { formatResult, RefusalError, requireAccepted, type SystemExecution } from './execution.ts'
 import { listLockAnomalies, lockControls, planLockTrace } from './lock-schedules.ts'
-import type { Observation, Schedule, ScheduleStep, SystemKind } from './schedule.ts'
+import type { Observation, SystemSchedule, SystemStep } from './schedule.ts'
+import type { SystemKind } from './system-kind.ts'
 
-type Spec = LockSpec<unknown, unknown>
+type UntypedSpec = LockSpec<unknown, unknown>
 
 /** What the controls have shown about a lock. */
 interface LockProfile {
@@ -31,7 +32,7 @@ const minLeaseMs = 20
 const maxJitterMs = 500
 const leaseProbes = 16
 
-export function createLockKind(spec: Spec): SystemKind {
+export function createLockKind(spec: UntypedSpec): SystemKind {
   const profile: LockProfile = { successes: new Map(), safeLeaseMs: Number.POSITIVE_INFINITY, holdMs: 0 }
   let latest: LockRun
   return {
@@ -51,9 +52,9 @@ export function createLockKind(spec: Spec): SystemKind {
 class LockRun implements Observation {
   /** A client holds the lock from the return of `acquire` until it calls `release` or its lease starts to expire. */
   readonly history: HistoryEvent<Value>[] = []
-  readonly #spec: Spec
+  readonly #spec: UntypedSpec
   readonly #profile: LockProfile
-  readonly #execution: Execution
+  readonly #execution: SystemExecution
   /** The grants that clients have not released, including expired ones. */
   readonly #grants = new Map<string, Grant>()
   /** The clients that may rely on the lock, each with the time of its grant. */
@@ -65,13 +66,13 @@ class LockRun implements Observation {
   #hasLapsed = false
   #isOver = false
 
-  constructor(spec: Spec, profile: LockProfile, execution: Execution) {
+  constructor(spec: UntypedSpec, profile: LockProfile, execution: SystemExecution) {
     this.#spec = spec
     this.#profile = profile
     this.#execution = execution
   }
 
-  async run({ steps, stagger = 0 }: Schedule): Promise<void> {
+  async run({ steps, stagger = 0 }: SystemSchedule): Promise<void> {
     try {
       this.#lock = await this.#execution.start(() => this.#spec.start())
       for (const [i, step] of steps.entries()) {
@@ -82,12 +83,14 @@ class LockRun implements Observation {
         }
         const beganMs = this.#execution.nowMs
         await this.#take(step)
-        if (this.#execution.isControl && step.operation === 'acquire') this.#requirePromptGrant(this.#execution.nowMs - beganMs, steps[i - 1])
+        if (this.#execution.isControl && step.operation === 'acquire')
+          this.#requirePromptGrant(this.#execution.nowMs - beganMs, steps[i - 1])
       }
     } finally {
       this.#isOver = true
     }
-    if (this.#hasLapsed && !this.#execution.isControl) throw new Error('a lease may have run out before "expire" was called; use a longer lease')
+    if (this.#hasLapsed && !this.#execution.isControl)
+      throw new Error('a lease may have run out before "expire" was called; use a longer lease')
   }
 
   findViolation(guarantee: string): string | null {
@@ -98,7 +101,7 @@ class LockRun implements Observation {
     return findings.find(({ violated }) => violated)?.text ?? null
   }
 
-  async #take(step: ScheduleStep): Promise<void> {
+  async #take(step: SystemStep): Promise<void> {
     const execution = this.#execution
     if (step.operation === 'expire') await this.#expire(step)
     else if (step.operation === 'restart') await execution.injectFault(step, 'the service restarts', () => this.#spec.restart?.(this.#lock))
@@ -114,14 +117,14 @@ class LockRun implements Observation {
   }
 
   /** If `release` does nothing, an `acquire` that waits still succeeds, once the lease has run out. */
-  #requirePromptGrant(tookMs: number, previous: ScheduleStep | undefined): void {
+  #requirePromptGrant(tookMs: number, previous: SystemStep | undefined): void {
     this.#firstGrantMs ??= tookMs
     if (previous?.operation === 'release' && !this.#execution.isRealTime && tookMs > 4 * this.#firstGrantMs + maxJitterMs)
       throw new Error(`"release" did not free the lock: the next client waited for ${Math.round(tookMs)} ms`)
   }
 
   /** Skips the steps that a correct client would not take: any while it waits, and all but `acquire` without a grant. */
-  #submit(step: ScheduleStep): void {
+  #submit(step: SystemStep): void {
     const { client = '', operation } = step
     const isPossible = operation === 'acquire' ? !this.#grants.has(client) : this.#grants.has(client)
     if (!isPossible || !this.#execution.isIdle(client)) return
@@ -131,7 +134,8 @@ class LockRun implements Observation {
   async #perform(client: string, operation: string): Promise<Json> {
     if (operation === 'acquire') {
       const token = await this.#spec.acquire(this.#lock, client)
-      if (token === null || this.#isRefused(operation, token)) throw new Refusal(`returned ${token}`)
+      if (token === null) throw new RefusalError('returned null')
+      this.#requireSuccess(operation, token)
       this.#grants.set(client, { token, generation: ++this.#generations })
       this.#beginHolding(client)
       return token === undefined ? 'granted' : `granted: ${clip(formatResult(token), 40)}`
@@ -144,7 +148,7 @@ class LockRun implements Observation {
       return null
     }
     const result = await this.#spec[operation as 'use' | 'renew']?.(this.#lock, client, token)
-    if (this.#isRefused(operation, result)) throw new Refusal(`returned ${result}`)
+    this.#requireSuccess(operation, result)
     if (operation === 'use') this.#record(client, 'use', generation)
     // A renewal that returns nothing, whether or not it works, promises nothing.
     else if (result !== undefined) this.#beginHolding(client)
@@ -152,20 +156,23 @@ class LockRun implements Observation {
   }
 
   /** Null, undefined and 0 are refusals, unless the operation also returns them on success. */
-  #isRefused(operation: string, result: unknown): boolean {
+  #requireSuccess(operation: string, result: unknown): void {
+    requireAccepted(result)
     const { successes } = this.#profile
     if (!successes.has(operation)) successes.set(operation, result)
-    return result === false || (!result && result !== successes.get(operation))
+    if (!result && result !== successes.get(operation)) throw new RefusalError(`returned ${result}`)
   }
 
-  async #expire(step: ScheduleStep): Promise<void> {
+  async #expire(step: SystemStep): Promise<void> {
     const execution = this.#execution
     const client = [...this.#holders.keys()].at(-1) ?? [...this.#grants.keys()].at(-1)
     if (client === undefined) return
     for (const holder of this.#holders.keys()) this.#endHolding(holder)
     const beganMs = execution.nowMs
     this.#isExpiring = true
-    await execution.injectFault(step, `the lease of ${client} expires`, () => this.#spec.expire?.(this.#lock, client, this.#grants.get(client)?.token))
+    await execution.injectFault(step, `the lease of ${client} expires`, () =>
+      this.#spec.expire?.(this.#lock, client, this.#grants.get(client)?.token),
+    )
     this.#isExpiring = false
     const tookMs = execution.nowMs - beganMs
     if (execution.isControl && tookMs >= minLeaseMs) this.#profile.safeLeaseMs = tookMs / 2
@@ -190,7 +197,7 @@ class LockRun implements Observation {
     }
   }
 
-  async #hold(step: ScheduleStep): Promise<void> {
+  async #hold(step: SystemStep): Promise<void> {
     const { holdMs } = this.#profile
     if (holdMs === 0) return
     await this.#execution.call(step, `${holdMs} ms pass`, async () => null)

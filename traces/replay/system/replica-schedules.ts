@@ -6,7 +6,7 @@
 import { ids } from '../../../checker/index.ts'
 import { uniqBy } from '../../../core/collections.ts'
 import type { ReplicaGuarantee, ReplicaSetSpec } from './contract.ts'
-import type { Control, KnownAnomaly, Schedule, ScheduleStep } from './schedule.ts'
+import type { Control, KnownAnomaly, SystemSchedule, SystemStep } from './schedule.ts'
 
 type ModelName = ReplicaSetSpec<unknown>['model']
 
@@ -26,7 +26,13 @@ const replicated = 'A write x 0, settle'
 
 const common: readonly Entry[] = [
   ['replication-lag', 'regular', 'A write x 0, A read x 1, B read x 2, A write x 0, A read x 2, B read x 0, B read x 1'],
-  ['stale-read', 'regular', 'cut 01, A write x 0, B read x 2', `${replicated}, cut 01, A write x 0, cut 12, B read x 2, B read x 1`, 'cut 12, A write x 0, B read x 1'],
+  [
+    'stale-read',
+    'regular',
+    'cut 01, A write x 0, B read x 2',
+    `${replicated}, cut 01, A write x 0, cut 12, B read x 2, B read x 1`,
+    'cut 12, A write x 0, B read x 1',
+  ],
   [
     'own-write-missed',
     'read-your-writes',
@@ -43,9 +49,23 @@ const common: readonly Entry[] = [
     `${replicated}, cut 01, A write x 0, B read x 0, B read y 2, B read x 2`,
     'cut 12, A write x 0, cut 01, B read x 0, cut 12, B read x 2',
   ],
-  ['read-inversion', 'linearizable', `${replicated}, cut 12, A write x 0, cut 01, B read x 0, cut 12, C read x 2`, 'cut 01, A write x 0, B read x 1, C read x 0, D read x 2'],
-  ['writes-reordered', 'monotonic-writes', 'cut 01, A write x 0, cut 02, A write y 0, B read y 2, B read x 2, settle, cut 01, B read y 2, B read x 2'],
-  ['effect-before-cause', 'writes-follow-reads', 'cut 01, A write x 0, settle, B read x 1, cut 12, B write y 1, C read y 2, C read x 2, settle, C read y 2, C read x 2', 'cut 01, A write x 0, B read x 0, cut 02, B write y 0, settle, C read y 2, C read x 2'],
+  [
+    'read-inversion',
+    'linearizable',
+    `${replicated}, cut 12, A write x 0, cut 01, B read x 0, cut 12, C read x 2`,
+    'cut 01, A write x 0, B read x 1, C read x 0, D read x 2',
+  ],
+  [
+    'writes-reordered',
+    'monotonic-writes',
+    'cut 01, A write x 0, cut 02, A write y 0, B read y 2, B read x 2, settle, cut 01, B read y 2, B read x 2',
+  ],
+  [
+    'effect-before-cause',
+    'writes-follow-reads',
+    'cut 01, A write x 0, settle, B read x 1, cut 12, B write y 1, C read y 2, C read x 2, settle, C read y 2, C read x 2',
+    'cut 01, A write x 0, B read x 0, cut 02, B write y 0, settle, C read y 2, C read x 2',
+  ],
   [
     'missed-update',
     'convergence',
@@ -62,8 +82,18 @@ const common: readonly Entry[] = [
     // Versions that are compared as text go wrong between 9 and 10.
     `${'A write x 0, '.repeat(8)}settle, cut 01, A write x 0, A write x 0, A write x 0`,
   ],
-  ['delete-undone', 'no-lost-writes', `${replicated}, cut 01, A delete x 0, settle`, `${replicated}, cut 01, A delete x 0, settle, A write x 0`],
-  ['lost-in-restart', 'no-lost-writes', 'A write x 0, restart 0, restart 1, restart 2', `A write x 0, ${replicated}, restart 0, A write x 0`],
+  [
+    'delete-undone',
+    'no-lost-writes',
+    `${replicated}, cut 01, A delete x 0, settle`,
+    `${replicated}, cut 01, A delete x 0, settle, A write x 0`,
+  ],
+  [
+    'lost-in-restart',
+    'no-lost-writes',
+    'A write x 0, restart 0, restart 1, restart 2',
+    `A write x 0, ${replicated}, restart 0, A write x 0`,
+  ],
 ]
 
 const catalogues: Readonly<Record<ModelName, readonly Entry[]>> = {
@@ -73,7 +103,12 @@ const catalogues: Readonly<Record<ModelName, readonly Entry[]>> = {
     ['laggard-promoted', 'no-lost-writes', 'cut 01, A write x 0, cut 12, failover 2, B write y'],
     ['split-brain', 'no-lost-writes', 'cut 12, failover 1, A write x 0, B write y', 'cut 12, failover 1, B write y, cut 02, A write x 0'],
     ['deposed-read', 'regular', `${replicated}, cut 12, failover 1, B write x, C read x 0`],
-    ['session-forgotten', 'read-your-writes', 'cut 12, A write x 0, failover 1, B write y, B write y, A read x', `${replicated}, cut 12, failover 1, A write x, A read x 0`],
+    [
+      'session-forgotten',
+      'read-your-writes',
+      'cut 12, A write x 0, failover 1, B write y, B write y, A read x',
+      `${replicated}, cut 12, failover 1, A write x, A read x 0`,
+    ],
     ['read-rolled-back', 'monotonic-reads', 'cut 12, A write x 0, B read x 0, failover 1, C write y, B read x'],
     [
       'divergent-rejoin',
@@ -85,12 +120,25 @@ const catalogues: Readonly<Record<ModelName, readonly Entry[]>> = {
   ],
   dynamo: [
     ...common,
-    ['conflict-unresolved', 'convergence', 'cut 12, A write x 0, B write x 1', 'cut 12, A write x 0 &, B write x 1', `${replicated}, cut 01, A write x 0, cut 12, B write x 2`],
+    [
+      'conflict-unresolved',
+      'convergence',
+      'cut 12, A write x 0, B write x 1',
+      'cut 12, A write x 0 &, B write x 1',
+      `${replicated}, cut 01, A write x 0, cut 12, B write x 2`,
+    ],
   ],
 }
 
 /** The assignments of real nodes to the numbers of a schedule. Only the first two keep node 0 as the primary. */
-const permutations: readonly (readonly number[])[] = [[0, 1, 2], [0, 2, 1], [2, 1, 0], [1, 2, 0], [1, 0, 2], [2, 0, 1]]
+const permutations: readonly (readonly number[])[] = [
+  [0, 1, 2],
+  [0, 2, 1],
+  [2, 1, 0],
+  [1, 2, 0],
+  [1, 0, 2],
+  [2, 0, 1],
+]
 
 export function listReplicaAnomalies(model: ModelName, nodes: number): readonly KnownAnomaly[] {
   const orders = model === 'dynamo' ? permutations : permutations.slice(0, 2)
@@ -116,12 +164,12 @@ export function listReplicaControls(model: ModelName, nodes: number): readonly C
 }
 
 /** With two nodes, the last two numbers mean the same node, and any partition separates the two. Further nodes stay with number 1. */
-function parseSchedule(text: string, nodes: number, order: readonly number[]): Schedule {
+function parseSchedule(text: string, nodes: number, order: readonly number[]): SystemSchedule {
   const toNode = (digit: string): number => Math.min(order[Number(digit)] as number, nodes - 1)
   const toGroup = (digits: string): readonly number[] =>
     nodes === 2 && digits.length < 3 ? [] : [...[...digits].map(toNode), ...(digits.includes('1') ? ids(nodes).slice(3) : [])]
   let writes = 0
-  const steps = text.split(', ').map((step): ScheduleStep => {
+  const steps = text.split(', ').map((step): SystemStep => {
     const [first = '', ...rest] = step.split(' ')
     if (first === 'settle') return { operation: first }
     if (first === 'cut') return { operation: first, groups: rest.map(toGroup) }

@@ -4,13 +4,14 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Json } from '../../../core/json.ts'
 import { auditor } from '../quorum/check-siblings.ts'
 import { impliesGuarantee, observeReplicas, replicaGuarantees } from './check-replica-set.ts'
-import type { ClientSession, ReplicaSetSpec } from './contract.ts'
-import { type Execution, parseValue, ResultError, requireAccepted } from './execution.ts'
+import type { ReplicaSession, ReplicaSetSpec } from './contract.ts'
+import { parseValue, ResultError, requireAccepted, type SystemExecution } from './execution.ts'
 import { listReplicaAnomalies, listReplicaControls } from './replica-schedules.ts'
 import { planReplicaTrace } from './replica-traces.ts'
-import type { Schedule, ScheduleStep, SystemKind } from './schedule.ts'
+import type { SystemSchedule, SystemStep } from './schedule.ts'
+import type { SystemKind } from './system-kind.ts'
 
-type Spec = ReplicaSetSpec<unknown>
+type UntypedSpec = ReplicaSetSpec<unknown>
 
 /** What the controls have shown about a replica set. */
 interface ReplicaProfile {
@@ -21,7 +22,7 @@ const defaultNodes = 3
 /** The calls of `replicate` that a request gets: enough for a forwarded request with two round trips, at one hop per call. */
 const replicationRounds = 6
 
-export function createReplicaSetKind(spec: Spec): SystemKind {
+export function createReplicaSetKind(spec: UntypedSpec): SystemKind {
   const { model, nodes = defaultNodes } = spec
   const profile: ReplicaProfile = { hasSiblings: false }
   return {
@@ -36,25 +37,25 @@ export function createReplicaSetKind(spec: Spec): SystemKind {
 }
 
 class ReplicaSetRun {
-  readonly #spec: Spec
+  readonly #spec: UntypedSpec
   readonly #profile: ReplicaProfile
-  readonly #execution: Execution
+  readonly #execution: SystemExecution
   readonly #nodes: readonly number[]
-  readonly #sessions = new Map<string, ClientSession>()
+  readonly #sessions = new Map<string, ReplicaSession>()
   /** The links that are cut, as "a b" with a < b. */
   readonly #cut = new Set<string>()
   /** The nodes that are or were the primary, the current one last. */
   readonly #primaries: number[] = [0]
   #cluster: unknown
 
-  constructor(spec: Spec, profile: ReplicaProfile, execution: Execution, nodes: number) {
+  constructor(spec: UntypedSpec, profile: ReplicaProfile, execution: SystemExecution, nodes: number) {
     this.#spec = spec
     this.#profile = profile
     this.#execution = execution
     this.#nodes = ids(nodes)
   }
 
-  async run({ steps }: Schedule): Promise<void> {
+  async run({ steps }: SystemSchedule): Promise<void> {
     this.#cluster = await this.#execution.start(() => this.#spec.start(this.#nodes.length))
     for (const step of steps) await this.#take(step)
     await this.#connect({ operation: 'cut', groups: [this.#nodes] })
@@ -63,11 +64,12 @@ class ReplicaSetRun {
     for (const key of new Set(steps.flatMap((step) => step.key ?? []))) await this.#audit(key)
   }
 
-  async #take(step: ScheduleStep): Promise<void> {
+  async #take(step: SystemStep): Promise<void> {
     const { operation, node = 0 } = step
     if (operation === 'cut') return this.#connect(step)
     if (operation === 'settle') return this.#settle()
-    if (operation === 'restart') return this.#execution.injectFault(step, `node ${node} restarts`, () => this.#spec.restart?.(this.#cluster, node))
+    if (operation === 'restart')
+      return this.#execution.injectFault(step, `node ${node} restarts`, () => this.#spec.restart?.(this.#cluster, node))
     const client = step.client ?? 'monitor'
     this.#execution.enqueue(client, () => (operation === 'failover' ? this.#failOver(step) : this.#request(step)))
     if (!step.overlapsNext) await this.#awaitClient(client)
@@ -84,7 +86,7 @@ class ReplicaSetRun {
     else await execution.waitForBackground(isDone)
   }
 
-  async #request(step: ScheduleStep): Promise<void> {
+  async #request(step: SystemStep): Promise<void> {
     const { operation, client = '', key = '', value = 0 } = step
     const spec = this.#spec
     const node = this.#route(step)
@@ -105,7 +107,7 @@ class ReplicaSetRun {
   }
 
   /** A client may write to a deposed primary, but not to a node that never was one, as after a failover that chose another. */
-  #route({ operation, node }: ScheduleStep): number {
+  #route({ operation, node }: SystemStep): number {
     const needsPrimary = operation !== 'read' && this.#spec.model === 'replication'
     return node === undefined || (needsPrimary && !this.#primaries.includes(node)) ? (this.#primaries.at(-1) as number) : node
   }
@@ -116,7 +118,7 @@ class ReplicaSetRun {
     return [...new Set(result.flatMap((sibling) => parseValue(sibling) ?? []))].sort((a, b) => a - b)
   }
 
-  async #failOver(step: ScheduleStep): Promise<void> {
+  async #failOver(step: SystemStep): Promise<void> {
     const { node: candidate = 0 } = step
     if (candidate === this.#primaries.at(-1)) return
     await this.#execution.call(step, `fail over to node ${candidate}`, async () => {
@@ -130,7 +132,7 @@ class ReplicaSetRun {
   }
 
   /** Cuts before it heals, so that nothing passes through a combination of the old links and the new. */
-  async #connect(step: ScheduleStep): Promise<void> {
+  async #connect(step: SystemStep): Promise<void> {
     const { groups = [] } = step
     const links = this.#nodes.flatMap((a) => this.#nodes.slice(a + 1).map((b) => ({ a, b, name: `${a} ${b}` })))
     const open = links.filter(({ a, b }) => groups.some((group) => group.includes(a) && group.includes(b)))

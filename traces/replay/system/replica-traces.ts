@@ -10,7 +10,7 @@ import type { Replay } from '../../document/replay.ts'
 import { collectRequests } from '../garage/trace-requests.ts'
 import { clientName } from '../quorum/quorum-plan.ts'
 import { guaranteeOfProperty } from './check-replica-set.ts'
-import type { KnownAnomaly, ScheduleStep } from './schedule.ts'
+import type { KnownAnomaly, SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
 /** @param fixedNodes the size of the system, if it cannot have that of the trace */
@@ -31,18 +31,18 @@ export function planReplicaTrace(replayed: Replay, model: string, fixedNodes: nu
 }
 
 /** Takes the steps while only the nodes of `group` are connected. */
-function planConnected(group: readonly number[], of: number, ...steps: readonly ScheduleStep[]): readonly ScheduleStep[] {
+function planConnected(group: readonly number[], of: number, ...steps: readonly SystemStep[]): readonly SystemStep[] {
   return [{ operation: 'cut', groups: [group], of }, ...steps, { operation: 'settle', of }]
 }
 
-function planReplication(trace: TraceDocument, nodes: number): readonly ScheduleStep[] {
+function planReplication(trace: TraceDocument, nodes: number): readonly SystemStep[] {
   // A later write of the same key would hide the loss of an earlier one.
   const hasKeyPerWrite = ['durable', 'onePrimary'].includes(trace.property)
   let primary = 0
   let writes = 0
   /** The node from which each node replicates. */
   const sources = ids(nodes).map(() => 0)
-  return trace.steps.flatMap(({ action, args }, i): readonly ScheduleStep[] => {
+  return trace.steps.flatMap(({ action, args }, i): readonly SystemStep[] => {
     const [node = 0, client] = [args[0]].flat() as number[]
     const of = i + 1
     switch (action) {
@@ -83,10 +83,10 @@ function planReplication(trace: TraceDocument, nodes: number): readonly Schedule
 }
 
 /** A write runs when it starts in the trace and a read when it ends, each with the replicas that take part in it. */
-function planBundledDynamo(replayed: Replay): readonly ScheduleStep[] {
+function planBundledDynamo(replayed: Replay): readonly SystemStep[] {
   const { trace } = replayed
   const requests = collectRequests(replayed, ['crash', 'restart', 'synchronize', 'handoff', 'collect'])
-  return trace.steps.flatMap(({ action, args }, i): readonly ScheduleStep[] => {
+  return trace.steps.flatMap(({ action, args }, i): readonly SystemStep[] => {
     const of = i + 1
     if (action === 'restart') return [{ operation: 'restart', node: args[0] as number, of }]
     // The trace may end before the node is back.
@@ -97,7 +97,8 @@ function planBundledDynamo(replayed: Replay): readonly ScheduleStep[] {
     const request = requests.find(({ write, start, end }) => (write === null ? end : start) === of)
     if (request === undefined) return []
     const { client, write, replicas, start } = request
-    const { operation } = trace.steps[start - 1]?.args[1] as unknown as CoordinatedOperation
+    const [, asked] = trace.steps[start - 1]?.args ?? []
+    const { operation } = asked as unknown as CoordinatedOperation
     const step = { client, node: replicas[0] ?? 0, key: operation.key === 0 ? 'x' : `x${operation.key}`, of }
     if (write === null) return planConnected(replicas, of, { ...step, operation: 'read' })
     // Replicas that receive the write only after the next request has begun must not have it before.
@@ -114,13 +115,13 @@ function collectReceivers({ steps }: TraceDocument, after: number, last: number)
 }
 
 /** Clients coordinate their own requests in this model, so the first replica that takes part in a request stands in for them. */
-function planStarterDynamo({ trace }: Replay): readonly ScheduleStep[] {
+function planStarterDynamo({ trace }: Replay): readonly SystemStep[] {
   const { N, R, W } = trace.constants as Readonly<Record<'N' | 'R' | 'W', number>>
   const replies = new Map<number, number[]>()
   const stores = trace.steps.flatMap(({ action, args: [node, envelope] }, index) =>
     action === 'store' ? [{ index, node: node as number, writer: (envelope as { readonly from: number }).from - N - 1 }] : [],
   )
-  return trace.steps.flatMap(({ action, args }, i): readonly ScheduleStep[] => {
+  return trace.steps.flatMap(({ action, args }, i): readonly SystemStep[] => {
     const [id, replica] = args as readonly [number, number]
     const of = i + 1
     if (action === 'get') {

@@ -1,9 +1,7 @@
-/** Schedules of client operations and faults, and the interface of a kind of system that runs them. */
+/** Schedules of client operations and faults, and the anomalies that they provoke. */
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
-import type { Replay } from '../../document/replay.ts'
-import type { Execution } from './execution.ts'
 
-export interface ScheduleStep {
+export interface SystemStep {
   /** The name of the adapter's function, or of a step that the kind of system interprets itself. */
   readonly operation: string
   /** Absent for a fault. */
@@ -23,8 +21,8 @@ export interface ScheduleStep {
   readonly predicted?: number | null
 }
 
-export interface Schedule {
-  readonly steps: readonly ScheduleStep[]
+export interface SystemSchedule {
+  readonly steps: readonly SystemStep[]
   /** For a store: the keys that exist at the start. */
   readonly existingKeys?: readonly string[]
   /** For a lock: the number of microtasks between the starts of overlapping steps. */
@@ -38,7 +36,7 @@ export interface KnownAnomaly {
   /** The weakest guarantee that forbids it. */
   readonly violates: string
   /** The schedules that may provoke it, the most likely first. None needs a hook that the first does not. */
-  readonly schedules: readonly Schedule[]
+  readonly schedules: readonly SystemSchedule[]
 }
 
 /** What the clients saw in one run. */
@@ -52,18 +50,5 @@ export interface Observation {
 export interface Control {
   /** The hook that it tests, or null for the required operations. */
   readonly hook: string | null
-  readonly schedule: Schedule
-}
-
-/** A user's system, as one of the kinds that have a contract. An object serves one check, and may learn from its controls. */
-export interface SystemKind {
-  readonly guarantees: readonly string[]
-  readonly controls: readonly Control[]
-  implies(stronger: string, weaker: string): boolean
-  listAnomalies(): readonly KnownAnomaly[]
-  /** @throws UserError `bad-option` if clients cannot take the trace's steps or observe its property */
-  planTrace(replayed: Replay): KnownAnomaly
-  /** Starts an instance and takes the steps. Throws if the schedule cannot be completed. */
-  run(schedule: Schedule, execution: Execution): Promise<void>
-  observe(schedule: Schedule, execution: Execution): Observation
+  readonly schedule: SystemSchedule
 }

@@ -75,5 +75,8 @@ function summarize({ verdict, anomalies }: Omit<SystemResult, 'text'>): StyledTe
   const schedules = anomalies.reduce((sum, anomaly) => sum + anomaly.schedules, 0)
   if (verdict === 'holds') return [span('✓ ', 'green'), span(`no forbidden anomaly in ${plural(schedules, 'schedule')}`)]
   const gaps = anomalies.filter(isGap).length
-  return [span('? ', 'yellow'), span(`inconclusive: ${gaps === 0 ? 'nothing was run' : `${plural(gaps, 'anomaly', 'anomalies')} could not be run`}`)]
+  return [
+    span('? ', 'yellow'),
+    span(`inconclusive: ${gaps === 0 ? 'nothing was run' : `${plural(gaps, 'anomaly', 'anomalies')} could not be run`}`),
+  ]
 }

@@ -3,16 +3,17 @@
  *
  * Sources: Berenson et al. 1995, Adya 1999 and Kleppmann's Hermitage, as for the workloads of the `transactions` model.
  */
-import { type Random, seeded } from '../../../core/random.ts'
+
 import { uniqBy } from '../../../core/collections.ts'
 import { groupsOf } from '../../../core/groups.ts'
+import { type Random, seeded } from '../../../core/random.ts'
 import { type ControlName, guaranteedLevels } from '../../../models/transactions/controls/controls.ts'
 import type { IsolationLevel } from '../../../properties/index.ts'
 import { isolationLevelOf, meaningOf } from '../../../properties/isolation/lattice.ts'
 import type { Replay } from '../../document/replay.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { actorOf, workloadOf } from '../transactions/requests.ts'
-import type { Control, KnownAnomaly, Schedule, ScheduleStep } from './schedule.ts'
+import type { Control, KnownAnomaly, SystemSchedule, SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
 /** The value of the keys that exist at the start. It is not 0, which many stores confuse with a missing value. */
@@ -31,10 +32,23 @@ const catalogue: readonly (readonly [name: string, violates: IsolationLevel, ...
   ['observed-vanishes', 'monotonic-atomic-view', 'w1x w1y c1 w2x r3x r3y w2y c2 c3', 'w1x w1y r2z c1 r2x r2y c2'],
   ['fuzzy-read', 'item-cut-isolation', 'r1x w2x c2 r1x c1', 'w2x r1x c2 r1x c1', 'r1x w2x c2 w3x c3 r1x c1'],
   ['read-skew', 'read-atomic', 'r1x w2x w2y c2 r1y c1', 'r1x r3x c3 w2x w2y c2 w4y c4 r1y c1'],
-  ['lost-update', 'parallel-snapshot-isolation', 'r1x r2x w1x w2x c1 c2', 'r1x r2x w2x c2 w3y c3 w1x c1', 'r1x r2x r3x w1x w2x w3x a1 c2 c3'],
+  [
+    'lost-update',
+    'parallel-snapshot-isolation',
+    'r1x r2x w1x w2x c1 c2',
+    'r1x r2x w2x c2 w3y c3 w1x c1',
+    'r1x r2x r3x w1x w2x w3x a1 c2 c3',
+  ],
   ['double-insert', 'parallel-snapshot-isolation', 'r1p r2p w1p w2p c1 c2'],
   ['long-fork', 'prefix', 'r3x w1x w2y r4y c1 c2 r3y r4x c3 c4'],
-  ['write-skew', 'repeatable-read', 'r1x r2y w1y w2x c1 c2', 'r1p r2q w1q w2p c1 c2', 'r1x r2y r3z w1y w2z w3x c1 c2 c3', 'r1x r1y r2x r2y w2x c2 w3z c3 w1y c1'],
+  [
+    'write-skew',
+    'repeatable-read',
+    'r1x r2y w1y w2x c1 c2',
+    'r1p r2q w1q w2p c1 c2',
+    'r1x r2y r3z w1y w2z w3x c1 c2 c3',
+    'r1x r1y r2x r2y w2x c2 w3z c3 w1y c1',
+  ],
   ['read-only-anomaly', 'repeatable-read', 'r1x r1y w2x c2 r3x r3y c3 w1y c1', 'r1x w2x c2 r3x w1y c1 r3y c3'],
   ['stale-snapshot', 'strong-read-atomic', 'r3y w1x c1 r2x c2 c3'],
   ['phantom', 'read-atomic', 's1 w2p c2 s1 c1', 's1 w2p w2x c2 r1x c1', 'w1p s1 s2 a1 c2'],
@@ -58,14 +72,14 @@ export function listStoreAnomalies(): readonly KnownAnomaly[] {
   return catalogue.map(([name, violates, ...texts]) => {
     const drawBelow = seeded(1)
     const textbook = texts.map(parseSchedule)
-    const random = Array.from({ length: interleavings }, (_, i) => interleave(textbook[i % textbook.length] as Schedule, drawBelow))
+    const random = Array.from({ length: interleavings }, (_, i) => interleave(textbook[i % textbook.length] as SystemSchedule, drawBelow))
     const schedules = [...textbook, ...textbook.map(overlapCommits), ...textbook.map(overlapAll), ...random]
     return { name, violates, schedules: uniqBy(schedules, (schedule) => JSON.stringify(schedule)) }
   })
 }
 
-function parseSchedule(text: string): Schedule {
-  const statements = text.split(' ').map((word): ScheduleStep => {
+function parseSchedule(text: string): SystemSchedule {
+  const statements = text.split(' ').map((word): SystemStep => {
     const [[letter = '', number, key] = '', result] = word.split('=')
     return {
       operation: operations[letter] as string,
@@ -79,8 +93,8 @@ function parseSchedule(text: string): Schedule {
 }
 
 /** Adds the missing begins and commits, and gives the writes of each key distinct values. */
-function completeTransactions(statements: readonly ScheduleStep[]): readonly ScheduleStep[] {
-  const steps: ScheduleStep[] = []
+function completeTransactions(statements: readonly SystemStep[]): readonly SystemStep[] {
+  const steps: SystemStep[] = []
   const open = new Set<string>()
   for (const statement of statements) {
     const { client = '', operation, key } = statement
@@ -95,26 +109,26 @@ function completeTransactions(statements: readonly ScheduleStep[]): readonly Sch
 }
 
 /** Starts the step after each commit while the commit is in progress, which exposes a commit that is not atomic. */
-function overlapCommits(schedule: Schedule): Schedule {
+function overlapCommits(schedule: SystemSchedule): SystemSchedule {
   return markOverlaps(schedule, ({ operation }) => operation === 'commit')
 }
 
-function overlapAll(schedule: Schedule): Schedule {
+function overlapAll(schedule: SystemSchedule): SystemSchedule {
   return markOverlaps(schedule, () => true)
 }
 
-function markOverlaps(schedule: Schedule, overlaps: (step: ScheduleStep) => boolean): Schedule {
+function markOverlaps(schedule: SystemSchedule, overlaps: (step: SystemStep) => boolean): SystemSchedule {
   const { steps } = schedule
   return { ...schedule, steps: steps.map((step, i) => (i + 1 < steps.length && overlaps(step) ? { ...step, overlapsNext: true } : step)) }
 }
 
 /** Returns a random interleaving of the same transactions. In one of three, some steps overlap. */
-function interleave(schedule: Schedule, drawBelow: Random): Schedule {
+function interleave(schedule: SystemSchedule, drawBelow: Random): SystemSchedule {
   const programs = groupsOf(schedule.steps, ({ client }) => client)
   const turns = schedule.steps.map(({ client }) => client)
   const steps = schedule.steps.map(() => {
     const [client] = turns.splice(drawBelow(turns.length), 1)
-    return programs.get(client)?.shift() as ScheduleStep
+    return programs.get(client)?.shift() as SystemStep
   })
   const hasOverlaps = drawBelow(3) === 0
   return markOverlaps({ ...schedule, steps }, () => hasOverlaps && drawBelow(2) === 0)
@@ -130,8 +144,8 @@ export function planStoreTrace(replayed: Replay): KnownAnomaly {
   return { name: property, violates: meaningOf(level).base, schedules: [{ ...schedule, steps: completeTransactions(schedule.steps) }] }
 }
 
-function planBundledTrace(replayed: Replay): Schedule {
-  const steps = transactionsPlan(replayed).steps.flatMap(({ step, of, allowed: [expected] }): readonly ScheduleStep[] => {
+function planBundledTrace(replayed: Replay): SystemSchedule {
+  const steps = transactionsPlan(replayed).steps.flatMap(({ step, of, allowed: [expected] }): readonly SystemStep[] => {
     // The store decides when a wait times out.
     if (step.kind !== 'operation' || step.operation === 'limitWaits') return []
     const common = { client: step.actor, of }
@@ -147,8 +161,8 @@ function planBundledTrace(replayed: Replay): Schedule {
   return { steps, existingKeys: keys.filter((key) => !rows.includes(key)) }
 }
 
-function planStarterTrace({ trace, states, simulation }: Replay): Schedule {
-  const steps = trace.steps.flatMap(({ action, args }, i): readonly ScheduleStep[] => {
+function planStarterTrace({ trace, states, simulation }: Replay): SystemSchedule {
+  const steps = trace.steps.flatMap(({ action, args }, i): readonly SystemStep[] => {
     const [t, request] = args as readonly [number, { readonly kind: string; readonly key: string } | undefined]
     const common = { client: actorOf(t), of: i + 1 }
     if (action === 'begin' || action === 'commit') return [{ ...common, operation: action }]

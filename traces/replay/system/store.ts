@@ -9,11 +9,12 @@ import { observer } from '../transactions/history.ts'
 import { checkIsolationLevel } from '../transactions/plan.ts'
 import { type OpenTransaction, openCallbackTransaction } from './callback-transaction.ts'
 import type { StoreSpec } from './contract.ts'
-import { type Execution, parseValue, ResultError, requireAccepted, type SystemCall } from './execution.ts'
-import type { Schedule, ScheduleStep, SystemKind } from './schedule.ts'
+import { parseValue, ResultError, requireAccepted, type SystemCall, type SystemExecution } from './execution.ts'
+import type { SystemSchedule, SystemStep } from './schedule.ts'
 import { initialValue, listStoreAnomalies, planStoreTrace, storeControls } from './store-schedules.ts'
+import type { SystemKind } from './system-kind.ts'
 
-type Spec = StoreSpec<unknown, unknown>
+type UntypedSpec = StoreSpec<unknown, unknown>
 type MicroOperation = readonly [f: 'r' | 'w', key: string, value: Value]
 
 /** The client that writes the initial values. */
@@ -21,7 +22,7 @@ const setup = 'setup'
 /** In a history, null is a key's initial value, so this stands for the absence of a key that existed. */
 const deleted = 'deleted'
 
-export function createStoreKind(spec: Spec): SystemKind {
+export function createStoreKind(spec: UntypedSpec): SystemKind {
   /** By level and history. Many interleavings have the same history. */
   const violations = new Map<string, string | null>()
   return {
@@ -41,11 +42,11 @@ export function createStoreKind(spec: Spec): SystemKind {
   }
 }
 
-async function runSchedule(spec: Spec, { steps, existingKeys = [] }: Schedule, execution: Execution): Promise<void> {
+async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: SystemSchedule, execution: SystemExecution): Promise<void> {
   const store = await execution.start(() => spec.start())
   const open = new Map<string, OpenTransaction>()
 
-  const perform = async ({ operation, client = '', key = '', value = 0 }: ScheduleStep): Promise<Json> => {
+  const perform = async ({ operation, client = '', key = '', value = 0 }: SystemStep): Promise<Json> => {
     const transaction = open.get(client) as OpenTransaction
     switch (operation) {
       case 'begin':
@@ -66,7 +67,7 @@ async function runSchedule(spec: Spec, { steps, existingKeys = [] }: Schedule, e
         return null
     }
   }
-  const submit = (step: ScheduleStep): void => {
+  const submit = (step: SystemStep): void => {
     const { client = '', operation } = step
     execution.enqueue(client, async () => {
       if (operation !== 'begin' && !open.has(client)) return
@@ -80,7 +81,7 @@ async function runSchedule(spec: Spec, { steps, existingKeys = [] }: Schedule, e
       }
     })
   }
-  const runAlone = async (client: string, statements: readonly ScheduleStep[]): Promise<void> => {
+  const runAlone = async (client: string, statements: readonly SystemStep[]): Promise<void> => {
     for (const step of [{ operation: 'begin' }, ...statements, { operation: 'commit' }]) {
       submit({ ...step, client })
       await execution.waitForTimeouts(() => execution.isIdle())
@@ -89,7 +90,11 @@ async function runSchedule(spec: Spec, { steps, existingKeys = [] }: Schedule, e
     if (!open.has(client)) throw new Error(`the store aborted the ${client} transaction, although no other was open`)
   }
 
-  if (existingKeys.length > 0) await runAlone(setup, existingKeys.map((key) => ({ operation: 'write', key, value: initialValue })))
+  if (existingKeys.length > 0)
+    await runAlone(
+      setup,
+      existingKeys.map((key) => ({ operation: 'write', key, value: initialValue })),
+    )
   for (const step of steps) {
     const isBlocked = execution.pendingCalls.some((call) => call.step.client === step.client)
     const mayUnblock = step.operation === 'commit' || step.operation === 'rollback'
@@ -101,10 +106,13 @@ async function runSchedule(spec: Spec, { steps, existingKeys = [] }: Schedule, e
   if (execution.pendingCalls.filter(({ step }) => step.operation !== 'begin').length > 1) return
   execution.requireIdle()
   const keys = new Set(steps.flatMap(({ key }) => key ?? []))
-  await runAlone(observer, [...keys].sort().map((key) => ({ operation: 'read', key })))
+  await runAlone(
+    observer,
+    [...keys].sort().map((key) => ({ operation: 'read', key })),
+  )
 }
 
-async function beginTransaction(spec: Spec, store: unknown): Promise<OpenTransaction> {
+async function beginTransaction(spec: UntypedSpec, store: unknown): Promise<OpenTransaction> {
   if (spec.transaction !== undefined) return openCallbackTransaction((body) => spec.transaction?.(store, body))
   const handle = await spec.begin?.(store)
   return {
@@ -125,7 +133,7 @@ async function parseRows(result: unknown): Promise<Json> {
   return found
 }
 
-function describeStep({ client, operation, key, value }: ScheduleStep): string {
+function describeStep({ client, operation, key, value }: SystemStep): string {
   if (operation === 'scan') return `${client}: scan p to q`
   return `${client}: ${operation}${key === undefined ? '' : ` ${key}`}${value === undefined ? '' : ` := ${value}`}`
 }
@@ -144,7 +152,10 @@ function buildHistory(calls: readonly SystemCall[], existingKeys: readonly strin
     const found = outcome.value as Readonly<Record<string, number>>
     return rows.filter((row) => hasPhantoms || row in found).map((row) => toRead(row, found[row] ?? null))
   }
-  const transactions = groupsOf(calls.filter(({ step }) => step.client !== setup), ({ step }) => step.client ?? '')
+  const transactions = groupsOf(
+    calls.filter(({ step }) => step.client !== setup),
+    ({ step }) => step.client ?? '',
+  )
   const events = [...transactions].flatMap(([process, own]): HistoryEvent<Value>[] => {
     const last = own.at(-1) as SystemCall
     const type = classifyEnd(last)

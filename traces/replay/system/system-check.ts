@@ -10,11 +10,12 @@ import { auditor } from '../quorum/check-siblings.ts'
 import { findLastStepMismatch, outcomeText, type RealRun } from '../replayer.ts'
 import type { ReplayedStep } from '../scenario.ts'
 import type { SystemSpec } from './contract.ts'
-import { Execution, type SystemCall, type SystemProfile } from './execution.ts'
+import { type SystemCall, SystemExecution, type SystemProfile } from './execution.ts'
 import { createLockKind } from './lock.ts'
 import { createReplicaSetKind } from './replica-set.ts'
-import type { KnownAnomaly, Observation, Schedule, SystemKind } from './schedule.ts'
+import type { KnownAnomaly, Observation, SystemSchedule } from './schedule.ts'
 import { createStoreKind } from './store.ts'
+import type { SystemKind } from './system-kind.ts'
 import { unobservableError } from './trace-errors.ts'
 
 /** The outcome of one anomaly of the catalogue, or of a trace. */
@@ -102,7 +103,8 @@ export class SystemCheck {
     const excused = anomalies.filter(({ name }) => skip.includes(name)).map(({ violates }) => violates)
     for (const anomaly of anomalies) {
       const isForbidden = this.#forbids(this.claims, anomaly.violates)
-      if (skip.includes(anomaly.name)) results.push({ name: anomaly.name, verdict: 'skipped', isForbidden, reason: 'on request', schedules: 0, run: null })
+      if (skip.includes(anomaly.name))
+        results.push({ name: anomaly.name, verdict: 'skipped', isForbidden, reason: 'on request', schedules: 0, run: null })
       else results.push(await this.#runAnomaly(anomaly, { claims: this.claims, excused, limit }))
     }
     const isExplained = results.some(({ verdict, isForbidden }) => isForbidden && verdict === 'reproduced')
@@ -130,12 +132,13 @@ export class SystemCheck {
     const conclude = (verdict: AnomalyResult['verdict'], reason: string, trial: Trial | null = null): AnomalyResult => {
       return { name, verdict, isForbidden, reason, schedules: count, run: trial && this.#toRun(name, verdict, reason, trial) }
     }
-    const [first] = schedules as readonly [Schedule]
+    const [first] = schedules as readonly [SystemSchedule]
     const missing = this.#findMissingHook(first)
     if (missing !== null) return conclude(...missing)
     this.#failedControls ??= await this.#runControls()
     for (const [hook, trial] of this.#failedControls) {
-      if (hook === null || first.steps.some(({ operation }) => operation === hook)) return conclude('not-run', `even without contention, ${trial.failure}`, trial)
+      if (hook === null || first.steps.some(({ operation }) => operation === hook))
+        return conclude('not-run', `even without contention, ${trial.failure}`, trial)
     }
 
     let allowed: AnomalyResult | undefined
@@ -149,7 +152,12 @@ export class SystemCheck {
       const own = trial.observation.findViolation(violates)
       const claimed = claims.map((claim) => trial.observation.findViolation(claim)).find((text) => text !== null)
       if (own !== null && claimed !== undefined) return { ...conclude('reproduced', claimed, trial), isForbidden: true }
-      if (claimed !== undefined && !this.#incidental.has(name) && !excused.some((known) => this.#forbids(claims, known) && trial.observation.findViolation(known))) this.#incidental.set(name, { ...conclude('reproduced', claimed, trial), isForbidden: true })
+      if (
+        claimed !== undefined &&
+        !this.#incidental.has(name) &&
+        !excused.some((known) => this.#forbids(claims, known) && trial.observation.findViolation(known))
+      )
+        this.#incidental.set(name, { ...conclude('reproduced', claimed, trial), isForbidden: true })
       if (trial.failure !== null) {
         failed ??= conclude('not-run', trial.failure, trial)
         // Another schedule may still show the anomaly, but each might take until a timeout.
@@ -160,7 +168,7 @@ export class SystemCheck {
     return { ...((failed ?? allowed ?? prevented) as AnomalyResult), schedules: count }
   }
 
-  #findMissingHook({ steps }: Schedule): readonly [verdict: 'skipped' | 'not-run', reason: string] | null {
+  #findMissingHook({ steps }: SystemSchedule): readonly [verdict: 'skipped' | 'not-run', reason: string] | null {
     const needs = steps.filter(({ operation }) => this.kind.controls.some(({ hook }) => hook === operation) && !this.#getHook(operation))
     const excluded = needs.find(({ operation }) => this.#getHook(operation) === null || optionalOperations.includes(operation))
     const step = excluded ?? needs[0]
@@ -186,9 +194,9 @@ export class SystemCheck {
     return failed
   }
 
-  async #runSchedule(schedule: Schedule, isControl: boolean): Promise<Trial> {
+  async #runSchedule(schedule: SystemSchedule, isControl: boolean): Promise<Trial> {
     const started = clock.now()
-    const execution = new Execution(this.#spec, this.#profile, isControl, this.#signal)
+    const execution = new SystemExecution(this.#spec, this.#profile, isControl, this.#signal)
     let failure: string | null = null
     const recordFailure = (error: unknown): void => {
       failure ??= redactText(thrownText(error))
@@ -222,7 +230,8 @@ function findControlFailure({ step, text, outcome }: SystemCall): string | null 
   if (step.client?.startsWith(auditor)) return null
   if (outcome.kind === 'error') return outcome.definite ? `"${text}" failed with ${outcomeText(outcome)}` : null
   if (outcome.kind !== 'ok') return `"${text}" never returned`
-  if (step.operation === 'scan' && !['p', 'q'].every((key) => key in Object(outcome.value))) return `"${text}" missed a row; both bounds are inclusive`
+  if (step.operation === 'scan' && !['p', 'q'].every((key) => key in Object(outcome.value)))
+    return `"${text}" missed a row; both bounds are inclusive`
   const isWrong = step.predicted !== undefined && String(outcome.value) !== String(step.predicted)
   return isWrong ? `"${text}" returned ${JSON.stringify(outcome.value)} after ${step.predicted} was written` : null
 }

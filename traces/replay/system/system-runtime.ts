@@ -156,8 +156,9 @@ export class SystemRuntime implements VirtualClock, RealIoObserver {
     for (;;) {
       const alarm = this.#findNextAlarm()
       const dueMs = alarm?.dueMs ?? Number.POSITIVE_INFINITY
-      if (dueMs <= this.uptimeMs) {
-        alarm?.fire()
+      if (alarm !== undefined && dueMs <= this.uptimeMs) {
+        this.#alarms.delete(alarm)
+        alarm.fire()
         await this.#finishIo()
       } else if (isDone() || this.uptimeMs >= endMs || (dueMs > endMs && !this.io.isRemote)) {
         return

@@ -10,12 +10,8 @@ export function committedFactName(key: string): string {
   return `${key}: committed`
 }
 
-/**
- * Returns the expected committed values in the state `after`.
- *
- * @param correct The corresponding states of the model without bugs. Empty if the trace has no bugs.
- */
-export function committedIn(replayed: Replay, after: State, correct: readonly State[]): ExpectedFacts {
+/** Returns the expected committed values in the state `after`. */
+export function committedIn(replayed: Replay, after: State): ExpectedFacts {
   const { keys, rows } = workloadOf(replayed)
   const valueIn = (state: State, key: string): number | null => {
     const record = replayed.simulation.record(state)
@@ -23,9 +19,6 @@ export function committedIn(replayed: Replay, after: State, correct: readonly St
     const last: Version = (record['versions'] as unknown as VersionsByKey)[key]?.findLast(isCommitted) ?? null
     return last === null ? (rows.includes(key) ? null : 0) : valueOf(last)
   }
-  const fact = (key: string): ExpectedFact => ({
-    allowed: [valueIn(after, key)],
-    refusals: correct.map((state) => valueIn(state, key)),
-  })
+  const fact = (key: string): ExpectedFact => ({ allowed: [valueIn(after, key)] })
   return Object.fromEntries(keys.map((key) => [committedFactName(key), fact(key)]))
 }

@@ -3,12 +3,10 @@
  * expected result of a read is the value written by the version that the model read.
  */
 import { type Json, type State, UserError } from '../../../checker/index.ts'
-import { transactions } from '../../../models/index.ts'
 import { type ControlName, guaranteedLevels } from '../../../models/transactions/controls/controls.ts'
 import { type HistoryEvent, type IsolationLevel, tableOf, transactionsOf, type Value, verifyIsolation } from '../../../properties/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import { runReadyClients } from '../continuation.ts'
-import { correctStates } from '../correct-model.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, ReplayContinuation, ReplayedStep, Scenario } from '../scenario.ts'
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
@@ -23,8 +21,6 @@ import { actorOf, expectedOutcome, isAborted, lockTimeoutCodes, nextRequest, req
  */
 export function transactionsPlan(replayed: Replay, level: IsolationLevel = levelOf(replayed)): Scenario {
   const { trace, states } = replayed
-  // Without bugs, the trace's anomaly is legitimate for its concurrency control, so there is no correct model to compare with.
-  const correct = trace.bugs.length > 0 ? correctStates(transactions, replayed) : []
   const limited = trace.steps.flatMap(({ action, args }) => (action === 'timeOut' ? [args[0] as number] : []))
   const isAnomaly = trace.kind !== 'path' && (trace.property === 'isolated' || trace.property === 'serialOutcome')
   const scenario: Scenario = {
@@ -37,7 +33,7 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
       if (action === 'move') return []
       const t = args[0] as number
       const [before, after] = [states[i], states[i + 1]] as [State, State]
-      const facts = committedIn(replayed, after, correct[i] ?? [])
+      const facts = committedIn(replayed, after)
       if (action === 'begin')
         return [...(limited.includes(t) ? [limitWaitsStep(t, i + 1)] : []), { ...requestStep(begin, t, i + 1), facts }]
       const request = nextRequest(replayed, before, t)
@@ -45,10 +41,9 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
       const isVictim = isAborted(replayed, after, t, request)
       // An anomaly may depend on an abort, but not on its cause, and a client cannot choose the server's victim.
       if (isVictim && isAnomaly) return [{ ...requestStep({ is: 'rollback', key: null }, t, i + 1), facts }]
-      const refusals = (correct[i] ?? []).map((state) => expectedOutcome(replayed, before, state, t, request))
       const isError = isVictim && (trace.kind === 'path' || trace.property === 'noForcedAborts')
       const allowed: OutcomePattern = isError ? { kind: 'error' } : expectedOutcome(replayed, before, after, t, request)
-      return [{ ...requestStep(request, t, i + 1), allowed: [allowed], refusals, facts }]
+      return [{ ...requestStep(request, t, i + 1), allowed: [allowed], facts }]
     }),
     history: transactionHistory,
     judge: (history) => checkIsolationLevel(history, level),

@@ -95,7 +95,7 @@ for (const [database, controls] of databases) {
         for (const plan of found.length > 0 ? found : attempts) {
           const { verdict, reason } = await run(workload, level, plan)
           const context = `${level}: ${plan.steps.map(({ text }) => text).join('; ')}: ${reason}`
-          expect(found.length > 0 ? ['reproduced'] : ['prevented', 'diverged'], context).toContain(verdict)
+          expect(found.length > 0 ? ['reproduced'] : ['prevented'], context).toContain(verdict)
         }
         attempts.push(...found)
       }

@@ -74,7 +74,7 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
       verdict: 'reproduced',
     })
     expect(await run(scenario('held', steps(blockingReadStep('B', 1, 2)), linearizable), 'after sync')).toMatchObject({
-      verdict: 'diverged',
+      verdict: 'prevented',
       reason: expect.stringContaining('linearizable holds'),
     })
   })

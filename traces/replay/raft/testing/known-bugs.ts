@@ -29,7 +29,7 @@ const expectations: Readonly<Record<string, readonly [liferaft: Expectation, coa
   ],
   'vote-without-log-check': [
     ['reproduced', null, 'an empty log counts as ending in the current term, so a leader lacks a committed entry'],
-    ['diverged', 6, noOpEntry],
+    ['inconclusive', 6, noOpEntry],
   ],
   'votes-kept-across-terms': [
     ['prevented', 4, 'a vote from an earlier term is ignored'],
@@ -45,23 +45,23 @@ const expectations: Readonly<Record<string, readonly [liferaft: Expectation, coa
   ],
   'leader-ignores-higher-term': [
     ['prevented', 12, 'the leader steps down'],
-    ['diverged', 12, noOpEntry],
+    ['inconclusive', 12, noOpEntry],
   ],
   'append-without-consistency-check': [
-    ['diverged', 5, 'a restarted server forgets its term, so it does not reach term 2'],
-    ['diverged', 12, noOpEntry],
+    ['inconclusive', 5, 'a restarted server forgets its term, so it does not reach term 2'],
+    ['inconclusive', 12, noOpEntry],
   ],
   'truncate-committed': [
-    ['diverged', 11, "the follower does not learn the commit index from the trace's messages, and the late request removes nothing"],
-    ['diverged', 7, noOpEntry],
+    ['inconclusive', 11, "the follower does not learn the commit index from the trace's messages, and the late request removes nothing"],
+    ['inconclusive', 7, noOpEntry],
   ],
   'commit-on-half': [
     ['prevented', 4, 'the leader waits for a majority'],
     ['prevented', 4, 'the leader waits for a majority'],
   ],
   'commit-earlier-term': [
-    ['diverged', 8, 'an empty log counts as ending in the current term, so the elections end differently and nothing is committed'],
-    ['diverged', 23, 'the entry is committed together with a no-op entry, so its leader denies the next vote'],
+    ['inconclusive', 8, 'an empty log counts as ending in the current term, so the elections end differently and nothing is committed'],
+    ['inconclusive', 23, 'the entry is committed together with a no-op entry, so its leader denies the next vote'],
   ],
 }
 

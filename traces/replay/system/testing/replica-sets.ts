@@ -1,6 +1,6 @@
 /** A primary with backups, a quorum store and a store with siblings, each with planted bugs. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClientSession, ReplicaSetSpec } from '../contract.ts'
+import type { ReplicaSession, ReplicaSetSpec } from '../contract.ts'
 
 interface Entry {
   readonly key: string
@@ -60,7 +60,7 @@ export function connectPrimaryBackup(...variants: readonly string[]): ReplicaSet
       if (node !== cluster.primary) cluster.leaders.delete(node)
     }
   }
-  const write = (cluster: Cluster, node: number, key: string, value: number | null, session: ClientSession): void => {
+  const write = (cluster: Cluster, node: number, key: string, value: number | null, session: ReplicaSession): void => {
     if (node !== cluster.primary) throw new Error('not the primary')
     if (!has('async')) cluster.requireMajority(node)
     session['token'] = { key, value, time: 0 }
@@ -129,7 +129,7 @@ export function connectQuorum(variant = ''): ReplicaSetSpec<Cluster> {
 }
 
 export function connectSiblings(variant = ''): ReplicaSetSpec<Cluster> {
-  const write = (cluster: Cluster, node: number, key: string, value: number | null, session: ClientSession): void => {
+  const write = (cluster: Cluster, node: number, key: string, value: number | null, session: ReplicaSession): void => {
     cluster.getLog(node).push({ key, value, time: 0, replaces: variant === 'context ignored' ? [...cluster.getLog(node)] : session[key] })
     cluster.gossip(node)
     cluster.requireMajority(node)
