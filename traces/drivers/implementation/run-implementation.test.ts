@@ -144,10 +144,10 @@ describe('replayOnImplementation', () => {
   it.each([
     ['reproduced', withBug, buggy, 'chargedOnce: '],
     ['prevented', withBug, correct, 'charge(): charged is 1, but the model predicts 2; 2 of 4 steps were mapped to no call'],
-    ['diverged', withBug, service('s.charged = 9'), 'charged is 9'],
+    ['inconclusive', withBug, service('s.charged = 9'), 'charged is 9'],
     ['inconclusive', withBug, onlyCalls, 'the observations would be the same without charges-twice'],
     ['reproduced', withoutBug, correct, 'chargedOnce: '],
-    ['inconclusive', withoutBug, onlyCalls, 'depends only on variables that were not compared; report charged'],
+    ['inconclusive', withoutBug, onlyCalls, 'depends on variables that were not compared; report charged'],
   ])('reports %s (case %#)', async (verdict, trace, driver, reason) => {
     expect(await replayOnImplementation(payments, trace, { driver })).toMatchObject({ verdict, reason: expect.stringContaining(reason) })
   })

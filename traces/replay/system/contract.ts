@@ -9,7 +9,8 @@ export interface CommonSystemSpec<Instance> {
   readonly stop?: (instance: Instance) => unknown
   /**
    * Returns whether an error is the system's way to abort or refuse an operation. Any other error leaves the anomaly not run. By default
-   * every error is a refusal. Programming errors, such as a `TypeError`, never are.
+   * every error is a refusal, except a lost connection to a store or lock.
+   * Programming errors, such as a `TypeError`, never are.
    */
   readonly isRefusal?: (error: unknown) => boolean
   /** For a system behind a socket or in another thread: the milliseconds after which a call counts as blocked. Defaults to 100. */

@@ -10,7 +10,7 @@ import type { SystemSpec } from './contract.ts'
 import { defineSystem } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
 import { connectPrimaryBackup, connectQuorum } from './testing/replica-sets.ts'
-import { connectStore, createLockingStore, createOptimisticStore } from './testing/stores.ts'
+import { connectStore, createLockingStore, createOptimisticStore, type TestTransaction } from './testing/stores.ts'
 
 // The starter models import the package by its name, which only the test runner can resolve.
 const loadStarter = async (protocol: string): Promise<Model> => (await import(`../../../examples/protocols/${protocol}-model.ts`)).default
@@ -23,6 +23,7 @@ const store = connectStore(createOptimisticStore)
 const skewed = connectStore(() => createOptimisticStore('reads unchecked'))
 const lock = connectLock()
 const refuse = () => Promise.reject(new Error('busy'))
+const reset = Object.assign(new Error('reset'), { code: 'ECONNRESET' })
 const define = (spec: object) => defineSystem(spec as SystemSpec)
 
 describe('a broken adapter', () => {
@@ -52,6 +53,7 @@ describe('a broken adapter', () => {
 
   it.each<readonly [string, object, RegExp]>([
     ['lost-update', { ...store, isRefusal: () => false }, /"T2: commit" threw Error: conflict/],
+    ['lost-update', { ...store, commit: (tx: TestTransaction) => tx.commit().catch(() => Promise.reject(reset)) }, /threw Error: reset/],
     ['late-release', { ...lock, expire: undefined }, /step 2 needs "expire"/],
     ['late-release', { ...lock, expire: () => {} }, /"B: acquire" failed/],
     ['late-write', { ...lock, use: () => false }, /"A: use" failed/],
@@ -173,7 +175,7 @@ describe('a trace', { tags: 'slow' }, () => {
     ['convergence', 'ties-unbroken', dynamo, connectQuorum('last message wins'), quorum],
     ['convergence', 'last-message-wins', dynamo, connectQuorum('last message wins'), quorum],
     ['durability', 'buffered-writes', dynamo, connectQuorum('in memory'), quorum],
-    ['linearizable', { check: 'linearizability' }, dynamo, connectQuorum('no write-back'), quorum],
+    ['linearizable', { reads: 2 }, dynamo, connectQuorum('no write-back'), quorum],
     ['freshReads', { R: 1, W: 1 }, myDynamo, connectQuorum('one replica'), quorum],
   ])('of %s with %j is reproduced on the bug and prevented on its fix (%#)', async (property, source, model, faulty, fixed) => {
     const trace = findTrace(model, property, source)

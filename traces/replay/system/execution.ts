@@ -5,7 +5,7 @@ import type { Json } from '../../../core/json.ts'
 import { redactText } from '../../../core/redact.ts'
 import type { CompletedOperation, OperationResult } from '../../../servers/operation-result.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../scenario.ts'
-import type { CommonSystemSpec } from './contract.ts'
+import type { SystemSpec } from './contract.ts'
 import type { SystemStep } from './schedule.ts'
 import { type IoUsage, SystemRuntime } from './system-runtime.ts'
 
@@ -41,6 +41,8 @@ export class RefusalError extends Error {
 const programmingErrors = ['TypeError', 'ReferenceError', 'SyntaxError', 'RangeError', 'AssertionError']
 /** Errors of the environment, which say nothing about the schedule. */
 const environmentCodes = ['EMFILE', 'ENOSPC', 'ENOMEM', 'ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND']
+/** These leave an operation's outcome unknown. Only a replica set, whose nodes are cut off on purpose, is expected to have them. */
+const connectionCodes = ['ECONNRESET', 'ECONNREFUSED', 'EPIPE']
 
 const blocked: OperationResult = { kind: 'blocked', on: 'a later step' }
 const defaultBlockedAfterMs = 100
@@ -56,7 +58,7 @@ const maxBackgroundAdvances = 300
 
 export class SystemExecution {
   readonly isControl: boolean
-  readonly #spec: CommonSystemSpec<unknown>
+  readonly #spec: SystemSpec
   readonly #profile: SystemProfile
   readonly #runtime: SystemRuntime
   readonly #signal: AbortSignal | undefined
@@ -69,7 +71,7 @@ export class SystemExecution {
   #isOver = false
   #hasFault = false
 
-  constructor(spec: CommonSystemSpec<unknown>, profile: SystemProfile, isControl: boolean, signal?: AbortSignal) {
+  constructor(spec: SystemSpec, profile: SystemProfile, isControl: boolean, signal?: AbortSignal) {
     this.#spec = spec
     this.#profile = profile
     this.#runtime = new SystemRuntime(profile)
@@ -255,8 +257,10 @@ export class SystemExecution {
   #classifyError(text: string, error: unknown): OperationResult {
     const { name = 'thrown', code, message = String(error) } = Object(error) as Partial<NodeJS.ErrnoException>
     const isUnexpected = programmingErrors.includes(name) || environmentCodes.includes(code ?? '')
+    const isDisconnected = ['transactions', 'chubby'].includes(this.#spec.model) && connectionCodes.includes(code ?? '')
     const definite =
-      error instanceof RefusalError || (!isUnexpected && (this.#spec.isRefusal === undefined || Boolean(this.#spec.isRefusal(error))))
+      error instanceof RefusalError ||
+      (!isUnexpected && (this.#spec.isRefusal === undefined ? !isDisconnected : Boolean(this.#spec.isRefusal(error))))
     if (!definite) this.#fail(`"${text}"`, error)
     const className = name === 'Error' ? (error as Error).constructor.name : name
     return { kind: 'error', code: String(code ?? className), message: redactText(String(message)), definite }
