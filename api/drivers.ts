@@ -31,7 +31,7 @@ export type {
   StoreSpec,
   SystemSpec,
 } from '../traces/replay/system/contract.ts'
-export { defineSystem, type SystemCheckOptions, type SystemUnderTest } from '../traces/replay/system/define-system.ts'
+export { type DefinedSystem, defineSystem, type SystemCheckOptions } from '../traces/replay/system/define-system.ts'
 export type { SystemResult } from '../traces/replay/system/show-system.ts'
 export type { AnomalyResult } from '../traces/replay/system/system-check.ts'
 

@@ -6,7 +6,7 @@ import { UserError } from '../../core/errors.ts'
 import { redactUrl } from '../../core/redact.ts'
 import { requirePosix } from '../../io/posix.ts'
 import { isTarget } from '../../traces/fuzz/implementation.ts'
-import type { SystemUnderTest } from '../../traces/replay/system/define-system.ts'
+import type { DefinedSystem } from '../../traces/replay/system/define-system.ts'
 import type { Target, TargetOptions } from '../../traces/replay/target.ts'
 import { targetNamed, targets } from '../../traces/replay/targets.ts'
 import { type ExportKind, loadDefaultExport, looksLikeFile } from '../loading/default-export.ts'
@@ -35,7 +35,7 @@ export const targetChoiceOptions: OptionTable<TargetChoice> = {
 }
 
 /** @throws UserError if the target is unknown or not installed, or does not support the level */
-export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target | SystemUnderTest> {
+export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target | DefinedSystem> {
   if (isOtherProgram(name, cwd))
     throw new UserError(
       'bad-option',
@@ -66,12 +66,12 @@ function isOtherProgram(name: string, cwd: string): boolean {
 }
 
 /** Tests structurally for the result of `defineSystem`, which may come from another copy of this package. */
-export function isSystem(value: unknown): value is SystemUnderTest {
-  const { model, check } = (value ?? {}) as Partial<SystemUnderTest>
+export function isSystem(value: unknown): value is DefinedSystem {
+  const { model, check } = (value ?? {}) as Partial<DefinedSystem>
   return typeof model === 'string' && typeof check === 'function'
 }
 
-const targetKind: ExportKind<Target | SystemUnderTest> = {
+const targetKind: ExportKind<Target | DefinedSystem> = {
   is: (value) => isTarget(value) || isSystem(value),
   noun: 'implementation',
   factory: 'implementation',

@@ -20,7 +20,7 @@ import { type RealRun, replayOn } from '../../traces/replay/replayer.ts'
 import { ReusableTarget } from '../../traces/replay/reusable-target.ts'
 import type { Scenario } from '../../traces/replay/scenario.ts'
 import { showRun } from '../../traces/replay/show-run.ts'
-import type { SystemUnderTest } from '../../traces/replay/system/define-system.ts'
+import type { DefinedSystem } from '../../traces/replay/system/define-system.ts'
 import { scenarioOf, type Target } from '../../traces/replay/target.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
@@ -118,7 +118,7 @@ export async function replayOnTarget(request: TargetReplayRequest, printing: Tex
 }
 
 async function replayOnSystem(
-  system: SystemUnderTest,
+  system: DefinedSystem,
   { replayed, flags }: TargetReplayRequest,
   signal: AbortSignal,
 ): Promise<ReplayOutcome> {

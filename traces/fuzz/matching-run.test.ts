@@ -10,6 +10,7 @@ type Account = { calls: number; charged: number }
 
 const model = defineModel({
   name: 'charges',
+  about: 'A request is sent twice',
   constants: { deduplicates: false, isChecked: true, limit: 1 },
   state: () => ({ calls: 0, charged: 0 }),
   actions: (on, c) => ({

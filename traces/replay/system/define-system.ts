@@ -32,7 +32,7 @@ export interface SystemCheckOptions {
 }
 
 /** A system under test. As the default export of a file, it is a target for `counterpoint replay --on`. */
-export interface SystemUnderTest {
+export interface DefinedSystem {
   /** The model whose anomalies and traces apply. */
   readonly model: SystemSpec['model']
   /** Replays the catalogue or a trace in this process, and returns the verdicts. */
@@ -83,7 +83,7 @@ const contracts: Readonly<Record<SystemSpec['model'], Contract>> = {
  * })
  * await system.assert()
  */
-export function defineSystem<Instance, Handle>(spec: SystemSpec<Instance, Handle>): SystemUnderTest {
+export function defineSystem<Instance, Handle>(spec: SystemSpec<Instance, Handle>): DefinedSystem {
   const untyped = spec as SystemSpec
   validateSpec(untyped)
   return {
