@@ -7,6 +7,7 @@ import { isThorough } from '../../../core/testing/effort.ts'
 import type { SystemSpec } from './contract.ts'
 import { defineSystem, type SystemCheckOptions } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
+import { connectMessagingQuorum } from './testing/messaging-quorum.ts'
 import { connectPrimaryBackup, connectQuorum, connectSiblings } from './testing/replica-sets.ts'
 import { connectStore, createLockingStore, createOptimisticStore, type TestStore, type TestTransaction } from './testing/stores.ts'
 
@@ -157,6 +158,11 @@ describe('the catalogue of locks', () => {
     for (const delayMs of [15_000, 50_000, 3_600_000]) await expectPass({ ...connectLock('polls'), expire: () => sleep(delayMs) })
   })
 
+  it('passes a lock that forgets its holder, but stays down for a whole lease', async () => {
+    const forgetful = connectLock('owner in memory')
+    await expectPass({ ...forgetful, restart: (lock) => sleep(10_000, forgetful.restart?.(lock)) })
+  })
+
   it('allows late writes if the lock claims only mutual exclusion', async () => {
     expect(await expectPass(connectLock('no fencing'), { guarantee: 'mutual-exclusion' })).toContain('late-write')
   })
@@ -238,6 +244,12 @@ describe('the catalogue of dynamo', () => {
     ['no tombstones', 'delete-undone', 'eventual'],
     ['in memory', 'lost-in-restart', 'eventual'],
   ])('finds "%s" as %s', (variant, only, guarantee) => expectViolation(connectQuorum(variant), { only, guarantee }))
+
+  it.each([true, false])('checks a store whose requests wait for messages that cut links hold back (pumped: %s)', async (isPumped) => {
+    await expectPass(connectMessagingQuorum({ isPumped, writesBack: true }), { schedules: 5 })
+    await expectPass(connectMessagingQuorum({ isPumped, writesBack: false }), { schedules: 5, guarantee: ['regular', 'eventual'] })
+    await expectViolation(connectMessagingQuorum({ isPumped, writesBack: true, quorum: 1 }), { only: 'stale-read' })
+  })
 
   it('requires a store with siblings to keep concurrent writes', async () => {
     await expectPass(connectSiblings())

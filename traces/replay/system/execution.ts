@@ -213,8 +213,8 @@ export class SystemExecution {
   }
 
   /** Lets background work, such as replication, take place. */
-  async waitForBackground(isDone: () => boolean = () => false): Promise<void> {
-    await this.#wait(isDone, this.#runtime.isRealTime ? this.#blockedAfterMs : timeoutMs, maxBackgroundAdvances)
+  async waitForBackground(isDone: () => boolean = () => false, maxAdvances: number = maxBackgroundAdvances): Promise<void> {
+    await this.#wait(isDone, this.#runtime.isRealTime ? this.#blockedAfterMs : timeoutMs, maxAdvances)
   }
 
   /** Lets time pass. */

@@ -104,7 +104,7 @@ class LockRun implements Observation {
   async #take(step: SystemStep): Promise<void> {
     const execution = this.#execution
     if (step.operation === 'expire') await this.#expire(step)
-    else if (step.operation === 'restart') await execution.injectFault(step, 'the service restarts', () => this.#spec.restart?.(this.#lock))
+    else if (step.operation === 'restart') await this.#restart(step)
     else if (step.operation === 'wait') await execution.waitForBackground(() => execution.isIdle())
     else if (step.operation === 'hold') await this.#hold(step)
     else if (step.operation === 'measure') await this.#measureLease()
@@ -176,6 +176,15 @@ class LockRun implements Observation {
     this.#isExpiring = false
     const tookMs = execution.nowMs - beganMs
     if (execution.isControl && tookMs >= minLeaseMs) this.#profile.safeLeaseMs = tookMs / 2
+  }
+
+  /** A service that forgets its grants is safe if it stays down until they have expired. */
+  async #restart(step: SystemStep): Promise<void> {
+    const beganMs = this.#execution.nowMs
+    await this.#execution.injectFault(step, 'the service restarts', () => this.#spec.restart?.(this.#lock))
+    const { safeLeaseMs, holdMs } = this.#profile
+    const leaseMs = 4 * holdMs || Math.min(safeLeaseMs, maxJitterMs)
+    if (this.#execution.nowMs - beganMs >= leaseMs) for (const holder of this.#holders.keys()) this.#endHolding(holder)
   }
 
   /** Finds out how long the current lease lasts at least, since `expire` may sleep for much longer. */

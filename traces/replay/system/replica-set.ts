@@ -80,7 +80,11 @@ class ReplicaSetRun {
     const isDone = (): boolean => execution.isIdle(client)
     if (this.#spec.replicate !== undefined) {
       await execution.waitForBackground(() => true)
-      for (let round = 0; round < replicationRounds && !isDone(); round++) await this.#replicate()
+      for (let round = 0; round < 2 * replicationRounds && !isDone(); round++) {
+        // A request may sleep before it sends. Timers come second, because the next one may be the request's timeout.
+        if (round >= replicationRounds) await execution.waitForBackground(isDone, 1)
+        if (!isDone()) await this.#replicate()
+      }
     }
     if (execution.isControl && !client.startsWith(auditor)) await execution.waitForTimeouts(isDone)
     else await execution.waitForBackground(isDone)

@@ -10,8 +10,12 @@ export function committedFactName(key: string): string {
   return `${key}: committed`
 }
 
-/** Returns the expected committed values in the state `after`. */
-export function committedIn(replayed: Replay, after: State): ExpectedFacts {
+/**
+ * Returns the expected committed values in the state `after`.
+ *
+ * @param correct The corresponding states of the model without bugs. Empty if the history decides the verdict.
+ */
+export function committedIn(replayed: Replay, after: State, correct: readonly State[]): ExpectedFacts {
   const { keys, rows } = workloadOf(replayed)
   const valueIn = (state: State, key: string): number | null => {
     const record = replayed.simulation.record(state)
@@ -19,6 +23,9 @@ export function committedIn(replayed: Replay, after: State): ExpectedFacts {
     const last: Version = (record['versions'] as unknown as VersionsByKey)[key]?.findLast(isCommitted) ?? null
     return last === null ? (rows.includes(key) ? null : 0) : valueOf(last)
   }
-  const fact = (key: string): ExpectedFact => ({ allowed: [valueIn(after, key)] })
+  const fact = (key: string): ExpectedFact => ({
+    allowed: [valueIn(after, key)],
+    refusals: correct.map((state) => valueIn(state, key)),
+  })
   return Object.fromEntries(keys.map((key) => [committedFactName(key), fact(key)]))
 }

@@ -3,10 +3,12 @@
  * expected result of a read is the value written by the version that the model read.
  */
 import { type Json, type State, UserError } from '../../../checker/index.ts'
+import { transactions } from '../../../models/index.ts'
 import { type ControlName, guaranteedLevels } from '../../../models/transactions/controls/controls.ts'
 import { type HistoryEvent, type IsolationLevel, tableOf, transactionsOf, type Value, verifyIsolation } from '../../../properties/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import { runReadyClients } from '../continuation.ts'
+import { correctStates } from '../correct-model.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, ReplayContinuation, ReplayedStep, Scenario } from '../scenario.ts'
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
@@ -22,6 +24,8 @@ import { actorOf, expectedOutcome, isAborted, lockTimeoutCodes, nextRequest, req
 export function transactionsPlan(replayed: Replay, level: IsolationLevel = levelOf(replayed)): Scenario {
   const { trace, states } = replayed
   const limited = trace.steps.flatMap(({ action, args }) => (action === 'timeOut' ? [args[0] as number] : []))
+  // A run with a lock timeout has no reliable history once it leaves the trace, so it is compared with the model without bugs.
+  const correct = limited.length > 0 && trace.bugs.length > 0 ? correctStates(transactions, replayed) : []
   const isAnomaly = trace.kind !== 'path' && (trace.property === 'isolated' || trace.property === 'serialOutcome')
   const scenario: Scenario = {
     name: `${trace.property} of ${trace.model}`,
@@ -33,7 +37,7 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
       if (action === 'move') return []
       const t = args[0] as number
       const [before, after] = [states[i], states[i + 1]] as [State, State]
-      const facts = committedIn(replayed, after)
+      const facts = committedIn(replayed, after, correct[i] ?? [])
       if (action === 'begin')
         return [...(limited.includes(t) ? [limitWaitsStep(t, i + 1)] : []), { ...requestStep(begin, t, i + 1), facts }]
       const request = nextRequest(replayed, before, t)

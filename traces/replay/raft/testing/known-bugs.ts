@@ -52,7 +52,7 @@ const expectations: Readonly<Record<string, readonly [liferaft: Expectation, coa
     ['inconclusive', 12, noOpEntry],
   ],
   'truncate-committed': [
-    ['inconclusive', 11, "the follower does not learn the commit index from the trace's messages, and the late request removes nothing"],
+    ['prevented', 11, "the follower does not learn the commit index from the trace's messages, and the late request removes nothing"],
     ['inconclusive', 7, noOpEntry],
   ],
   'commit-on-half': [
