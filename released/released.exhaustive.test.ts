@@ -12,6 +12,11 @@ import { type CommandRun, collectFieldTypes, findBrokenFields, listModelNames, l
 const missingPython = lockService.missing()
 /** The results of the commands that name no file, which are the same in every release's folder. */
 const sharedResults = new Map<string, Promise<CliResult>>()
+/** By command, the exit status that has replaced a wrong one. */
+const correctedStatuses: Readonly<Record<string, number>> = {
+  // The fixed driver prevents the violation, which was reported as inconclusive.
+  "replay driver-raft.json --driver 'node inputs/drivers/raft/election-driver.mjs' --json": 0,
+}
 
 describe.each(readReleases())('compatibility with $version', ({ folder: released, surface }) => {
   let cwd = ''
@@ -44,7 +49,7 @@ describe.each(readReleases())('compatibility with $version', ({ folder: released
       if (out !== undefined) onTestFinished(() => cpSync(join(released, out), join(cwd, out)))
       const run = (): Promise<CliResult> => runCli(splitCommand(command), { cwd })
       const ran = await (/\.[a-z]/.test(command) ? run() : getOrMake(sharedResults, command, run))
-      expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([status, status === 2])
+      expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([correctedStatuses[command] ?? status, status === 2])
       if (Object.keys(fields).length > 0) expect(findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout)))).toEqual([])
       const graph = /--graph (\S+\.json)/.exec(command)?.[1]
       if (graph !== undefined) expect(findBrokenFields(readFieldTypes(join(released, graph)), readFieldTypes(join(cwd, graph)))).toEqual([])

@@ -113,7 +113,7 @@ export const defineCheck: Command = (command, io, end) => {
         if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined)
           return end(await runSweepCommand(request, flags, io))
         rejectUnusableFlags(flags)
-        const single = { ...request, ...pick(flags, ['workers', 'driver', 'driverTimeout']) }
+        const single = { ...request, ...pick(flags, ['workers', 'driver', 'driverTimeout', 'skipProperty']) }
         return end(await (flags.driver === undefined ? runCheck : runDriverCheck)(single, flags, io))
       }
       rejectTableConflicts('--table', command)
@@ -296,6 +296,7 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
   const searchRequest = {
     ...request,
     ...pick(prepared.options, ['timeMs']),
+    ...(request.skipProperty && { skipProperties: request.skipProperty }),
     threads,
     probesByDefault: session === undefined && instance.tlc === null,
     ...(checkpoint && { journal: checkpoint.journal }),

@@ -48,6 +48,20 @@ describe('check --driver', () => {
     expect(reportData('holds.html')).not.toMatch(plumbing)
   })
 
+  it('names a skipped property in its pass and in the command that repeats it', async () => {
+    const { status, stdout } = await run('check', 'raft', ...buggy, '--strategy', 'bfs', '--skip-property', 'electionSafety')
+    expect(status).toBe(0)
+    expect(unwrap(stdout)).toMatch(/skipped, and may be violated: electionSafety.*reproduce: .*--skip-property electionSafety/s)
+  })
+
+  it.each([
+    [[...correct, '--skip-property', 'electionSafty'], 'did you mean "electionSafety"'],
+    [[...correct, '--skip-property', 'noFailure', '--property', 'noFailure'], 'leaves no property to check'],
+    [['--skip-property', 'electionSafety'], 'requires a node driver'],
+  ])('rejects a property that it cannot skip (%#)', async (options, message) => {
+    expect(await run('check', 'raft', ...options)).toMatchObject({ status: 2, stderr: expect.stringContaining(message) })
+  })
+
   it('exits with 3 at a limit, and prints only JSON with --json', async () => {
     const { status, stdout } = await run('check', 'raft', ...correct, '--max-states', '10', '--json')
     expect([status, JSON.parse(stdout)]).toMatchObject([3, { verdict: 'inconclusive', driver: { name: 'election' } }])
@@ -78,15 +92,19 @@ describe('replay --driver', () => {
     expect(reproduced.stdout + reportData('real.html')).not.toMatch(plumbing)
   })
 
-  it('exits with 3 and writes nothing if the trace is not reproduced', async () => {
+  it('exits with 0 and writes nothing if the violation is prevented', async () => {
     const { status, stdout } = await run('replay', 'model.json', ...correct, '--max-states', '100000', '--out', 'none.json')
-    expect([status, existsSync(join(cwd, 'none.json'))]).toEqual([3, false])
-    expect(stdout).toMatch(/not reproduced in [\d,]+ states[\s\S]*nothing was written to none\.json/)
+    expect([status, existsSync(join(cwd, 'none.json'))]).toEqual([0, false])
+    expect(stdout).toMatch(/prevented: no violation in all [\d,]+ states[\s\S]*nothing was written to none\.json/)
+  })
+
+  it('exits with 3 if the property of the trace is skipped', async () => {
+    expect(await run('replay', 'real.json', ...buggy, '--skip-property', 'electionSafety')).toMatchObject({ status: 3 })
   })
 
   it('reports the first difference from a trace of real nodes as JSON', async () => {
     const { status, stdout } = await run('replay', 'real.json', ...correct, '--json')
-    expect(status).toBe(3)
+    expect(status).toBe(0)
     expect(JSON.parse(stdout).divergence.message).toMatch(/^after step \d, restart\(1\), node\[1\]\.vote is 0, but null in the trace$/)
   })
 

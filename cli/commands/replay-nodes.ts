@@ -35,7 +35,7 @@ export interface NodeReplayFlags extends DriverFlags {
   readonly json?: boolean
 }
 
-const checkVerdicts = { reproduced: 'violated', 'not-reproduced': 'inconclusive', conforms: 'holds' } as const
+const checkVerdicts = { reproduced: 'violated', prevented: 'holds', 'not-reproduced': 'inconclusive', conforms: 'holds' } as const
 
 /** @param file the path of the trace, as the user wrote it */
 export async function replayOnNodes(
@@ -68,11 +68,12 @@ export async function replayOnNodes(
   ] as const
   const command = commandText('replay', [file], [...driverOptions(flags), ...modelOptions(options), ...limits])
   const saved = flags.out ?? flags.record
-  const explore = { what: 'debug', command: commandText('explore', [file], [...driverOptions(flags), ...modelOptions(options)]) }
+  const driver = driverOptions(pick(flags, ['driver', 'driverTimeout']))
+  const explore = { what: 'debug', command: commandText('explore', [file], [...driver, ...modelOptions(options)]) }
   const next =
     saved === undefined || saved === '-'
       ? [{ what: 'save', command: `${command} --out real.json` }, explore]
-      : [{ what: 'debug', command: commandText('explore', [saved], driverOptions(flags)) }]
+      : [{ what: 'debug', command: commandText('explore', [saved], driver) }]
   for (const [flag, to] of writes) {
     if (to === undefined) continue
     if (drawing === null) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(to)}\n`)
@@ -98,6 +99,7 @@ export function createSearchRunner(json: boolean, io: Io): SearchRunner {
 function searchOptionsOf(flags: NodeReplayFlags): GuidedSearchOptions {
   return {
     ...pick(flags, ['maxStates']),
+    skipProperties: flags.skipProperty ?? [],
     constants: parseAssignments(flags.set ?? [], '--set', 'restarts=3'),
     properties: [...new Set(flags.property)],
     ...(flags.time !== undefined && { timeMs: parseDuration(flags.time) }),

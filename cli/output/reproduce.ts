@@ -9,6 +9,7 @@ import { type CommandOption, commandText } from './command-text.ts'
 export interface DriverFlags {
   readonly driver?: string
   readonly driverTimeout?: string
+  readonly skipProperty?: readonly string[]
 }
 
 export interface CheckRequest extends CheckOptions, DriverFlags, Omit<SearchFlags, 'set' | 'bug' | 'property' | 'purityCheck'> {
@@ -44,9 +45,10 @@ function modelFlags({ constants = {}, bugs = [], properties = [] }: CheckOptions
   return { set: Object.entries(constants).map(([name, value]) => `${name}=${String(value)}`), bug: bugs, property: properties }
 }
 
-export function driverOptions({ driver, driverTimeout }: DriverFlags): readonly CommandOption[] {
+export function driverOptions({ driver, driverTimeout, skipProperty = [] }: DriverFlags): readonly CommandOption[] {
   return [
     ['--driver', driver],
     ['--driver-timeout', driverTimeout],
+    ...skipProperty.map((name): CommandOption => ['--skip-property', name]),
   ]
 }

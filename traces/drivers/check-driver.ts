@@ -4,17 +4,27 @@ import { checkOptionNames } from '../../checker/internal.ts'
 import { badOption } from '../../core/errors.ts'
 import { requireOptions } from '../../core/options.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
+import type { PropertySelection } from './property-selection.ts'
 import { type DriverCheckResult, DriverSession } from './session.ts'
 
 const unsupported = ['bugs', 'journal', 'walked', 'symmetry'] as const
-const optionNames = ['driver', 'cwd', 'driverTimeoutMs', ...checkOptionNames.filter((name) => !unsupported.some((other) => other === name))]
+const optionNames = [
+  'driver',
+  'cwd',
+  'driverTimeoutMs',
+  'skipProperties',
+  ...checkOptionNames.filter((name) => !unsupported.some((other) => other === name)),
+]
 
 /** The options of `checkDriver`: the driver's command, and those options of `check` that apply to real nodes. */
-export interface DriverCheckOptions extends DriverCommand, Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
+export interface DriverCheckOptions
+  extends DriverCommand,
+    Pick<PropertySelection, 'skipProperties'>,
+    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
 
 /**
  * Explores every execution of a cluster of real nodes within the budgets in `constants`. Without a strategy or budgets, it first simulates
- * long runs with every kind of fault; `walks` and `seed` then set their number and sample.
+ * long runs with every kind of fault, and runs a small search for each kind; `walks` and `seed` set the number and sample of the runs.
  * @param model the name of a bundled model of the protocol, such as `raft`
  * @throws UserError `bad-driver` if the driver misbehaves
  * @example

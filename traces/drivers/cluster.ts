@@ -27,6 +27,7 @@ import type {
   PropertyBuilder,
   PropertyRecord,
 } from '../../checker/internal.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { plain } from '../../core/json.ts'
 import { deprecatedConstantsOf } from '../../models/deprecated.ts'
 import { explainGuard } from '../drawing/internal-state.ts'
@@ -196,6 +197,8 @@ class RealNodes {
   readonly #spec: ErasedClusterSpec
   /** The node states whose reported state is valid. */
   readonly #validated: Set<number> = new Set()
+  /** By constants, the schema of each node. Building one costs far more than using it. */
+  readonly #schemas: Map<AnyConstants, readonly z.ZodType[]> = new Map()
 
   constructor(driver: NodeDriver, spec: ErasedClusterSpec) {
     this.driver = driver
@@ -250,7 +253,8 @@ class RealNodes {
 
   #validate(c: AnyConstants, node: number, id: number, state: JsonObject): void {
     const { family, stateSchema } = this.#spec
-    const [issue] = stateSchema(c, node).safeParse(state).error?.issues ?? []
+    const schemas = getOrMake(this.#schemas, c, () => ids(this.#spec.nodeCount(c)).map((i) => stateSchema(c, i)))
+    const [issue] = schemas[node]?.safeParse(state).error?.issues ?? []
     const reserved = ['failed', bookkeeping].find((field) => field in state)
     if (reserved !== undefined) this.driver.reject(id, `reported a state with the reserved field "${reserved}"`, 'rename the field')
     if (issue !== undefined)

@@ -10,7 +10,7 @@ export function findDriverKind(process: DriverProcess): DriverKind {
   if (hasField(process.greeting, 'implementation')) return 'implementation'
   if (hasField(process.greeting, 'driver')) return 'node'
   return process.fail({
-    problem: 'sent an invalid first line: it has neither "driver": 1 nor "implementation": 1',
+    problem: 'sent an invalid first line: it has neither "driver": 2 nor "implementation": 1',
     remedy: 'print the first line of the protocol (docs/reference/drivers.md) to stdout, and logs to stderr',
   })
 }
@@ -21,6 +21,6 @@ export function requireDriverKind(process: DriverProcess, kind: DriverKind): voi
   throw badOption(
     kind === 'node'
       ? 'the driver is an implementation driver ("implementation": 1), but this needs a node driver; use counterpoint fuzz MODEL --driver CMD, or counterpoint replay with a trace of the model'
-      : 'the driver is a node driver ("driver": 1), but this needs an implementation driver; use counterpoint check MODEL --driver CMD, adding --strategy random for random walks',
+      : 'the driver is a node driver, but this needs an implementation driver; use counterpoint check MODEL --driver CMD, adding --strategy random for random walks',
   )
 }

@@ -113,16 +113,41 @@ describe('replayOnDriver', () => {
     expect(result).toMatchObject({ verdict: 'reproduced', property: 'electionSafety' })
   })
 
-  it('does not claim that a correct driver holds', async () => {
+  it("reports that a correct driver prevents a model's counterexample", async () => {
     const { verdict, reason } = await replayOnDriver(forgottenVote, { driver: electionDriver(), maxStates: 100_000 })
-    expect(verdict).toBe('not-reproduced')
-    expect(reason).toMatch(/^not reproduced in \d+ states/)
+    expect(verdict).toBe('prevented')
+    expect(reason).toMatch(/^prevented: no violation in all \d+ states/)
+  })
+
+  it.each([
+    [{ maxStates: 5 }, 'the limit on states was reached'],
+    [{ constants: { restarts: 0 } }, 'the trace needs restarts=1'],
+    [{ maxStates: 100_000, skipProperties: ['electionSafety'] }, 'electionSafety, which the trace violates, was not checked'],
+  ])('is inconclusive if the options %j hide the bug', async (options, obstacle) => {
+    const result = await replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote'), ...options })
+    expect(result).toMatchObject({ verdict: 'not-reproduced', reason: expect.stringContaining(obstacle) })
+  })
+
+  it('is inconclusive if the nodes do nothing', async () => {
+    const greeting = JSON.stringify({ driver: 2, name: 'idle', network: 'unordered' })
+    const reply = JSON.stringify({ state: { role: 'follower', term: 0, log: [], committed: 0 }, timers: ['election'] })
+    const driver = `echo '${greeting}'; while read line; do echo '${reply}'; done`
+    const { trace } = await replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote') })
+    expect((await replayOnDriver(trace as TraceDocument, { driver })).reason).toMatch(/inconclusive: step \d could not be run/)
+    expect((await replayOnDriver(forgottenVote, { driver, maxStates: 1000 })).reason).toMatch(/inconclusive: no message was delivered/)
+  })
+
+  it('does not take a renamed message for a fix', async () => {
+    const driver = electionDriver('forgets-vote')
+    const { trace } = await replayOnDriver(forgottenVote, { driver })
+    const renamed = JSON.parse(JSON.stringify(trace).replaceAll('requestVoteResult', 'ballot'))
+    expect(await replayOnDriver(renamed, { driver })).toMatchObject({ verdict: 'reproduced', property: 'electionSafety' })
   })
 
   it('names the first step at which a repaired driver differs from a saved trace', async () => {
     const { trace } = await replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote') })
     const { verdict, divergence } = await replayOnDriver(trace as TraceDocument, { driver: electionDriver() })
-    expect(verdict).toBe('not-reproduced')
+    expect(verdict).toBe('prevented')
     expect(trace?.steps[(divergence?.step ?? 0) - 1]?.action).toBe('restart')
     expect(divergence?.differences).toEqual([{ path: 'node[1].vote', before: null, after: 0 }])
   })
@@ -180,7 +205,7 @@ describe('a faulty driver', () => {
 
   it.each([
     ['./no-such-driver', /exited with status 127; check the command[\s\S]*not found/],
-    [electionDriver('version-2'), /invalid first line: driver: expected 1/],
+    [electionDriver('version-3'), /invalid first line: driver: expected 1 or 2/],
     ['yes', /not JSON/],
     ["yes | tr -d '\\n'", /a line of more than 16 MiB/],
   ])('is rejected at the start: %s', async (driver, expected) => {

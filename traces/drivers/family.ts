@@ -1,10 +1,13 @@
-import type { Json, Model } from '../../checker/index.ts'
+import type { Json, Model, Program } from '../../checker/index.ts'
 import { fillRecord } from '../../core/groups.ts'
 import type { TraceDocument } from '../document/format.ts'
 import type { Guide } from './guide.ts'
 import type { NodeDriver } from './node-driver.ts'
 import type { JsonObject, NodeGreeting } from './protocol.ts'
-import type { SimulationPreset } from './simulation/preset.ts'
+import type { CheckContext, SimulationPreset } from './simulation/preset.ts'
+
+/** By kind of fault, the constants of its search that differ from the defaults. */
+export type FaultBudgets = Readonly<Record<string, Program['constants']>>
 
 /** Everything that is specific to one protocol when real nodes are checked: its workload, properties and guides. */
 export interface ProtocolFamily {
@@ -27,6 +30,12 @@ export interface ProtocolFamily {
   /** Returns the properties that nothing in a finished search could have violated, each with the reason. */
   readonly explainUntested?: (driver: NodeDriver, wasTaken: (action: string) => boolean) => Readonly<Record<string, string>>
   readonly simulation: SimulationPreset
+  /** Returns a small search for each kind of fault that the default constants omit. Every correct implementation must pass them. */
+  readonly listFaultBudgets: (context: CheckContext) => FaultBudgets
+  /** The states after which each of those searches is cut short, if not the default. */
+  readonly maxFaultStates?: number
+  /** Returns the events that a driver of protocol version 1 is spared, as noun phrases. */
+  readonly listSparedEvents: (greeting: NodeGreeting, constants: Program['constants']) => readonly string[]
   /**
    * Projections of a model's state and of the real nodes' states to values that should be equal after each step of a trace. If a guided
    * replay finds nothing, they identify the step at which the real nodes behaved differently.

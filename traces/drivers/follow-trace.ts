@@ -14,7 +14,7 @@ import {
   type Transition,
   UserError,
 } from '../../checker/index.ts'
-import { sortBy } from '../../core/collections.ts'
+import { memoize, sortBy } from '../../core/collections.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
 import { plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
@@ -36,22 +36,40 @@ export interface FollowedTrace {
   readonly trace: TraceDocument
   readonly finding: Finding | null
   readonly divergence: StateDivergence | null
+  /** The 1-based numbers of the trace's steps that were not possible. */
+  readonly refused: readonly number[]
+  /** Whether messages were still in flight when the limit on additional steps was reached. */
+  readonly isCutShort: boolean
   /** All the steps that could be taken, including those after the violation, as a trace of kind `path`. */
   readonly path: TraceDocument
   /** The last state of `path`, by slot name. */
   readonly state: Readonly<Record<string, Json>>
 }
 
+/** The most steps that a run may take beyond those of its trace. It stops a cluster that never becomes quiet. */
+const maxExtraSteps = 200
+
 /**
  * Follows a self-contained trace on a cluster model. A violation of the trace's property takes precedence over an earlier one of another
  * property.
+ * @param onRefusal what to do at a step that is not possible. `adapt` delivers what the sender sent instead, runs the remaining steps, and
+ * then delivers all messages, so that renaming or adding a message does not pass for a fix.
  * @throws UserError `bad-trace` if the trace does not record its states
  */
-export function followTrace(model: Model, trace: TraceDocument, properties: readonly string[] = []): FollowedTrace {
+export function followTrace(
+  model: Model,
+  trace: TraceDocument,
+  properties: readonly string[] = [],
+  onRefusal: 'stop' | 'adapt' = 'stop',
+): FollowedTrace {
   const recorded = storedDrawable(trace)?.execution
   if (recorded === undefined) throw new UserError('bad-trace', 'the trace does not record its states; save it again with --out')
   const instance = program(model, { constants: trace.constants, properties })
   const sim = simulation(instance)
+  // Listing the transitions of every action would run them all on the driver, and Raft's `stabilize` takes hundreds of inputs.
+  const simulationOf = memoize((action: string) =>
+    simulation({ ...instance, actions: instance.actions.filter(({ name }) => name === action) }),
+  )
   const strip = (value: Json): Json => omitFields(value, model.spec.internal?.fields ?? [])
   const compare = (step: number, state: State): StateDivergence | null => {
     const real = sim.record(state)
@@ -70,16 +88,34 @@ export function followTrace(model: Model, trace: TraceDocument, properties: read
   const steps: Transition[] = []
   const findings = listViolations(sim, states)
   let divergence = compare(0, states[0] as State)
-  for (const step of trace.steps) {
-    const taken = takeClosest(sim, states.at(-1) as State, step, strip)
-    if (taken === undefined) {
-      divergence ??= { step: steps.length + 1, differences: [] }
-      break
-    }
-    steps.push(taken)
-    states.push(taken.after)
+  const refused: number[] = []
+  const hasRoom = (): boolean => steps.length < trace.steps.length + maxExtraSteps
+  const advance = (transition: Transition | undefined): boolean => {
+    if (transition === undefined) return false
+    steps.push(transition)
+    states.push(transition.after)
     findings.push(...listViolations(sim, states))
-    divergence ??= compare(steps.length, taken.after)
+    return true
+  }
+  const takeStep = (step: TraceStep): boolean => advance(takeClosest(simulationOf(step.action), states.at(-1) as State, step, strip))
+  const takeExtra = (accepts: (other: TraceStep) => boolean): boolean =>
+    hasRoom() && advance(['disk', 'receive'].flatMap((action) => simulationOf(action).transitions(states.at(-1) as State)).find(accepts))
+
+  for (const [index, step] of trace.steps.entries()) {
+    if (takeStep(step)) {
+      divergence ??= compare(index + 1, states.at(-1) as State)
+      continue
+    }
+    divergence ??= { step: index + 1, differences: [] }
+    refused.push(index + 1)
+    if (onRefusal === 'stop') break
+    const later = trace.steps.slice(index + 1)
+    while (takeExtra((other) => mayStandIn(other, step, later, strip))) {
+      if (takeStep(step)) break
+    }
+  }
+  if (onRefusal === 'adapt' && refused.length > 0) {
+    while (findings.length === 0 && takeExtra(() => true));
   }
   const found = findings.findLast(({ finding }) => finding.property === trace.property) ?? findings[0]
   const { finding = null, length = steps.length } = found ?? {}
@@ -88,7 +124,7 @@ export function followTrace(model: Model, trace: TraceDocument, properties: read
   const message = `follows ${plural(steps.length, 'step')} of a saved trace`
   const path = pathDocument(instance, { strategy, seed, ...noProperty, message }, initial, steps)
   const taken = finding === null ? path : pathDocument(instance, { strategy, seed, ...finding }, initial, steps.slice(0, length))
-  return { trace: taken, finding, divergence, path, state: sim.record(states.at(-1) as State) }
+  return { trace: taken, finding, divergence, refused, isCutShort: !hasRoom(), path, state: sim.record(states.at(-1) as State) }
 }
 
 /** Returns the violations in the last of `states` and in the step that led to it, each with the number of steps so far. */
@@ -102,12 +138,23 @@ function listViolations(sim: Simulation, states: readonly State[]): { readonly f
 function takeClosest(sim: Simulation, state: State, step: TraceStep, strip: (value: Json) => Json): Transition | undefined {
   const exact = sim.take(state, step)
   if (!('refused' in exact)) return exact
-  const outline = ({ args }: TraceStep): Json => {
-    const envelope = args[1] as { readonly from?: number; readonly message?: { readonly kind?: string } } | null | undefined
-    return envelope?.message === undefined
-      ? args
-      : [[args[0] as Json].flat()[0] as Json, envelope.from ?? null, envelope.message.kind ?? null]
-  }
+  const outline = (one: TraceStep): Json => routeOf(one) ?? one.args
   const candidates = sim.transitions(state).filter((other) => other.action === step.action && sameJson(outline(other), outline(step)))
   return candidates.find(({ args }) => sameJson(strip(args.at(-1) ?? null), strip(step.args.at(-1) ?? null))) ?? candidates[0]
+}
+
+/** Returns the sender, recipient and kind of a step's message, or `null` if it has none. */
+function routeOf({ args }: TraceStep): { readonly from: Json; readonly to: Json; readonly kind: Json } | null {
+  const envelope = args[1] as { readonly from?: number; readonly message?: { readonly kind?: string } } | null | undefined
+  if (envelope?.message === undefined) return null
+  return { from: envelope.from ?? null, to: [args[0] as Json].flat()[0] as Json, kind: envelope.message.kind ?? null }
+}
+
+/** Whether a step may replace or enable an impossible delivery: it is its sender's disk write, or a delivery on its route that no later step needs. */
+function mayStandIn(other: TraceStep, delivery: TraceStep, later: readonly TraceStep[], strip: (value: Json) => Json): boolean {
+  const [wanted, offered] = [routeOf(delivery), routeOf(other)]
+  if (delivery.action !== 'receive' || wanted === null) return false
+  if (other.action === 'disk') return other.args[0] === wanted.from
+  const isOnRoute = other.action === 'receive' && offered?.from === wanted.from && offered.to === wanted.to
+  return isOnRoute && !later.some(({ args }) => sameJson(strip(args), strip(other.args)))
 }

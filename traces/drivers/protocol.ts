@@ -1,5 +1,6 @@
-/** Version 1 of the protocol between Counterpoint and a node driver. `docs/reference/drivers.md` is its specification. */
+/** The protocol between Counterpoint and a node driver. `docs/reference/drivers.md` is its specification. */
 import { z } from 'zod'
+import { UserError } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 
@@ -7,7 +8,8 @@ export type JsonObject = { readonly [key: string]: Json }
 
 /** A driver's first line. */
 export interface NodeGreeting {
-  readonly driver: 1
+  /** The protocol version. Both have the same lines, but version 1 is spared some requests and restarts. */
+  readonly driver: 1 | 2
   readonly name: string
   /** The delivery order that the library assumes between two nodes. */
   readonly network: 'fifo' | 'unordered'
@@ -66,7 +68,7 @@ function optionalList<T>(element: z.ZodType<T>): z.ZodType<T[]> {
 // The objects are strict, because ignoring a misspelt field such as `send` would make every property hold.
 /** @internal */
 export const greetingSchema: z.ZodType<NodeGreeting> = z.strictObject({
-  driver: z.literal(1, 'expected 1, the only protocol version that this version of Counterpoint supports'),
+  driver: z.literal([1, 2], 'expected 1 or 2, the protocol versions that this version of Counterpoint supports'),
   name: z.string().min(1),
   network: z.enum(['fifo', 'unordered']),
   requests: optionalList(z.string()),
@@ -87,6 +89,18 @@ export const replySchema: z.ZodType<NodeReply> = z.strictObject({
 export const failureSchema: z.ZodType<NodeFailure> = z.object({
   failed: z.string().transform((text) => clip(text.trim().replace(/\s*\n\s*/g, ' | '), 600)),
 })
+
+/**
+ * @param setting a constant and its value, such as `restarts=1`, that causes inputs which version 1 rules out
+ * @throws UserError `bad-constant` if the driver declares version 1
+ */
+export function requireVersion2({ driver, name }: NodeGreeting, setting: string): void {
+  if (driver >= 2) return
+  throw new UserError(
+    'bad-constant',
+    `${setting} needs version 2 of the node protocol, but the driver of ${name} declares version 1; declare "driver": 2 (docs/reference/drivers.md)`,
+  )
+}
 
 /** Whether a value is a JSON object with a non-null field of this name. */
 export function hasField(value: Json, name: string): value is JsonObject {

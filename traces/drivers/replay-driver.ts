@@ -1,6 +1,6 @@
 /** Replays a trace on real nodes: a model's counterexample as a guide for a search, or a trace of real nodes step by step. */
 
-import { type CheckOptions, type CheckResult, check, type Limit, type Model } from '../../checker/index.ts'
+import { type CheckOptions, type CheckResult, check, type Limit, type Model, program } from '../../checker/index.ts'
 import { upgradeConstants } from '../../checker/internal.ts'
 import { describeSample } from '../../cluster/engine/sample.ts'
 import { clock } from '../../core/clock.ts'
@@ -12,13 +12,16 @@ import type { TraceDocument } from '../document/format.ts'
 import { findingText } from '../document/replay.ts'
 import { describeDivergence } from './divergence-text.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
-import { followTrace, type StateDivergence } from './follow-trace.ts'
+import { explainUntested } from './family.ts'
+import { type FollowedTrace, followTrace, type StateDivergence } from './follow-trace.ts'
 import type { Guide } from './guide.ts'
 import { findGuidedDivergence } from './guided-divergence.ts'
+import { describeSkipped, isSelected, type PropertySelection, resolveSelection } from './property-selection.ts'
+import { hasField } from './protocol.ts'
 import { DriverSession, type SimulationRunner } from './session.ts'
 
 /** The options of a guided search. `constants` override the budgets that the guide derives from the trace. */
-export type GuidedSearchOptions = Pick<CheckOptions, 'constants' | 'properties' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>
+export type GuidedSearchOptions = PropertySelection & Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>
 
 /** The options of `replayOnDriver`. */
 export interface DriverReplayOptions extends DriverCommand, GuidedSearchOptions {}
@@ -28,10 +31,11 @@ export interface DriverReplay {
   /** The name that the driver reports. */
   readonly driver: string
   /**
-   * `reproduced`: the real nodes violate a property, which may differ from that of the trace. `not-reproduced`: they do not, which proves
-   * nothing about other executions. `conforms`: they repeat a saved path that violates nothing.
+   * `reproduced`: the real nodes violate a property, which may differ from that of the trace. `prevented`: they ran the trace's
+   * schedule, or refused a part of it, without a violation; this proves nothing about other schedules. `conforms`: they repeat a saved path
+   * that violates nothing. `not-reproduced`: inconclusive, because the schedule could not be run or a limit was reached.
    */
-  readonly verdict: 'reproduced' | 'not-reproduced' | 'conforms'
+  readonly verdict: 'reproduced' | 'prevented' | 'not-reproduced' | 'conforms'
   /** The verdict and its reason, as a sentence without a final stop. */
   readonly reason: string
   /** The property that the real nodes violate, or `null`. */
@@ -58,6 +62,8 @@ export interface SessionReplay {
    * the divergence from a guide. `null` if a guided search found neither a violation nor a divergence.
    */
   readonly path: TraceDocument | null
+  /** Whether a guide is inconclusive only because nothing exercised the trace's property, as when a fixed node refuses a stale read. */
+  readonly isUntested?: boolean
 }
 
 /** Runs one search. The command line supplies a version that shows progress. */
@@ -74,7 +80,18 @@ const defaultGuidedStates = 2_000_000
  * const { verdict, reason } = await replayOnDriver(trace, { driver: 'python3 driver.py' })
  */
 export function replayOnDriver(trace: TraceDocument, options: DriverReplayOptions): Promise<DriverReplay> {
-  const names = ['driver', 'cwd', 'driverTimeoutMs', 'constants', 'properties', 'maxStates', 'timeMs', 'memoryBytes', 'signal'] as const
+  const names = [
+    'driver',
+    'cwd',
+    'driverTimeoutMs',
+    'constants',
+    'properties',
+    'skipProperties',
+    'maxStates',
+    'timeMs',
+    'memoryBytes',
+    'signal',
+  ] as const
   requireOptions('replayOnDriver', options, names, badOption)
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...search } = options
   return withDriverProcess(options, (process) => replayOrSimulate(new DriverSession(process, trace.model), trace, search, check))
@@ -89,11 +106,16 @@ export async function replayOrSimulate(
   simulate: SimulationRunner = session.simulate,
 ): Promise<DriverReplay> {
   const deadline = clock.now() + (options.timeMs ?? Number.POSITIVE_INFINITY)
-  const { result } = await replayInSession(session, trace, options, runSearch)
+  const { result, isUntested } = await replayInSession(session, trace, options, runSearch)
   const isStopped = result.limit === 'interrupted' || result.limit === 'time'
   if (result.trace !== null || isStopped || trace.model === session.model.name || !session.simulates(options)) return result
-  const { trace: found, sample, limit } = await simulate({ ...options, timeMs: deadline - clock.now() })
-  if (found === null) return { ...result, limit: limit ?? result.limit, warnings: [...result.warnings, describeSample(sample).join(' ')] }
+  const { trace: found, sample, tested, limit } = await simulate({ ...options, timeMs: deadline - clock.now() })
+  if (found === null) {
+    const warnings = [...result.warnings, describeSample(sample).join(' '), ...session.describeSparedEvents(result.constants)]
+    if (limit !== null) return { ...result, ...concludeGuide(result.states, describeLimit(limit)), limit, warnings }
+    // Nodes that exercise the property in other runs have refused to do so in this schedule.
+    return { ...result, ...(isUntested && tested.has(trace.property) && concludeGuide(result.states, null)), warnings }
+  }
   const violation = describeViolation(await session.confirm(found), found.message, trace)
   const reason = violation.reason.replace('reproduced', 'the guide found nothing, but simulation found a violation')
   return { ...result, ...violation, reason, foundBy: 'simulation', constants: found.constants, divergence: null }
@@ -125,7 +147,7 @@ async function searchNearTrace(
   const searched = await searchGuides(session, trace, guide, options, runSearch)
   const { model, search } = searched
   let { result, states } = searched
-  const warnings: string[] = []
+  const warnings = describeSkipped(options)
   const [first] = result.violations
   // A weaker invariant often fails on the way to the violation in the trace, and would hide it.
   if (first !== undefined && first.property !== trace.property && trace.property in result.properties) {
@@ -141,17 +163,53 @@ async function searchNearTrace(
   const common = { driver: driver.greeting.name, constants, states, limit, warnings }
   const [violation] = violations
   if (violation === undefined) {
-    const end =
-      limit === null ? 'the guide allows no others' : limit === 'interrupted' ? 'interrupted' : `the limit on ${limit} was reached`
-    const reason = `not reproduced in ${formatCount(states)} states (${end})`
     const comparison = { ...options, constants: { ...guide.constants, ...options.constants } }
     const found = limit === 'interrupted' ? null : await findGuidedDivergence(session, trace, guide, comparison)
     if (found !== null) await session.confirm(found.path)
     const divergence = withMessage(found?.divergence ?? null, trace)
-    return { result: { ...common, verdict: 'not-reproduced', reason, property: null, trace: null, divergence }, path: found?.path ?? null }
+    const obstacle = findGuideObstacle(guide, searched, divergence) ?? explainUnchecked(session, trace, options)
+    const untested = explainUntested(family, driver, (action) => Boolean(result.actions[action]?.taken))[trace.property]
+    return {
+      result: { ...common, ...concludeGuide(states, obstacle ?? untested ?? null), property: null, trace: null, divergence },
+      path: found?.path ?? null,
+      isUntested: obstacle === null && untested !== undefined,
+    }
   }
   const confirmed = await session.confirm({ ...violation.trace, part: violation.part })
   return { result: { ...common, ...describeViolation(confirmed, findingText(violation), trace), divergence: null }, path: confirmed }
+}
+
+/** @param obstacle why the schedule could not be run, or `null` if it was */
+function concludeGuide(states: number, obstacle: string | null): Pick<DriverReplay, 'verdict' | 'reason'> {
+  return obstacle === null
+    ? { verdict: 'prevented', reason: `prevented: no violation in all ${formatCount(states)} states that the trace's schedule allows` }
+    : { verdict: 'not-reproduced', reason: `not reproduced in ${formatCount(states)} states, but inconclusive: ${obstacle}` }
+}
+
+function describeLimit(limit: Limit): string {
+  return limit === 'interrupted' ? 'interrupted' : `the limit on ${limit} was reached`
+}
+
+/** Returns why a guided search without a violation has not run the trace's schedule, or `null` if it has. */
+function findGuideObstacle(guide: Guide, { model, result }: GuidedSearch, divergence: StateDivergence | null): string | null {
+  const { limit, constants, actions } = result
+  if (limit !== null) return describeLimit(limit)
+  for (const [name, needed] of Object.entries(guide.constants))
+    if (typeof needed === 'number' && Number(constants[name]) < needed) return `the trace needs ${name}=${needed}`
+  if (divergence?.differences.length === 0) return `step ${divergence.step} could not be run`
+  const isSilent = !actions['receive']?.taken && program(model, { constants }).roles[0]?.count !== 1
+  return isSilent ? 'no message was delivered; check "sent" in the replies, and the kinds of the messages' : null
+}
+
+/** Returns why a replay cannot show the violation of a trace, or `null` if it can. */
+function explainUnchecked(
+  { family, driver }: DriverSession,
+  { kind, property }: TraceDocument,
+  selection: PropertySelection,
+): string | null {
+  if (kind === 'path' || kind === 'sometimes') return 'the trace has no violation to prevent'
+  if (!isSelected(property, selection)) return `${property}, which the trace violates, was not checked`
+  return family.listUnobservable?.(driver).includes(property) ? `the driver does not report what ${property} would check` : null
 }
 
 /** The last search of a chain of guides. */
@@ -172,8 +230,10 @@ async function searchGuides(
   runSearch: SearchRunner,
 ): Promise<GuidedSearch> {
   const model = session.family.createModel(session.driver, guide, trace.model)
+  const { skipProperties: _, ...checkOptions } = options
   const { maxStates = defaultGuidedStates, timeMs } = options
-  const search = { ...options, maxStates, constants: { ...guide.constants, ...options.constants } }
+  const constants = { ...guide.constants, ...options.constants }
+  const search = { ...checkOptions, maxStates, constants, properties: resolveSelection(model, { ...options, constants }) }
   const result = await runSearch(model, search)
   const { distinct, seconds, limit, violations } = result
   if (guide.fallback === undefined || limit !== null || violations.length > 0) return { model, search, result, states: distinct }
@@ -187,10 +247,13 @@ async function searchGuides(
 }
 
 async function repeatTrace(session: DriverSession, trace: TraceDocument, options: GuidedSearchOptions): Promise<SessionReplay> {
-  const { constants = {}, properties, maxStates, timeMs, memoryBytes } = options
+  const { constants = {}, maxStates, timeMs, memoryBytes } = options
   if (Object.keys(constants).length > 0 || (maxStates ?? timeMs ?? memoryBytes) !== undefined)
     throw badOption('a trace of real nodes is repeated step by step, without a search; remove the constants and limits')
-  const { trace: taken, finding, divergence, path } = followTrace(session.model, trace, properties)
+  const properties = resolveSelection(session.model, { ...options, constants: trace.constants })
+  const isPath = trace.kind === 'path' || trace.kind === 'sometimes'
+  const followed = followTrace(session.model, trace, properties, isPath ? 'stop' : 'adapt')
+  const { trace: taken, finding, divergence, refused, path } = followed
   session.driver.process.verify()
   const common = {
     driver: session.driver.greeting.name,
@@ -198,15 +261,40 @@ async function repeatTrace(session: DriverSession, trace: TraceDocument, options
     states: taken.steps.length + 1,
     limit: null,
     divergence: withMessage(divergence, trace),
-    warnings: [],
+    warnings: describeSkipped(options),
   }
   if (finding !== null)
     return { result: { ...common, ...describeViolation(await session.confirm(taken), findingText(finding), trace) }, path }
   const none = { ...common, property: null, trace: null }
   const steps = plural(taken.steps.length, 'step')
-  if (divergence === null && (trace.kind === 'path' || trace.kind === 'sometimes'))
+  if (divergence === null && isPath)
     return { result: { ...none, verdict: 'conforms', reason: `the real nodes repeated all ${steps} of the trace` }, path }
-  return { result: { ...none, verdict: 'not-reproduced', reason: `not reproduced in ${steps}` }, path }
+  const obstacle = findTraceObstacle(trace, followed) ?? explainUnchecked(session, trace, options)
+  if (obstacle !== null)
+    return { result: { ...none, verdict: 'not-reproduced', reason: `not reproduced in ${steps}, but inconclusive: ${obstacle}` }, path }
+  const extent = refused.length === 0 ? 'ran all' : `refused ${refused.length}`
+  const reason = `prevented: the real nodes ${extent} of the trace's ${plural(trace.steps.length, 'step')}, and violated no property`
+  return { result: { ...none, verdict: 'prevented', reason }, path }
+}
+
+/**
+ * Returns why a trace of real nodes could not be run, or `null` if it was. A fixed node often makes later steps impossible, for example by
+ * not granting a vote. That counts as a refusal only if the nodes have taken up the schedule, by exchanging its first message.
+ */
+function findTraceObstacle(trace: TraceDocument, { refused, isCutShort, state }: FollowedTrace): string | null {
+  const failed = Object.entries(state).find(([slot, cell]) => slot.startsWith('node[') && hasField(cell, 'failed'))
+  if (failed !== undefined) return `${failed[0]} has failed`
+  const [first] = refused
+  if (first === undefined) return null
+  // In a trace without messages, this is the first step.
+  const opening =
+    1 +
+    Math.max(
+      0,
+      trace.steps.findIndex(({ action }) => action === 'receive'),
+    )
+  if (refused.includes(opening)) return `step ${first} could not be run`
+  return isCutShort ? `step ${first} could not be run, and the nodes did not stop sending messages` : null
 }
 
 function withMessage(divergence: StateDivergence | null, trace: TraceDocument): DriverReplay['divergence'] {

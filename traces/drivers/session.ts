@@ -8,8 +8,10 @@ import {
   program,
   type Trace,
 } from '../../checker/index.ts'
+import { selectConstants } from '../../checker/internal.ts'
 import { describeSample, type RunSample } from '../../cluster/engine/sample.ts'
-import { memoize } from '../../core/collections.ts'
+import { clock } from '../../core/clock.ts'
+import { memoize, pick } from '../../core/collections.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { replay } from '../document/replay.ts'
 import { selfContained } from '../drawing/drawable.ts'
@@ -19,8 +21,18 @@ import { requireDriverKind } from './driver-kind.ts'
 import { DriverProcess } from './driver-process.ts'
 import { familyOf } from './families.ts'
 import { explainUntested, type ProtocolFamily } from './family.ts'
+import {
+  describeCutShort,
+  describeExhausted,
+  type FaultSearch,
+  type FaultSearchOutcome,
+  planFaultSearches,
+  summarizeFaultSearch,
+} from './fault-searches.ts'
 import { followTrace } from './follow-trace.ts'
 import { NodeDriver } from './node-driver.ts'
+import { describeSkipped, isSelected, type PropertySelection, resolveSelection } from './property-selection.ts'
+import type { CheckContext } from './simulation/preset.ts'
 import { createSimulationResult } from './simulation/result.ts'
 import { type FamilySimulation, type FamilySimulationOptions, simulateFamily } from './simulation/simulate-family.ts'
 
@@ -34,6 +46,8 @@ export interface DriverCheckResult extends CheckResult {
     readonly trustsKeys: boolean
     /** What the simulation before the bounded search tested. Absent if there was none. */
     readonly simulation?: Readonly<RunSample>
+    /** The searches of one kind of fault each that followed the simulation. Absent if there were none. */
+    readonly searches?: readonly FaultSearch[]
   }
 }
 
@@ -93,6 +107,24 @@ export class DriverSession {
     )
   }
 
+  createContext({ constants: overrides = {} }: Pick<CheckOptions, 'constants'>): CheckContext {
+    const constants = selectConstants(this.model, { constants: overrides })
+    return {
+      greeting: this.driver.greeting,
+      model: this.modelName,
+      constants,
+      given: pick(constants, Object.keys(overrides)) as CheckContext['given'],
+    }
+  }
+
+  /** Returns a sentence about the events that the driver's protocol version rules out, if there are any. */
+  describeSparedEvents(constants: CheckResult['constants']): string[] {
+    const { greeting } = this.driver
+    const events = greeting.driver === 1 ? this.family.listSparedEvents(greeting, constants) : []
+    if (events.length === 0) return []
+    return [`A driver of protocol version 1 gets no ${events.join(', and no ')}. To test these, declare "driver": 2.`]
+  }
+
   /** Simulates the cluster. A counterexample is a trace of `model`. */
   readonly simulate: SimulationRunner = async (options) => {
     const simulated = await simulateFamily(this, options)
@@ -103,28 +135,47 @@ export class DriverSession {
   }
 
   /**
-   * Simulates if `simulates(options)`, and runs the bounded search unless that finds a violation. The simulation gets half of a time limit.
-   * @param search runs the bounded search of `model`
+   * Runs the main search. If `simulates(options)`, a simulation and a search for each kind of fault come first, because the main search
+   * may never end. The first violation ends the check. The simulation gets half of a time limit.
+   * @param search runs a bounded search of `model`
    */
-  async check<Options extends CheckOptions>(
+  async check<Options extends CheckOptions & PropertySelection>(
     options: Options,
-    search: (options: Omit<Options, 'seed' | 'walks'>) => CheckResult | Promise<CheckResult>,
+    search: (options: Omit<Options, 'seed' | 'walks' | 'skipProperties'>) => CheckResult | Promise<CheckResult>,
     simulate: SimulationRunner = this.simulate,
   ): Promise<DriverCheckResult> {
-    if (!this.simulates(options)) return this.#confirmResult(await search(options), null)
-    const { seed: _, walks: __, ...bounded } = options
-    const { constants = {}, properties = [], timeMs } = options
-    // Rejects unknown names before any run.
-    program(this.model, { constants, properties })
+    const properties = resolveSelection(this.model, options)
+    const { seed: _, walks: __, skipProperties: ___, ...bounded } = options
+    if (!this.simulates(options))
+      return this.#confirmResult(await search({ ...bounded, ...pick(options, ['seed', 'walks']), properties }), options)
+
+    const { timeMs } = options
+    const startedMs = clock.now()
+    const searchInTime = (overrides: CheckOptions): CheckResult | Promise<CheckResult> =>
+      search({ ...bounded, ...overrides, ...(timeMs !== undefined && { timeMs: Math.max(1, startedMs + timeMs - clock.now()) }) })
     const simulated = await simulate({ ...options, ...(timeMs !== undefined && { timeMs: timeMs / 2 }) })
     if (simulated.trace !== null || simulated.limit === 'interrupted')
-      return this.#confirmResult(createSimulationResult(this.model, options, simulated), simulated)
-    const remaining = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - 1000 * simulated.seconds) }
-    return this.#confirmResult(await search({ ...bounded, ...remaining }), simulated)
+      return this.#confirmResult(createSimulationResult(this.model, options, simulated), options, simulated)
+
+    const outcomes: FaultSearchOutcome[] = []
+    for (const plan of planFaultSearches(this.model, this.family, this.createContext(options), options)) {
+      const result = await searchInTime(plan.options)
+      outcomes.push({ ...plan, result })
+      if (result.verdict === 'violated' || (result.limit !== null && result.limit !== 'states')) {
+        const unchecked = result.unchecked.filter((name) => !isSelected(name, options))
+        return this.#confirmResult({ ...result, unchecked }, options, simulated, outcomes)
+      }
+    }
+    return this.#confirmResult(await searchInTime({ properties }), options, simulated, outcomes)
   }
 
   /** Confirms the traces of a check, and adds the assumptions on which a passing verdict rests. */
-  async #confirmResult(found: CheckResult, simulated: FamilySimulation | null): Promise<DriverCheckResult> {
+  async #confirmResult(
+    found: CheckResult,
+    selection: PropertySelection,
+    simulated: FamilySimulation | null = null,
+    outcomes: readonly FaultSearchOutcome[] = [],
+  ): Promise<DriverCheckResult> {
     const tested = simulated?.tested ?? new Set()
     const observable = this.#withoutUnobservable(withoutModelAdvice(found), tested)
     const result = this.#markUntested(this.#rejectVacuousPass(observable, simulated), tested)
@@ -136,10 +187,15 @@ export class DriverSession {
     const properties = { ...result.properties }
     for (const [name, property] of Object.entries(properties))
       if (property.trace !== null) properties[name] = { ...property, trace: await confirm(property.trace, property.part) }
+    const isClean = result.verdict !== 'violated'
+    const untested = [
+      ...(result.untested ?? []),
+      ...(isClean ? [...describeSkipped(selection), ...this.describeSparedEvents(result.constants), ...describeCutShort(outcomes)] : []),
+    ]
     const warnings = [
       ...result.warnings,
       ...(result.verdict === 'holds' ? this.#describeAssumptions(result) : []),
-      ...(simulated !== null && result.verdict !== 'violated' ? [describeSample(simulated.sample).join(' ')] : []),
+      ...(simulated !== null && isClean ? [[...describeSample(simulated.sample), ...describeExhausted(outcomes)].join(' ')] : []),
       ...(simulated?.limit === 'time' ? ['The simulation stopped early, at half of the time limit.'] : []),
     ]
     return {
@@ -147,7 +203,14 @@ export class DriverSession {
       violations,
       properties,
       warnings,
-      driver: { name: greeting.name, calls, trustsKeys: hasMerged, ...(simulated && { simulation: simulated.sample }) },
+      ...(untested.length > 0 && { untested }),
+      driver: {
+        name: greeting.name,
+        calls,
+        trustsKeys: hasMerged,
+        ...(simulated && { simulation: simulated.sample }),
+        ...(outcomes.length > 0 && { searches: outcomes.map(summarizeFaultSearch) }),
+      },
     }
   }
 

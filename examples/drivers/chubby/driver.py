@@ -22,6 +22,8 @@ BUGS = [
     "no-lock-delay",
     "no-sequencer-check",
     "promise-forgotten",
+    "resource-forgets-sequencer",
+    "sequencer-not-persisted",
 ]
 
 
@@ -108,7 +110,7 @@ def main():
         sys.exit(f"unknown bug {min(unknown)}; choose from {', '.join(BUGS)}")
     driver = Driver(bugs)
     greeting = {
-        "driver": 1,
+        "driver": 2,
         "name": "example lock service",
         "network": "unordered",
         "requests": ["acquire", "release", "use", "read", "write"],

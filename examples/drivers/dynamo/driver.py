@@ -8,7 +8,7 @@ from store import BUGS, Config, Disk, Node, digest, values_of
 
 KEY = "cart"
 GREETING = {
-    "driver": 1,
+    "driver": 2,
     "name": "example Dynamo store",
     "network": "unordered",
     "requests": ["read", "write", "update", "delete", "sync", "suspect", "trust", "wipe"],

@@ -91,7 +91,7 @@ func main() {
 	}
 	stdin, stdout := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	must(stdout.Encode(map[string]any{
-		"driver":   1,
+		"driver":   2,
 		"name":     "etcd/raft",
 		"network":  "unordered",
 		"quiet":    true,

@@ -38,6 +38,7 @@ type node struct {
 	conf    pb.ConfState
 	applied []command        // the state machine
 	writes  map[int]int      // the ID of each unanswered write, by value
+	reading map[int]bool     // the IDs of the unanswered reads
 	reads   []raft.ReadState // confirmed reads that wait for their index to be applied
 	outbox  []pb.Message
 	answers []answer
@@ -58,7 +59,7 @@ func newDisk(voters []uint64) *raft.MemoryStorage {
 }
 
 func startNode(id uint64, disk *raft.MemoryStorage) *node {
-	n := &node{id: id, disk: disk, writes: map[int]int{}}
+	n := &node{id: id, disk: disk, writes: map[int]int{}, reading: map[int]bool{}}
 	snapshot, err := disk.Snapshot()
 	must(err)
 	n.restore(snapshot)
@@ -79,8 +80,9 @@ func startNode(id uint64, disk *raft.MemoryStorage) *node {
 }
 
 func (n *node) receive(m pb.Message) {
-	// Step refuses responses from nodes that are no longer members.
-	if err := n.raft.Step(m); err != raft.ErrStepPeerNotFound {
+	// Step refuses responses from nodes that are no longer members, and forwarded
+	// proposals that this node cannot serve.
+	if err := n.raft.Step(m); err != raft.ErrStepPeerNotFound && err != raft.ErrProposalDropped {
 		must(err)
 	}
 }
@@ -133,6 +135,7 @@ func (n *node) retry(value int) {
 }
 
 func (n *node) read(id int) {
+	n.reading[id] = true
 	n.raft.ReadIndex([]byte(strconv.Itoa(id)))
 }
 
@@ -164,7 +167,11 @@ func (n *node) flush() ([]pb.Message, []answer) {
 		}
 		n.reads = append(n.reads, ready.ReadStates...)
 		for len(n.reads) > 0 && n.reads[0].Index <= n.appliedIndex() {
-			n.answers = append(n.answers, answer{ID: decode[int](n.reads[0].RequestCtx), Value: n.value()})
+			// The leader's confirmation may arrive twice, or after a restart.
+			if id := decode[int](n.reads[0].RequestCtx); n.reading[id] {
+				n.answers = append(n.answers, answer{ID: id, Value: n.value()})
+				delete(n.reading, id)
+			}
 			n.reads = n.reads[1:]
 		}
 		n.raft.Advance(ready)

@@ -465,7 +465,7 @@ int main(int argc, char **argv) {
   answers = json_array();
   waiting = json_array();
   raft_heap_set(&heap);
-  print_line(json_pack("{si ss ss s[ss]}", "driver", 1, "name", "libraft", "network", "fifo",
+  print_line(json_pack("{si ss ss s[ss]}", "driver", 2, "name", "libraft", "network", "fifo",
                        "requests", "write", "members"));
 
   static char *line;

@@ -9,9 +9,18 @@ import { bookkeeping, defineCluster, type NodeCell } from '../cluster.ts'
 import type { ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
 import type { NodeDriver } from '../node-driver.ts'
+import { requireVersion2 } from '../protocol.ts'
 import { ample } from '../simulation/preset.ts'
 import { createCacheGuide } from './guide.ts'
-import { chubbyRequests, clockActions, clockConstants, openSessions, requireRequests, sessionConstants } from './leases.ts'
+import {
+  chubbyRequests,
+  clockActions,
+  clockConstants,
+  listLeaseFaultBudgets,
+  openSessions,
+  requireRequests,
+  sessionConstants,
+} from './leases.ts'
 
 interface CacheNodeState {
   /** The value in the last modification event that a client has passed to its application. */
@@ -32,10 +41,26 @@ export const cacheFamily: ProtocolFamily = {
     runs: 500,
     configuration: ['clients', 'lease', 'grace', 'maxDrift', 'events'],
     sizes: [{ clients: 1 }, { clients: 2 }],
-    drawBudgets: () => ({ reads: ample, writes: 5, ticks: ample, failovers: ample, deaths: 1, drops: ample, timers: ample }),
+    drawBudgets: ({ greeting }, _, run) => ({
+      reads: ample,
+      writes: 5,
+      ticks: ample,
+      failovers: ample,
+      deaths: 1,
+      drops: ample,
+      timers: ample,
+      restarts: greeting.driver >= 2 && run % 2 === 1 ? ample : 0,
+    }),
     weights: { tick: [1, 4], read: [4, 8], write: [1, 3], die: [0, 0, 0, 1], timer: [1] },
-    restart: 'failover',
+    restarts: ['failover', 'restart'],
   },
+  listFaultBudgets: (context) => ({
+    failover: { ticks: Number(context.constants['lease']), failovers: 1 },
+    'dead client': { ticks: Number(context.constants['lease']) + 1, deaths: 1 },
+    ...(context.greeting.driver >= 2 && { restart: { ticks: 1, restarts: 1 } }),
+    ...listLeaseFaultBudgets(context),
+  }),
+  listSparedEvents: () => ['restarts of clients'],
   createGuide: createCacheGuide,
 }
 
@@ -52,7 +77,10 @@ function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {
       ...sessionConstants,
       events: { default: false, about: 'whether clients are notified of modifications' },
     },
-    nodeCount: (c) => c.clients + 1,
+    nodeCount: (c) => {
+      if (c.restarts > 0) requireVersion2(driver.greeting, `restarts=${c.restarts}`)
+      return c.clients + 1
+    },
     config: ({ clients, lease, maxDrift, grace, events }, node) => ({
       role: node < clients ? 'client' : 'master',
       master: clients,
@@ -70,6 +98,8 @@ function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {
       isDead: cells(c.clients, false as boolean),
       /** By client, the oldest value that its pending read may return according to the events, or `null` if it is not reading. */
       oldest: cells<number | null>(c.clients, null),
+      /** By client, the ID of its pending read. */
+      reading: cells<number | null>(c.clients, null),
       /** The ID of the write that the current master has not answered. */
       writing: cell<number | null>(null),
       hasRead: cell(false as boolean),
@@ -77,7 +107,7 @@ function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {
       staleRead: cell<string | null>(null),
       clients: monitor(history(register)),
     }),
-    internalSlots: ['oldest', 'writing', 'hasRead', 'staleRead'],
+    internalSlots: ['oldest', 'reading', 'writing', 'hasRead', 'staleRead'],
     canReceive: (s, to, _, c) => to === c.clients || !s.isDead[to],
     actions: (send, c) => {
       const [clients, master] = [ids(c.clients), c.clients]
@@ -89,6 +119,7 @@ function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {
           when: (s, client) => !s.isDead[client] && s.oldest[client] === null,
           then: (s, client, _, count) => {
             s.oldest[client] = (s.node[client] as CacheCell)[bookkeeping].memory
+            s.reading[client] = firstReadId + count
             s.clients.invoke(firstReadId + count, 'read')
             send(s, client, { do: 'request', id: firstReadId + count, f: 'read', value: null })
           },
@@ -112,6 +143,18 @@ function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {
             send(s, master, { do: 'restart' })
           },
         },
+        restart: {
+          budget: 'restarts',
+          nodes: clients,
+          when: (s, client) => !s.isDead[client],
+          then: (s, client) => {
+            const abandoned = s.reading[client] ?? null
+            if (abandoned !== null) s.clients.fail(abandoned)
+            s.reading[client] = null
+            s.oldest[client] = null
+            send(s, client, { do: 'restart' })
+          },
+        },
         die: {
           budget: 'deaths',
           nodes: clients,
@@ -123,12 +166,15 @@ function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {
       }
     },
     onAnswer: (s, node, { id, value, outcome }, c) => {
+      // Nobody waits for a read that began before its client restarted.
+      if (node < c.clients && s.reading[node] !== id) return
       if (outcome === 'ok') s.clients.ok(id, value)
       else s.clients[outcome](id)
       if (s.writing === id) s.writing = null
       if (node === c.clients) return
       const oldest = s.oldest[node] ?? 0
       s.oldest[node] = null
+      s.reading[node] = null
       if (outcome !== 'ok') return
       s.hasRead = true
       if (Number(value) < oldest) s.staleRead = `client ${node} read ${JSON.stringify(value)} after it was notified of the value ${oldest}`

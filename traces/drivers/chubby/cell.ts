@@ -1,14 +1,15 @@
 /** Real replicas that elect a master with a lease, and optionally serve a register. The nth write stores the value n. */
 import { z } from 'zod'
 import { ids, type Json, type Model, monitor } from '../../../checker/index.ts'
-import { history, register } from '../../../properties/index.ts'
-import { defineCluster } from '../cluster.ts'
+import { defineCluster, type NodeCell } from '../cluster.ts'
 import type { ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
 import type { NodeDriver } from '../node-driver.ts'
+import type { NodeGreeting } from '../protocol.ts'
+import { createRegisterMonitor } from '../register-monitor.ts'
 import { ample } from '../simulation/preset.ts'
 import { createCellGuide } from './guide.ts'
-import { chubbyRequests, clockActions, clockConstants, requireRequests } from './leases.ts'
+import { chubbyRequests, clockActions, clockConstants, listLeaseFaultBudgets, requireRequests } from './leases.ts'
 
 interface CellNodeState {
   /** Whether the replica holds the master lease by its own clock. */
@@ -26,11 +27,21 @@ export const cellFamily: ProtocolFamily = {
     runs: 500,
     configuration: ['replicas', 'lease', 'maxDrift'],
     sizes: [{ replicas: 3 }],
-    // A driver may declare `read` and `write` for the cache alone, so replicas get them only if the user sets their budgets.
-    drawBudgets: () => ({ candidates: 5, campaigns: ample, ticks: ample, restarts: ample, drops: ample, timers: ample }),
-    weights: { tick: [1, 3], campaign: [1, 3], timer: [1] },
-    restart: 'restart',
+    drawBudgets: ({ greeting }, _, run) => ({
+      candidates: 5,
+      campaigns: ample,
+      ticks: ample,
+      restarts: ample,
+      drops: ample,
+      timers: ample,
+      // The other runs spend all their calls on elections.
+      ...(servesRegister(greeting) && run % 2 === 1 && { writes: 6, reads: ample }),
+    }),
+    weights: { tick: [1, 3], campaign: [1, 3], timer: [1], write: [2], read: [3] },
+    restarts: ['restart'],
   },
+  listFaultBudgets: (context) => ({ restart: { ticks: 0, restarts: 1 }, ...listLeaseFaultBudgets(context) }),
+  listSparedEvents: ({ requests }, { reads }) => (requests.includes('read') && reads === 0 ? ['reads or writes by default'] : []),
   createGuide: createCellGuide,
   compare: {
     model: (state, { constants }) => ({
@@ -63,7 +74,7 @@ function createCellModel(driver: NodeDriver, guide: Guide | null): Model {
     remember: () => null,
     slots: (c) => {
       requireRequests(driver, 'chubby-cell', [...(c.writes > 0 ? ['write'] : []), ...(c.reads > 0 ? ['read'] : [])])
-      return { clients: monitor(history(register)) }
+      return { clients: monitor(createRegisterMonitor(c.writes + c.reads)) }
     },
     actions: (send, c) => {
       const candidates = ids(Math.min(c.candidates, c.replicas))
@@ -90,17 +101,25 @@ function createCellModel(driver: NodeDriver, guide: Guide | null): Model {
     },
     onAnswer: (s, _, { id, value, outcome }) => (outcome === 'ok' ? s.clients.ok(id, value) : s.clients[outcome](id)),
     properties: (on, c) => {
-      const masters = (s: { readonly node: ArrayLike<CellNodeState> }): number[] => ids(c.replicas).filter((i) => s.node[i]?.isMaster)
+      const masters = (s: { readonly node: ArrayLike<NodeCell<CellNodeState, null>> }): number[] =>
+        ids(c.replicas).filter((i) => s.node[i]?.isMaster && s.node[i]?.failed === undefined)
       return {
         oneMaster: on.always('at most one replica is the master', (s) => {
           const all = masters(s)
           return all.length <= 1 || `replicas ${all.join(' and ')} are masters at the same time`
         }),
-        ...(c.reads > 0 && { linearizable: on.always('the database is linearizable', (s) => s.clients.linearizable) }),
+        ...((c.reads > 0 || servesRegister(driver.greeting)) && {
+          linearizable: on.always('the database is linearizable', (s) => s.clients.linearizable),
+        }),
         ...(guide === null && { elected: on.sometimes('there is a master', (s) => masters(s).length > 0) }),
       }
     },
   })
+}
+
+/** A driver of version 1 may declare `read` and `write` for the cache alone, so its replicas get them only if the user sets their budgets. */
+function servesRegister({ driver: version, requests }: NodeGreeting): boolean {
+  return version >= 2 && requests.includes('read') && requests.includes('write')
 }
 
 function mastersOf(nodes: readonly Readonly<Record<string, Json>>[]): number[] {

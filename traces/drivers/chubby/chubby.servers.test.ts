@@ -26,7 +26,7 @@ describe.skipIf(missing !== null)(`the example lock service${missing === null ? 
     expect({ violates: planted.property }).toEqual(expected)
     // The limit cuts short only the guide of the cell's lease-from-receipt, and only after more states than its bug needs.
     const correct = await replayOnDriver(trace, { driver, maxStates: 15_000 })
-    expect(correct.verdict).toBe('not-reproduced')
+    expect(correct.verdict).toBe(correct.limit === null ? 'prevented' : 'not-reproduced')
     expect(planted.states).toBeLessThan(15_000)
   })
 
@@ -48,6 +48,15 @@ describe.skipIf(missing !== null)(`the example lock service${missing === null ? 
   it('shows a planted bug without a guide', async () => {
     const { violations } = await checkDriver('chubby-cache', { driver: `${driver} late-fill`, strategy: 'bfs' })
     expect(violations.map(({ property }) => property)).toEqual(['linearizable'])
+  })
+
+  it.each([
+    ['sequencer-not-persisted', 'failover'],
+    ['resource-forgets-sequencer', 'restart'],
+  ])('shows %s in the default search of a %s, and prevents it once fixed', async (bug, fault) => {
+    const result = await checkDriver('chubby', { driver: `${driver} ${bug}`, walks: 1, properties: ['ordered'] })
+    expect([result.verdict, result.driver.searches?.at(-1)?.fault]).toEqual(['violated', fault])
+    expect(await replayOnDriver(result.violations[0]?.trace as Trace, { driver })).toMatchObject({ verdict: 'prevented' })
   })
 
   it('elects two masters only if clocks drift further than it assumes', async () => {

@@ -2,8 +2,10 @@
 import { ids, type StateView } from '../../../checker/index.ts'
 import type { Constants } from '../../../checker/internal.ts'
 import { bookkeeping, type ClusterAction, type ClusterLayout, type SendInput } from '../cluster.ts'
+import type { FaultBudgets } from '../family.ts'
 import type { NodeDriver } from '../node-driver.ts'
 import type { NodeInput } from '../protocol.ts'
+import type { CheckContext } from '../simulation/preset.ts'
 
 /** One driver may serve all three families, so each accepts the requests of the others. */
 export const chubbyRequests: readonly string[] = ['acquire', 'release', 'use', 'read', 'write']
@@ -29,8 +31,20 @@ export const clockConstants = {
 export const sessionConstants = {
   grace: { default: 1, about: 'ticks that a client waits for the master after its lease expires' },
   failovers: { default: 0, about: 'restarts of the master' },
+  restarts: { default: 0, about: 'restarts of the other nodes' },
   deaths: { default: 0, about: 'clients that stop forever' },
 } as const
+
+/** Returns the searches of lost messages and of clock drift. Each lasts until a lease can expire. */
+export function listLeaseFaultBudgets({ greeting, constants, given }: CheckContext): FaultBudgets {
+  const lease = Number(constants['lease'])
+  const maxDrift = Number(given['maxDrift'] ?? (greeting.driver === 1 ? 0 : 1))
+  return {
+    // On an unordered network, a message that is never delivered is as good as lost.
+    ...(greeting.network === 'fifo' && { drop: { ticks: lease, drops: 1 } }),
+    ...(maxDrift > 0 && maxDrift < lease && { 'clock drift': { ticks: lease - 1, drifts: 1, maxDrift } }),
+  }
+}
 
 /** A setup input that most nodes skip. Any setup delivers the messages sent on `start`, which opens the clients' sessions. */
 export const openSessions: readonly [node: number, input: NodeInput] = [0, { do: 'timer', name: 'disk' }]

@@ -68,7 +68,7 @@ describe('a guide', () => {
 
   it('does not blame last-writer-wins for dropping the siblings of a trace', async () => {
     const trace = traceOf({ bugs: ['siblings-dropped'] })
-    expect(await replayOnDriver(trace, { driver: minimal(), maxStates: 100_000 })).toMatchObject({ verdict: 'not-reproduced', limit: null })
+    expect(await replayOnDriver(trace, { driver: minimal(), maxStates: 100_000 })).toMatchObject({ verdict: 'prevented', limit: null })
   })
 
   it.each([

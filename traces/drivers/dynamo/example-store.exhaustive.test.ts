@@ -16,7 +16,7 @@ describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? 
     const trace = traceOf({ bugs: [bug] })
     const { verdict, property } = await replayOnDriver(trace, { driver: [driver, ...switches].join(' ') })
     expect([verdict, { violates: property }]).toEqual(['reproduced', expected])
-    expect(await replayOnDriver(trace, { driver, maxStates: 2_000_000 })).toMatchObject({ verdict: 'not-reproduced', limit: null })
+    expect(await replayOnDriver(trace, { driver, maxStates: 2_000_000 })).toMatchObject({ verdict: 'prevented', limit: null })
   })
 
   it.each([

@@ -1,11 +1,15 @@
 import { ids } from '../../../checker/index.ts'
 import type { Node } from '../../../models/dynamo/node.ts'
 import { valuesOf } from '../../../models/dynamo/versions.ts'
-import type { ProtocolFamily } from '../family.ts'
-import { ample } from '../simulation/preset.ts'
+import type { FaultBudgets, ProtocolFamily } from '../family.ts'
+import { ample, type CheckContext } from '../simulation/preset.ts'
 import { createDynamoGuide, keyOfTrace } from './guide.ts'
 import { createDynamoModel } from './model.ts'
 import { sortValues } from './repair.ts'
+import type { DynamoConstants } from './settings.ts'
+
+/** Lets timestamps tie. A store that collects tombstones rightly assumes that no later write has an older timestamp. */
+const skewedClocks = { skew: 1, collections: 0 } as const
 
 export const dynamoFamily: ProtocolFamily = {
   name: 'dynamo',
@@ -18,7 +22,7 @@ export const dynamoFamily: ProtocolFamily = {
       { nodes: 2, N: 2, R: 2, W: 1 },
       { nodes: 3, N: 3, R: 2, W: 2 },
     ],
-    drawBudgets: ({ requests }, random) => ({
+    drawBudgets: ({ greeting: { requests }, constants }, random, run) => ({
       writers: random.pick([1, 2]),
       writes: 3,
       readers: requests.includes('read') ? 2 : 0,
@@ -31,6 +35,7 @@ export const dynamoFamily: ProtocolFamily = {
       handoffs: ample,
       collections: ample,
       timers: ample,
+      ...(usesClocks(constants as DynamoConstants) && run % 3 === 2 && skewedClocks),
     }),
     weights: {
       write: [3, 6],
@@ -43,8 +48,10 @@ export const dynamoFamily: ProtocolFamily = {
       collect: [0, 2],
       timer: [0, 1],
     },
-    restart: 'restart',
+    restarts: ['restart'],
   },
+  listFaultBudgets,
+  listSparedEvents: (_, { nodes, N, quorum }) => (nodes !== N && quorum === 'strict' ? ['requests on nodes that are not replicas'] : []),
   createGuide: createDynamoGuide,
   // Only replicas are compared, because a stand-in may or may not report its hints as values.
   compare: {
@@ -54,4 +61,22 @@ export const dynamoFamily: ProtocolFamily = {
       })),
     real: (nodes, trace) => nodes.slice(0, Number(trace.constants['N'])).map(({ values }) => ({ values: sortValues(values as number[]) })),
   },
+}
+
+/** The main search has the crash. */
+function listFaultBudgets({ greeting: { requests }, constants, given }: CheckContext): FaultBudgets {
+  const c = constants as DynamoConstants
+  // An acknowledged write survives the loss of a disk only if it is on two.
+  const W = Number(given['W'] ?? Math.min(2, c.N))
+  return {
+    ...(usesClocks(c) && { 'clock skew': { crashes: 0, ...skewedClocks } }),
+    drop: { crashes: 0, drops: 1 },
+    ...(requests.includes('suspect') && requests.includes('trust') && { suspicion: { crashes: 0, suspicions: 1 } }),
+    ...(requests.includes('wipe') && W >= 2 && { 'disk loss': { crashes: 0, readers: 0, W, losses: 1 } }),
+  }
+}
+
+/** Whether the coordinators' clocks alone order the writes. */
+function usesClocks({ versions, stamps }: DynamoConstants): boolean {
+  return versions === 'lww' && stamps === 'clock'
 }

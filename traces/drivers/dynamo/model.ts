@@ -22,7 +22,7 @@ import { register } from '../../../properties/specs/register.ts'
 import { bookkeeping, type ClusterAction, type ClusterLayout, defineCluster, type NodeCell, type SendInput } from '../cluster.ts'
 import type { Guide } from '../guide.ts'
 import type { NodeDriver } from '../node-driver.ts'
-import type { NodeAnswer, NodeInput } from '../protocol.ts'
+import type { NodeAnswer, NodeGreeting, NodeInput } from '../protocol.ts'
 import { type DynamoNodeState, repair, sortValues, stateSchema } from './repair.ts'
 import { configOf, type DynamoConstants, declareConstants, dynamoRequests, validateConstants } from './settings.ts'
 import { addWrite, type ClientWrite, describeObsolete, findMissing, listAcknowledged } from './writes.ts'
@@ -77,7 +77,7 @@ export function createDynamoModel(driver: NodeDriver, guide: Guide | null): Mode
     remember,
     slots: createSlots,
     internalSlots: ['time', 'ahead', 'writes', 'floor', 'staleRead', 'hadFault', 'hadLoss', 'ops', 'sessions', 'siblings'],
-    actions: (send, c) => ({ ...createClientActions(send, c), ...createNodeActions(send, c) }),
+    actions: (send, c) => ({ ...createClientActions(send, c, driver.greeting), ...createNodeActions(send, c) }),
     onAnswer: (s, node, answer, c) => handleAnswer(driver, s, node, answer, c),
     properties: (on, c) => ({
       ...createStorageProperties(on, c, driver),
@@ -126,7 +126,11 @@ function remember(before: DynamoCell | null, _: DynamoNodeState, input: NodeInpu
   return { suspects: f === 'trust' ? suspects.filter((other) => other !== peer) : suspects }
 }
 
-function createClientActions(send: SendInput<DynamoLayout>, c: DynamoConstants): Record<string, ClusterAction<DynamoLayout>> {
+function createClientActions(
+  send: SendInput<DynamoLayout>,
+  c: DynamoConstants,
+  greeting: NodeGreeting,
+): Record<string, ClusterAction<DynamoLayout>> {
   const listSteps = (s: View, node: number, action: string): ClientStep[] =>
     s.client.flatMap(({ done, coordinator, read }, client): ClientStep[] => {
       const operation = operationOf(client, done, c)
@@ -163,7 +167,7 @@ function createClientActions(send: SendInput<DynamoLayout>, c: DynamoConstants):
     else send(s, node, { do: 'request', id, f: time === undefined ? 'update' : 'write', value: { value, ...version } })
   }
 
-  const nodes = ids(c.quorum === 'sloppy' ? c.nodes : c.N)
+  const nodes = ids(c.quorum === 'sloppy' || greeting.driver >= 2 ? c.nodes : c.N)
   const actions = ['read', 'write', ...(c.deletes ? ['delete'] : [])]
   return Object.fromEntries(
     actions.map((name) => [name, { nodes, over: (s: View, node: number) => listSteps(s, node, name), then: begin }]),

@@ -1,7 +1,7 @@
 /** The constants of a cluster of real Raft nodes, and their defaults for each bundled model. */
 import { UserError } from '../../../checker/index.ts'
 import type { Constants } from '../../../checker/internal.ts'
-import type { NodeGreeting } from '../protocol.ts'
+import { type NodeGreeting, requireVersion2 } from '../protocol.ts'
 
 /** The budget of each request that a driver may declare. */
 export const requestBudgets = { write: 'writes', retry: 'retries', read: 'reads', members: 'changes', transfer: 'transfers' } as const
@@ -22,9 +22,8 @@ interface CountConstant {
   readonly about: string
 }
 
-export type RaftConstantDecls = Readonly<Record<BudgetName | 'servers' | 'spares', CountConstant>> & {
-  readonly isElected: { readonly default: boolean; readonly about: string }
-}
+export type RaftConstantDecls = Readonly<Record<BudgetName | 'servers' | 'spares', CountConstant>> &
+  Readonly<Record<'isElected' | 'leaderOnly', { readonly default: boolean; readonly about: string }>>
 
 export type RaftConstants = Constants<RaftConstantDecls>
 
@@ -40,7 +39,7 @@ const defaultsByModel: Readonly<Record<string, Partial<RaftConstants>>> = {
 export const raftModelNames: readonly string[] = Object.keys(defaultsByModel)
 
 /** Declares the constants. The budget of a request that the driver does not accept defaults to 0. */
-export function declareConstants(model: string, { requests }: NodeGreeting): RaftConstantDecls {
+export function declareConstants(model: string, { driver: version, requests }: NodeGreeting): RaftConstantDecls {
   const defaults = defaultsByModel[model] ?? {}
   const refused: string[] = Object.entries(requestBudgets).flatMap(([f, name]) => (requests.includes(f) ? [] : [name]))
   const budget = (name: BudgetName, about: string): CountConstant => ({
@@ -51,6 +50,8 @@ export function declareConstants(model: string, { requests }: NodeGreeting): Raf
     servers: { default: defaults.servers ?? 3, min: 1, max: 7, about: 'the number of nodes' },
     spares: { default: 0, max: 6, about: 'how many of the last nodes are not members at the start' },
     isElected: { default: defaults.isElected ?? false, about: 'whether node 0 starts as the leader' },
+    // Requests to every node would multiply the states of the variants, which start with a leader and already have millions.
+    leaderOnly: { default: version === 1 || defaults.isElected === true, about: 'whether only leaders get requests' },
     elections: budget('elections', 'election timeouts'),
     heartbeats: budget('heartbeats', 'heartbeat timeouts'),
     writes: budget('writes', 'writes by clients'),
@@ -66,7 +67,9 @@ export function declareConstants(model: string, { requests }: NodeGreeting): Raf
 }
 
 /** @throws UserError `bad-constant` if a budget could not be used */
-export function requireUsable(c: RaftConstants, { name, requests }: NodeGreeting): void {
+export function requireUsable(c: RaftConstants, greeting: NodeGreeting): void {
+  const { name, requests } = greeting
+  if (!c.leaderOnly) requireVersion2(greeting, 'leaderOnly=false')
   const fail = (message: string): never => {
     throw new UserError('bad-constant', message)
   }

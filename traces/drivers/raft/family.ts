@@ -1,9 +1,10 @@
 import type { Json } from '../../../checker/index.ts'
 import { fillRecord } from '../../../core/groups.ts'
 import type { Server } from '../../../models/raft/server.ts'
-import type { ProtocolFamily } from '../family.ts'
+import type { FaultBudgets, ProtocolFamily } from '../family.ts'
 import type { NodeDriver } from '../node-driver.ts'
 import type { JsonObject } from '../protocol.ts'
+import type { CheckContext } from '../simulation/preset.ts'
 import { raftModelNames } from './constants.ts'
 import { createRaftGuide } from './guide.ts'
 import { createRaftModel } from './model.ts'
@@ -18,8 +19,27 @@ export const raftFamily: ProtocolFamily = {
   listUnobservable,
   explainUntested,
   simulation: raftPreset,
+  listFaultBudgets,
+  listSparedEvents: ({ requests }) => (requests.length > 0 ? ['requests on followers'] : []),
   // Logs and commit indexes are left out, because no-op entries make them differ in correct libraries.
   compare: { model: projectServers, real: (nodes) => nodes.map(projectNode) },
+}
+
+/** Each search has two nodes, one leader and one write. Some libraries replicate only on a heartbeat. */
+function listFaultBudgets({ greeting, constants, given }: CheckContext): FaultBudgets {
+  const { driver: version, network, requests } = greeting
+  const elections = constants['isElected'] ? 0 : 1
+  const base = { servers: 2, leaderOnly: true, elections, heartbeats: 1, writes: Number(requests.includes('write')), reads: 0, restarts: 0 }
+  const asksFollowers = version >= 2 && requests.length > 0 && given['leaderOnly'] !== true
+  // A transfer or a membership change takes the place of the read.
+  const reads = Number(requests.includes('read') && !constants['transfers'] && !constants['changes'])
+  return {
+    restart: { ...base, restarts: 1 },
+    // On an unordered network, a message that is never delivered is as good as lost.
+    ...(network === 'fifo' && { drop: { ...base, drops: 1 } }),
+    ...(network === 'unordered' && given['leaderOnly'] !== false && { duplicate: { ...base, duplicates: 1 } }),
+    ...(asksFollowers && { 'request to a follower': { ...base, leaderOnly: false, reads } }),
+  }
 }
 
 function listUnobservable(driver: NodeDriver): string[] {

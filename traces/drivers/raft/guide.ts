@@ -93,6 +93,7 @@ function buildGuide(trace: TraceDocument, { phases, heartbeats, duplicates }: Gu
     servers,
     spares: servers - members,
     isElected,
+    leaderOnly: true,
     elections: count('election'),
     heartbeats,
     ...Object.fromEntries(Object.entries(requestBudgets).map(([f, budget]) => [budget, count(f)])),

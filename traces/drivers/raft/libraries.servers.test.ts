@@ -69,7 +69,7 @@ describeDriver('libraft', libraft, (command) => {
 
   it('differs from a trace at the restart that keeps its vote, although its terms start at 1', async () => {
     const { verdict, divergence } = await replayOnDriver(traceOf('vote-not-persisted'), { driver: command(), maxStates: maxCaseStates })
-    expect(verdict).toBe('not-reproduced')
+    expect(verdict).toBe('prevented')
     expect(divergence).toMatchObject({ step: 4, differences: [{ path: 'node[1].vote', before: null, after: 0 }] })
   })
 })
@@ -88,7 +88,7 @@ describeDriver("etcd's Raft library", etcdRaft, (command) => {
 
   it.each(allBugs)('violates nothing near the trace of %s', async (bug) => {
     const driver = command(...(etcdOptions[bug] ?? []))
-    expect(await replayOnDriver(traceOf(bug), { driver, maxStates: maxCaseStates })).toMatchObject({ verdict: 'not-reproduced' })
+    expect(await replayOnDriver(traceOf(bug), { driver, maxStates: maxCaseStates })).toMatchObject({ property: null })
   })
 })
 

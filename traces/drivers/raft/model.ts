@@ -1,14 +1,14 @@
-/** A cluster of real Raft nodes that replicates a register. Clients send their requests to any node that considers itself the leader. */
+/** A cluster of real Raft nodes that replicates a register. */
 import { cell, ids, type Model, monitor, UserError } from '../../../checker/index.ts'
 import { defineCluster } from '../cluster.ts'
 import type { Guide } from '../guide.ts'
 import { type NodeDriver, unstartedNode } from '../node-driver.ts'
 import type { NodeInput, NodeReply } from '../protocol.ts'
+import { createRegisterMonitor } from '../register-monitor.ts'
 import { declareConstants, requestBudgets, requireUsable } from './constants.ts'
 import { isLeading, logOf, type RaftCell, type RaftNodeState, raftStateSchema, roleOf, updateMemory } from './node-state.ts'
 import { declareNodeProperties, transferCompletes } from './properties.ts'
 import { recoverCluster } from './recovery.ts'
-import { createRegisterMonitor } from './register-monitor.ts'
 
 /** The target of the leadership transfer. `disturbed` means that something else has happened, which may legitimately abort it. */
 type TransferStatus = number | 'none' | 'disturbed'
@@ -50,14 +50,15 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
     isOver: (s, c) => c.recoveries > 0 && s.recovery !== null,
     actions: (send, c) => {
       type Draft = Parameters<typeof send>[0]
-      const when = (s: { readonly node: ArrayLike<RaftCell> }, node: number): boolean => isLeading(s.node[node] as RaftCell)
+      const when = (s: { readonly node: ArrayLike<RaftCell> }, node: number): boolean =>
+        !c.leaderOnly || isLeading(s.node[node] as RaftCell)
       const disturb = (s: Draft, node: number, input: NodeInput): void => {
         if (c.transfers > 0) s.transfer = 'disturbed'
         send(s, node, input)
       }
-      // A request disturbs only a transfer that has begun.
+      // A request disturbs only a transfer that has begun, or that may begin before a follower has forwarded the request.
       const request = (s: Draft, node: number, input: NodeInput): void =>
-        (c.transfers > 0 && s.transfer !== 'none' ? disturb : send)(s, node, input)
+        (c.transfers > 0 && (s.transfer !== 'none' || !isLeading(s.node[node] as RaftCell)) ? disturb : send)(s, node, input)
       const memberSets = ids(2 ** c.servers - 1).map((bits) => ids(c.servers).filter((i) => ((bits + 1) >> i) & 1))
       const majorities = memberSets.filter(({ length }) => 2 * length > c.servers)
       return {

@@ -1,6 +1,7 @@
 import { fillRecord } from '../../../core/groups.ts'
 import { ample, type PresetCluster, type SimulationPreset } from '../simulation/preset.ts'
 import { requestBudgets } from './constants.ts'
+import { isLeading, type RaftCell } from './node-state.ts'
 
 /** Every reply contains the node's log, so long logs are slow. */
 const clientBudgets = { write: 16, read: ample }
@@ -13,9 +14,12 @@ const requestsByModel: Readonly<Record<string, object>> = {
 
 export const raftPreset: SimulationPreset = {
   runs: 1000,
-  configuration: ['servers'],
+  configuration: ['servers', 'leaderOnly'],
   sizes: [2, 2, 3, 3, 3, 3, 3, 3, 4, 5].map((servers) => ({ servers })),
-  drawBudgets: ({ requests, network }, _, model) => {
+  drawBudgets: ({ greeting, model, given }, _, run) => {
+    const { driver: version, requests, network } = greeting
+    // Followers often refuse requests, and most bugs need long logs, so only every third run sends them any.
+    const leaderOnly = Boolean(given['leaderOnly'] ?? (version === 1 || run % 3 !== 2))
     const wanted: Readonly<Record<string, number>> = { ...clientBudgets, ...requestsByModel[model] }
     const ofRequests = Object.fromEntries(
       Object.entries(requestBudgets).map(([f, name]) => [name, requests.includes(f) ? (wanted[f] ?? 0) : 0]),
@@ -24,7 +28,9 @@ export const raftPreset: SimulationPreset = {
       ...fillRecord(['elections', 'heartbeats', 'compactions', 'restarts', 'drops', 'timers'], ample),
       ...ofRequests,
       isElected: false,
-      duplicates: network === 'fifo' ? 0 : ample,
+      leaderOnly,
+      // Raft tolerates duplicates of its own messages, but a forwarded write that arrives twice is rightly applied twice.
+      duplicates: network === 'fifo' || !leaderOnly ? 0 : ample,
       // Drivers report neither their voters nor a transfer in progress, either of which can rightly keep a write from committing.
       recoveries: ofRequests['changes'] || ofRequests['transfers'] ? 0 : 1,
     }
@@ -40,13 +46,20 @@ export const raftPreset: SimulationPreset = {
     transfer: [1, 2],
     members: [1, 2],
   },
-  call: (cluster, action, node) => {
-    if (action === 'election') elect(cluster, node)
-    // A cluster without a leader soon times out.
-    else if (!cluster.takeAnywhere(action, node) && !cluster.isBusy && !cluster.takeAnywhere('heartbeat', node)) elect(cluster, node)
-  },
-  restart: 'restart',
+  call: makeCall,
+  restarts: ['restart'],
   finish: 'stabilize',
+}
+
+function makeCall(cluster: PresetCluster, action: string, node: number): void {
+  if (action === 'election') {
+    elect(cluster, node)
+    return
+  }
+  const lacksLeader = action in requestBudgets && !cluster.listLiveCells().some((cell) => isLeading(cell as unknown as RaftCell))
+  const isServed = cluster.takeAnywhere(action, node) && !lacksLeader
+  // A cluster without a leader soon times out.
+  if (!isServed && !cluster.isBusy && !cluster.takeAnywhere('heartbeat', node)) elect(cluster, node)
 }
 
 /** A driver's own timers are typically leases, during which a node ignores candidates. */

@@ -70,7 +70,8 @@ export function transferCompletes({ node }: NodesView, servers: number, target: 
   const successor = nodes[target] as RaftCell
   // The disk or one of the driver's own timers may still send something.
   const isBusy = nodes.some((one) => one[bookkeeping].timers.some((timer) => !standardTimers.includes(timer)))
-  if (isBusy || !memoryOf(successor).wasTold || memoryOf(successor).led.length > 0) return true
+  const hasFailure = nodes.some(({ failed }) => failed !== undefined)
+  if (isBusy || hasFailure || !memoryOf(successor).wasTold || memoryOf(successor).led.length > 0) return true
   return `node ${target} was told to take over, but is a ${roleOf(successor)} after all messages have been delivered`
 }
 

@@ -47,6 +47,10 @@ export class LiveState {
     for (const [slot, box] of boxes) for (const envelope of values[slot] as Json[]) post(box, envelope)
   }
 
+  get nodes(): readonly Json[] {
+    return this.#nodes
+  }
+
   /** Returns the arguments with which an action is enabled for an element of its `each`. */
   listArguments(name: string, each: Json): Json[][] {
     const action = this.#findAction(name)

@@ -41,9 +41,13 @@ export class PresetWorkload implements ClusterWorkload, PresetCluster {
     return this.simulator.nowMs < this.#lastSendMs + this.simulator.plan.latencyMs
   }
 
+  listLiveCells(): Json[] {
+    return this.state.nodes.filter((_, node) => this.#incarnations[node]?.isAlive)
+  }
+
   start(node: Incarnation): void {
     this.#incarnations[node.id] = node
-    if (node.restarts > 0) this.take(this.#preset.restart, node.id)
+    if (node.restarts > 0) for (const action of this.#preset.restarts) this.take(action, node.id)
     else if (node.id === this.nodes.length - 1) this.#finishStep(this.nodes)
   }
 

@@ -1,12 +1,26 @@
 /** How a protocol family runs on the cluster simulator. Its model's actions are the calls, and its model's properties are checked. */
+import type { Json, Program } from '../../../checker/index.ts'
 import type { RandomStream } from '../../../cluster/engine/random.ts'
 import type { NodeGreeting } from '../protocol.ts'
+
+/** The facts from which a family chooses the budgets of a default check. */
+export interface CheckContext {
+  readonly greeting: NodeGreeting
+  /** The name of the bundled model. */
+  readonly model: string
+  /** The constants of the main search, including the defaults. */
+  readonly constants: Program['constants']
+  /** The constants that the user has set. */
+  readonly given: Program['constants']
+}
 
 /** The cluster of one run, as a preset's calls see it. */
 export interface PresetCluster {
   readonly nodes: readonly number[]
   /** Whether a message was sent so recently that it may still be on its way. */
   readonly isBusy: boolean
+  /** Returns the cells of the nodes that are running. */
+  listLiveCells(): Json[]
   /** Takes an action on a node, with any arguments that are enabled. Returns false if there are none. */
   take(action: string, node: number): boolean
   /** Takes an action on the first node, counting from `node`, on which it is enabled. */
@@ -20,14 +34,14 @@ export interface SimulationPreset {
   readonly configuration: readonly string[]
   /** Cluster sizes, from which each run picks one unless the user has set a constant that they contain. */
   readonly sizes: readonly Readonly<Record<string, number>>[]
-  /** Returns the budgets of one run. Every correct implementation must satisfy the properties under them. */
-  readonly drawBudgets: (greeting: NodeGreeting, random: RandomStream, model: string) => Readonly<Record<string, number | boolean>>
+  /** Returns the budgets of one run, which is numbered from 0. Every correct implementation must satisfy the properties under them. */
+  readonly drawBudgets: (context: CheckContext, random: RandomStream, run: number) => Readonly<Record<string, number | boolean>>
   /** By action, the relative frequencies from which each run picks one. */
   readonly weights: Readonly<Record<string, readonly number[]>>
   /** Makes a planned call. Defaults to `takeAnywhere`. */
   readonly call?: (cluster: PresetCluster, action: string, node: number) => void
-  /** The action with which a node comes back after a crash. */
-  readonly restart: string
+  /** The actions with which nodes come back after a crash. At most one applies to each node. */
+  readonly restarts: readonly string[]
   /** The action that ends each run. */
   readonly finish?: string
 }

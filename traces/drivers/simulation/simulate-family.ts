@@ -14,9 +14,13 @@ import { pathDocument } from '../../document/path-document.ts'
 import { DriverPool } from '../driver-pool.ts'
 import { explainUntested, type ProtocolFamily } from '../family.ts'
 import { NodeDriver } from '../node-driver.ts'
+import { isSelected, type PropertySelection } from '../property-selection.ts'
+import type { CheckContext } from './preset.ts'
 import { PresetWorkload } from './preset-workload.ts'
 
-export interface FamilySimulationOptions extends Pick<CheckOptions, 'constants' | 'properties' | 'seed' | 'walks' | 'timeMs' | 'signal'> {
+export interface FamilySimulationOptions
+  extends PropertySelection,
+    Pick<CheckOptions, 'constants' | 'seed' | 'walks' | 'timeMs' | 'signal'> {
   readonly minimize?: boolean
   /** Called before each run. */
   readonly onRun?: (done: number, runs: number) => void
@@ -42,6 +46,7 @@ interface SimulationTarget {
   readonly family: ProtocolFamily
   readonly modelName: string
   readonly driver: NodeDriver
+  createContext(options: Pick<CheckOptions, 'constants'>): CheckContext
 }
 
 /** Drivers have no clock, so only the ratio of the time between calls to the latency matters. */
@@ -73,11 +78,13 @@ export async function simulateFamily(target: SimulationTarget, options: FamilySi
 class FamilySampler {
   readonly #target: SimulationTarget
   readonly #options: FamilySimulationOptions
+  readonly #context: CheckContext
   readonly #startedMs = clock.now()
 
   constructor(target: SimulationTarget, options: FamilySimulationOptions) {
     this.#target = target
     this.#options = options
+    this.#context = target.createContext(options)
   }
 
   async sample(createDriver: () => NodeDriver): Promise<FamilySimulation> {
@@ -91,7 +98,8 @@ class FamilySampler {
     while (sample.runs < runs && trace === null && this.#findLimit() === null) {
       onRun?.(sample.runs, runs)
       const random = new RandomStream(seed, sample.runs)
-      const run = await this.#run(createDriver(), this.#drawConstants(random), (instance) => this.#drawPlan(instance, random))
+      const constants = this.#drawConstants(random, sample.runs)
+      const run = await this.#run(createDriver(), constants, (instance) => this.#drawPlan(instance, random))
       const { driver, state } = run
       if (run.simulator.violation?.property === 'limit') break
       addRun(sample, run.simulator, driver.listRequests())
@@ -105,7 +113,7 @@ class FamilySampler {
       if (run.finding !== null) trace = await this.#createTrace(run)
     }
     // A crash of a node that the model does not restart only loses messages.
-    if ('crash' in sample.faults) sample.faults.crash = actions.get(family.simulation.restart) ?? 0
+    if ('crash' in sample.faults) sample.faults.crash = family.simulation.restarts.reduce((sum, name) => sum + (actions.get(name) ?? 0), 0)
     const limit = trace === null && sample.runs < runs ? this.#findLimit() : null
     return { sample, trace, tested, actions, longest, limit, seconds: (clock.now() - this.#startedMs) / 1000 }
   }
@@ -115,26 +123,27 @@ class FamilySampler {
     return signal?.aborted ? 'interrupted' : clock.now() - this.#startedMs >= timeMs ? 'time' : null
   }
 
-  #drawConstants(random: RandomStream): Program['constants'] {
-    const { family, driver, modelName } = this.#target
-    const { constants = {} } = this.#options
-    const size = random.pick(family.simulation.sizes)
-    const isSizeGiven = Object.keys(size).some((name) => name in constants)
-    return {
-      ...(!isSizeGiven && size),
-      ...family.simulation.drawBudgets(driver.greeting, random, modelName),
-      ...(constants as Program['constants']),
-    }
+  #drawConstants(random: RandomStream, run: number): Program['constants'] {
+    const { sizes, drawBudgets } = this.#target.family.simulation
+    const { given } = this.#context
+    const size = random.pick(sizes)
+    const isSizeGiven = Object.keys(size).some((name) => name in given)
+    return { ...(!isSizeGiven && size), ...drawBudgets(this.#context, random, run), ...given }
   }
 
   #drawPlan({ roles, actions }: Program, random: RandomStream): ClusterPlan {
-    const { weights, restart } = this.#target.family.simulation
+    const { weights, restarts } = this.#target.family.simulation
     const nodes = roles[0]?.count ?? 0
     const has = (name: string): boolean => actions.some((action) => action.name === name)
-    const needs: Partial<Record<ClusterFaultKind, string>> = { drop: 'drop', partition: 'drop', duplicate: 'duplicate', crash: restart }
+    const needs: Partial<Record<ClusterFaultKind, readonly string[]>> = {
+      drop: ['drop'],
+      partition: ['drop'],
+      duplicate: ['duplicate'],
+      crash: restarts,
+    }
     // An ordered connection loses messages only if it breaks.
     const isPossible = (kind: ClusterFaultKind): boolean => kind !== 'drop' || this.#target.driver.greeting.network === 'unordered'
-    const faults = defaultFaults.filter((kind) => has(needs[kind] ?? 'receive') && isPossible(kind))
+    const faults = defaultFaults.filter((kind) => (needs[kind] ?? ['receive']).some(has) && isPossible(kind))
     const calls = Object.entries(weights).flatMap(([name, weights]) =>
       has(name) ? [{ name, weights, nodes: [...new Array(nodes).keys()] }] : [],
     )
@@ -146,11 +155,10 @@ class FamilySampler {
   #instantiate(driver: NodeDriver, constants: Program['constants']): Program {
     const { family, modelName } = this.#target
     const instance = program(family.createModel(driver, null, modelName), { constants })
-    const { properties: selected = [] } = this.#options
     // A selected property may not exist under this run's budgets.
     return {
       ...instance,
-      properties: new Map([...instance.properties].filter(([name]) => selected.length === 0 || selected.includes(name))),
+      properties: new Map([...instance.properties].filter(([name]) => isSelected(name, this.#options))),
     }
   }
 

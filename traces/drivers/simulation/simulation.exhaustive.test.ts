@@ -12,7 +12,7 @@ import { DriverSession } from '../session.ts'
 import type { FamilySimulationOptions } from './simulate-family.ts'
 
 const pathOf = (path: string) => fileURLToPath(new URL(path, import.meta.url))
-const raftNode = (bug = '') => `'${process.execPath}' '${pathOf('../raft/testing/raft-node.mjs')}' ${bug}`
+const raftNode = (bug = '') => `'${process.execPath}' '${pathOf('../../../examples/drivers/raft/driver.mjs')}' ${bug}`
 const example = (name: string, bug = '') => `python3 -B '${pathOf(`../../../examples/drivers/${name}/driver.py`)}' ${bug}`
 const simulate = (model: string, driver: string, options: FamilySimulationOptions = {}) =>
   withDriverProcess({ driver }, (process) => new DriverSession(process, model).simulate({ minimize: false, ...options }))
@@ -20,14 +20,20 @@ const simulate = (model: string, driver: string, options: FamilySimulationOption
 describe('the simulation of a protocol family', () => {
   it.each([
     ['commits-alone', /leaderCompleteness|stateMachineSafety|committedStays/],
-    ['always-truncates', /committedStays|leaderCompleteness/],
     ['never-wins', /recovers/],
     ['ignores-empty-follower', /recovers/],
     ['campaign-without-snapshot-term', /recovers/],
     ['snapshot-clears-vote', /voteStays/],
+    ['follower-reads-locally', /linearizable/],
     ['commit-before-check', /commitWithinLog/],
   ])('finds the Raft bug %s', async (bug, property) => {
     expect((await simulate('raft', raftNode(bug))).trace?.property).toMatch(property)
+  })
+
+  it('finds the violation that a skipped property would hide', async () => {
+    const driver = raftNode('always-truncates')
+    expect((await simulate('raft', driver)).trace?.property).toBe('recovers')
+    expect((await simulate('raft', driver, { skipProperties: ['recovers'] })).trace?.property).toMatch(/committedStays|leaderCompleteness/)
   })
 
   it.each([
@@ -48,7 +54,8 @@ describe('checkDriver without budgets', () => {
       constants: { servers: 2 },
       walks: 30,
     })
-    expect([verdict, properties['recovers']?.verdict, properties['linearizable']?.verdict]).toEqual(['holds', 'holds', 'inconclusive'])
+    expect([verdict, properties['recovers']?.verdict, properties['linearizable']?.verdict]).toEqual(['holds', 'holds', 'holds'])
+    expect(driver.searches).toMatchObject(['restart', 'duplicate', 'request to a follower'].map((fault) => ({ fault, isExhaustive: true })))
     expect(driver.simulation?.calls['write']?.ok).toBeGreaterThan(30)
     expect(warnings.join()).toMatch(/No violation in 30 simulated runs.*a sample.*crash \d+/)
   })
@@ -58,7 +65,7 @@ describe('checkDriver without budgets', () => {
     const trace = (await checkDriver('raft', { driver, constants: { servers: 2 } })).violations[0]?.trace as Trace
     expect(trace.steps.length).toBeLessThan(20)
     expect(await replayOnDriver(trace, { driver })).toMatchObject({ property: 'recovers', foundBy: 'trace' })
-    expect(await replayOnDriver(trace, { driver: raftNode() })).toMatchObject({ verdict: 'not-reproduced' })
+    expect(await replayOnDriver(trace, { driver: raftNode() })).toMatchObject({ verdict: 'prevented' })
   })
 
   it('is inconclusive if it is interrupted', async () => {

@@ -36,7 +36,7 @@ if (has('says-goodbye')) process.on('exit', () => writeFileSync('goodbye', '')).
 if (has('ignores-end')) setInterval(() => {}, 1000)
 console.error('election driver started')
 print({
-  driver: has('version-2') ? 2 : 1,
+  driver: has('version-3') ? 3 : 1,
   name: 'election',
   network: has('fifo') ? 'fifo' : 'unordered',
   requests: [],

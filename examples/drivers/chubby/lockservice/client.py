@@ -12,7 +12,7 @@ class Client:
         self.host = host
         self.epoch = 0  # The master's epoch, or 0 until the session is open.
         self.expires = host.now
-        self.closed = False
+        self.closed = "opened" in host.disk  # A restart abandons the session.
         self.invalidations = 0  # The number received in this epoch.
         self.calls = {}  # The unanswered calls by number, to repeat after a fail-over.
         self.last_call = 0
@@ -21,7 +21,9 @@ class Client:
         self.reads = {}  # The application's requests by call number.
         self.fills = set()  # The reads that no invalidation has overtaken.
         self.notified = None
-        host.send(host.config["master"], "open", sent_at=host.now)
+        if not self.closed:
+            host.disk["opened"] = True
+            host.send(host.config["master"], "open", sent_at=host.now)
 
     def has_lease(self):
         return not self.closed and self.host.now < self.expires

@@ -31,6 +31,8 @@ class Master:
             disk.update(epoch=0, sessions={}, file=None)
             disk.update(holder=None, sequencer=0, abandoned=False)
         disk["epoch"] += 1
+        if "sequencer-not-persisted" in host.bugs:
+            disk["sequencer"] = 0
         self.sessions = {}
         self.acquires = []
         self.reads = []

@@ -1,8 +1,8 @@
 /** Checks the clients' history of a register inside a cluster model. */
 
-import type { HistoryMonitor } from '../../../properties/in-models/history.ts'
-import type { Plain, Process } from '../../../properties/in-models/monitor.ts'
-import { type HistoryEvent, history, register, verify } from '../../../properties/index.ts'
+import type { HistoryMonitor } from '../../properties/in-models/history.ts'
+import type { Plain, Process } from '../../properties/in-models/monitor.ts'
+import { type HistoryEvent, history, register, verify } from '../../properties/index.ts'
 
 /** The events so far, or the explanation of a violation. */
 type RecordedEvents = readonly (readonly [process: Process, type: HistoryEvent['type'], f: string, value: Plain])[] | string
