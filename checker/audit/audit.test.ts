@@ -80,6 +80,7 @@ const differing: readonly Example[] = [
   ['x: cell(anyOf([{ a: 1 }, { b: 1, a: 1 }]))', ['s.n = Object.keys(s.x)[0]']],
   ['', ['{ each: [{ b: 1, a: 1 }], then(s, u) { s.n = Object.keys(u)[0] } }']],
   ['x: bag([2, 1])', ['s.n = s.x[0]']],
+  ['x: cell(null)', ['{ each: [A], when: (s) => s.n < 3, then(s, u) { if (s.n++ === 1) s.x.n = 1; else s.x = u } }']],
   [
     'x: set(), p: {}',
     [add, 'for (const k of s.x) s.p[k] = 1'],

@@ -95,12 +95,22 @@ export class OrdinaryState {
     return null
   }
 
+  /** Replaces the selected frozen objects in cells by copies. The checker freezes constants that it meets, which JavaScript would not. */
+  thaw(): void {
+    const visited = new Set<object>()
+    const visit = (value: unknown): unknown => {
+      if (!isObject(value) || visited.has(value) || this.#program.registry.classes.classify(value).codec !== null) return value
+      if (Object.isFrozen(value)) return getOrMake(this.#thawed, value, () => this.#copyIfSelected(value))
+      visited.add(value)
+      for (const [key, member] of Object.entries(value)) if (isObject(member)) Reflect.set(value, key, visit(member))
+      return value
+    }
+    for (const { read, write } of this.#bindings) write?.(visit(read()))
+  }
+
   /** Prepares for the calls in the next state. */
   settle(values: SlotRecord): void {
-    for (const { flat, read, write, adopt } of this.#bindings) {
-      adopt?.(values[flat.name] as Json)
-      write?.(this.#thaw(read()))
-    }
+    for (const { flat, adopt } of this.#bindings) adopt?.(values[flat.name] as Json)
     const objects = this.#snapshots.save(this.#bindings.map(({ read, adopt }) => (adopt ? null : read())))
     this.size = objects.size + this.#bindings.length
     // A selector may be memoized by the state object, which the model does not control.
@@ -205,14 +215,6 @@ export class OrdinaryState {
       this.hasPlainFields || !Array.isArray(answer) ? decode(answer) : answer.map((one) => getOrMake(copies, one, () => this.#copy(one)))
     this.#bindings.push({ flat, read: () => decode(store.value), decode, adopt })
     return createHandle(slot, store, (message) => this.encodeMessage(message), deliver)
-  }
-
-  /** Replaces the selected frozen objects in the value of a cell. The checker freezes constants that it meets, which JavaScript would not. */
-  #thaw(value: unknown): unknown {
-    if (!isObject(value) || this.#program.registry.classes.classify(value).codec !== null) return value
-    if (Object.isFrozen(value)) return getOrMake(this.#thawed, value, () => this.#copyIfSelected(value))
-    for (const [key, member] of Object.entries(value)) if (isObject(member)) Reflect.set(value, key, this.#thaw(member))
-    return value
   }
 
   #copyIfSelected(value: unknown): unknown {

@@ -122,6 +122,7 @@ export class Replayer {
     const { last } = path
     const isNew = !this.#compared.has(path)
     if (last !== null) this.#take(state, last.from.state, last.step)
+    state.thaw()
     if (isNew) this.#compareValues(state, path)
     state.settle(path.state.values)
     this.work += stepCost + state.size
