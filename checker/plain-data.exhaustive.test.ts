@@ -170,7 +170,7 @@ function plainResults(code: string, subject: Subject): { result: string; after: 
 /** A model that steps through the subject's values. `extend` adds actions, properties and other parts. */
 function modelOf(subject: Subject, extend: (on: Untyped) => object, parts: object): Model {
   const { values, slot, put } = subject
-  const model = defineModel({
+  return defineModel({
     name: 'subject',
     about: '',
     state: () => ({ phase: cell(0), out: cell(''), x: slot(structuredClone(values[0])) }),
@@ -184,8 +184,6 @@ function modelOf(subject: Subject, extend: (on: Untyped) => object, parts: objec
     properties: () => ({}),
     ...parts,
   })
-  // As on the command line. Searching the libraries for each of these models would take far longer than checking it.
-  return model
 }
 
 const explorers: Readonly<Record<string, (model: Model) => boolean>> = {
