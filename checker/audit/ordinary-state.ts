@@ -124,7 +124,7 @@ export class OrdinaryState {
 
   /** Returns the form in which a network stores a message. */
   encodeMessage(message: unknown): Json {
-    return this.hasPlainFields ? this.#program.cellCodec.encodeCopy(message, 'sent', false) : (this.#copy(message) as Json)
+    return this.hasPlainFields ? this.#program.cellCodec.encodeCopy(message, 'sent') : (this.#copy(message) as Json)
   }
 
   /** Creates the value of `owner()[key]`. Visits the slots in the order of `StateShape.slots`. */
