@@ -465,7 +465,7 @@ describe('help and version', () => {
     expect(lines.filter((line) => line.length > 80)).toEqual([])
     for (const { name } of commands) expect(lines.filter((line) => line.startsWith(`  ${name} `))).toHaveLength(1)
     const tutorials = stdout.match(/docs\/tutorial\/\S+/g) ?? []
-    expect(tutorials.filter((file) => existsSync(join(packageFolder(), file)))).toHaveLength(5)
+    expect(tutorials.filter((file) => existsSync(join(packageFolder(), file)))).toHaveLength(6)
   })
 
   it('go to standard output, with examples', async () => {

@@ -160,7 +160,8 @@ describe('the catalogue of locks', () => {
 
   it('passes a lock that forgets its holder, but stays down for a whole lease', async () => {
     const forgetful = connectLock('owner in memory')
-    await expectPass({ ...forgetful, restart: (lock) => sleep(10_000, forgetful.restart?.(lock)) })
+    const delayed: typeof forgetful = { ...forgetful, restart: (lock) => sleep(10_000, forgetful.restart?.(lock)) }
+    await expectPass(delayed)
   })
 
   it('allows late writes if the lock claims only mutual exclusion', async () => {

@@ -40,7 +40,10 @@ async function survey(
 
 /** Tests whether any of the scenarios is reproduced exactly. A run that leaves its trace may show another anomaly than the one measured. */
 async function isReproduced(database: RunningDatabase, level: string, scenarios: readonly Scenario[]): Promise<boolean> {
-  for (const { continuation: _, ...plan } of scenarios) if ((await runOf(database, level, plan)).verdict === 'reproduced') return true
+  for (const plan of scenarios) {
+    const { verdict, firstDifference } = await runOf(database, level, plan)
+    if (verdict === 'reproduced' && firstDifference === undefined) return true
+  }
   return false
 }
 
@@ -56,7 +59,8 @@ async function outcomes(database: RunningDatabase, levels: readonly string[], sh
   for (const level of levels) {
     const runs: RealRun[] = []
     for (const plan of shortest) runs.push(await runOf(database, level, plan))
-    const refusal = runs.flatMap(({ verdict, at, steps }) => (verdict === 'prevented' && at !== null ? [steps[at]?.outcome] : [])).at(-1)
+    const first = runs.flatMap(({ verdict, at, steps }) => (verdict === 'prevented' && at !== null ? [steps[at]?.outcome] : []))
+    const refusal = first.findLast((outcome) => outcome?.kind !== 'ok')
     const prevention = refusal?.kind === 'error' ? refusal.code : (refusal?.kind ?? 'different read')
     cells.push(runs.some(({ verdict }) => verdict === 'reproduced') ? 'reproduced' : prevention)
   }
