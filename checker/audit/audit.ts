@@ -7,7 +7,7 @@ import { isUserError } from '../../core/errors.ts'
 import { recoverLimit, runHaltable, throwIfHalted } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { Machine } from '../engine/machine.ts'
-import { isPlainField } from '../language/decoded-cells.ts'
+import { hasValueSlots } from '../language/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
 import { needsRealObjects, setRealObjects } from '../language/real-objects.ts'
 import { type Caveats, claimsAbsence } from '../search/caveats.ts'
@@ -24,7 +24,9 @@ export interface AuditResult extends Caveats {
 
 /** The size of the sample, in the units of `Replayer.work`. It doubles whenever the number of generated states grows sixteenfold. */
 const budget = { min: 2000, max: 20_000 }
-/** Plain fields are exact, so a model without other slots gets only this share of the budget, for its codecs and outer variables. */
+/** A costly search earns a larger sample: this share of its own work, up to `max` units. */
+const earned = { share: 1 / 8, max: 150_000 }
+/** Plain fields are exact, so a model without cells or collections gets only this share of the budget, for its codecs and outer variables. */
 const plainShare = 1 / 4
 /** The share of the budget for the shortest paths. The rest is for random walks. */
 const shortShare = 1 / 2
@@ -89,12 +91,13 @@ class Auditor {
 
   replaySample(): void {
     const { generated, depth, verdict } = this.#result
-    const share = this.#builder.machine.given.shape.slots.every(isPlainField) ? plainShare : 1
-    const work = share * Math.min(budget.min * generated ** 0.25, budget.max)
+    const { given, memo } = this.#builder.machine
+    const base = Math.min(budget.min * generated ** 0.25, budget.max)
+    const work = hasValueSlots(given.shape) ? Math.max(base, Math.min(earned.share * memo.tiers.work, earned.max)) : plainShare * base
     const start = this.#replayer.work
     // Longer paths reach the same states with other orders and identities. An incomplete search says nothing about them.
     const lengthMax = verdict === 'holds' ? 2 * depth : depth - 1
-    this.#replayShortPaths(lengthMax, start + shortShare * work)
+    this.#replayShortPaths(lengthMax, start + shortShare * Math.min(base, work))
     while (this.#replayer.work < start + work) this.#replay(() => this.#walk(lengthMax, start + work - this.#replayer.work))
   }
 

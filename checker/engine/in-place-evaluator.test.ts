@@ -56,7 +56,7 @@ describe('evaluation in place', () => {
     ['choices from a slot', () => ({ a: null, b: fifo([{ n: 0 }, { n: 9 }]) }), [(s) => (s.a = choose(s.b)), (s) => s.b.push({ n: s.at })]],
     [
       'cells and sets',
-      () => ({ a: [0], b: cell({ n: 0 }), c: set([], { among: [1, 2] }) }),
+      () => ({ a: [0], b: cell({ n: 0 }), c: set() }),
       [(s) => s.a.push(s.b.n++), (s) => s.c.add(s.a.length), (s) => (s.a = [...s.c])],
     ],
     [

@@ -4,12 +4,13 @@
  *
  * If anything fails, the engine calls the model's labelled functions instead, which report the error or name the new class or constant. It
  * also repeats a sample of the steps with those. They get new objects in each call, so they disagree if the model keeps hidden state in or
- * about its objects, and effects then no longer run in place.
+ * about its objects, and `check` then repeats the search without this evaluator.
  */
 import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { ReusedList } from '../../core/reused-list.ts'
 import { checkEffectResult, type UnlabelledMember } from '../language/actions.ts'
+import { nameModelFunction } from '../language/blame.ts'
 import { type CallHost, callModel, calls } from '../language/call.ts'
 import { ChoiceOdometer, withChooser } from '../language/choices.ts'
 import type { TermAccess } from '../language/collections.ts'
@@ -18,6 +19,7 @@ import type { StateObject } from '../language/state.ts'
 import { renewState } from '../language/state-view.ts'
 import { listChanges, type SlotChanges } from '../memo/recorded-effect.ts'
 import type { DirectAccess } from '../memo/state-access.ts'
+import { cacheMismatchError } from '../memo/tiers.ts'
 import { ChangeEncoder } from '../values/change-encoder.ts'
 import { isReference } from '../values/classes.ts'
 import type { ObjectGraph } from '../values/object-graph.ts'
@@ -38,13 +40,16 @@ interface MemberSteps {
   requestedIn: number
   evaluatedIn: number
   enabled: readonly unknown[]
-  /** `null` if the evaluation failed. */
+  /** The first steps are left to the purity check, which would miss an outer variable that an earlier run has already changed. */
+  wasEnabled: boolean
+  /** `null` if the labelled functions must compute them. */
   successors: readonly SlotChanges[] | null
 }
 
 export class InPlaceEvaluator {
   /** Whether the caller accepts `leavesBoundary` as a successor. */
   mayPrune = false
+  hasTakenSteps = false
   readonly #runtime: Runtime
   readonly #actions: ActionTable
   readonly #graph: ObjectGraph
@@ -99,7 +104,7 @@ export class InPlaceEvaluator {
     }
     for (const id of actions.groups.flat()) {
       const functions = actions.bindMember(id)
-      this.#members[id] = functions && { id, functions, requestedIn: -1, evaluatedIn: -1, enabled: [], successors: null }
+      this.#members[id] = functions && { id, functions, requestedIn: -1, evaluatedIn: -1, enabled: [], wasEnabled: false, successors: null }
     }
   }
 
@@ -142,11 +147,11 @@ export class InPlaceEvaluator {
     member.requestedIn = this.#selection
     if (member.evaluatedIn !== this.#selection) this.#evaluateMembers()
     const { successors } = member
-    if (successors === null || successors.length === 0 || !this.#isSampled(id, successors) || this.#agrees(id, successors))
-      return successors
-    this.#members.fill(null)
-    this.#graph.clear()
-    return null
+    if (successors === null || successors.length === 0) return successors
+    this.hasTakenSteps = true
+    if (!this.#isSampled(id, successors) || this.#agrees(id, successors)) return successors
+    const { program } = this.#runtime
+    throw cacheMismatchError(nameModelFunction(`action ${program.actions[this.#actions.actionOf(id)]?.name}`, program))
   }
 
   /** Evaluates the members that were requested in this state or the previous one. The transition cache serves the others. */
@@ -216,7 +221,11 @@ export class InPlaceEvaluator {
   readonly #takeEnabledSteps = (): void => {
     for (let i = 0; i < this.#batch.length; i++) {
       const member = this.#batch.items[i] as MemberSteps
-      member.successors = member.enabled.length === 0 ? noSuccessors : this.#takeSteps(member)
+      if (member.enabled.length === 0) member.successors = noSuccessors
+      else {
+        member.successors = member.wasEnabled || !this.#runtime.memo.checkPurity ? this.#takeSteps(member) : null
+        member.wasEnabled = true
+      }
     }
     this.#encoder.requireSameShapes()
     this.#runtime.program.registry.requireUnchangedConstants()

@@ -5,13 +5,12 @@
 
 import type { Json } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
-import { isCollection } from '../language/collections.ts'
 import { Combinations } from '../language/combinations.ts'
-import { isPlainField } from '../language/decoded-cells.ts'
+import { hasValueSlots } from '../language/decoded-cells.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import { initialValues, type Program } from '../language/program.ts'
-import { needsRealObjects } from '../language/real-objects.ts'
-import type { FlatSlot, StateObject } from '../language/state.ts'
+import { needsRealObjects, specsNeedingCopies } from '../language/real-objects.ts'
+import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
@@ -88,7 +87,7 @@ export class Machine {
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
     const tracker = new Tracker(this.values, probes)
-    const catches = hasFrozenValues(given) && hasCatch(given)
+    const catches = hasValueSlots(given.shape) && hasCatch(given)
     const tiers = new Tiers(memoize, this)
     const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
     this.memo = {
@@ -105,7 +104,7 @@ export class Machine {
     this.memoizes = tiers.memoizes
     this.evaluator = given.direct?.(this.values) ?? null
     this.actions = new ActionTable(this, memoize)
-    const { fields } = given.shape
+    const fields = specsNeedingCopies.has(given.model.spec) ? undefined : given.shape.fields
     this.inPlace = fields && direct ? new InPlaceEvaluator(this, this.actions, this.#shape, fields, direct) : null
     this.successors = new Successors(this, this.actions, this.inPlace, (trie) => this.lookup(trie))
     this.obsolete = given.filteredInboxes.length > 0 ? new ObsoleteMessages(this) : null
@@ -232,13 +231,6 @@ export class Machine {
     this.values.fresh = false
     if (this.values.needsMoreBits()) for (const lookup of this.#lookups) lookup.adapt()
   }
-}
-
-/** Whether the model's functions can get frozen arguments or elements. Beside plain fields, only its own cells and collections hold them. */
-function hasFrozenValues({ shape: { slots } }: Program): boolean {
-  const isOwnContainer = ({ family, slot }: FlatSlot): boolean =>
-    !family.includes('.') && (slot.kind === 'cell' ? !slot.isPlain : isCollection(slot.type))
-  return !slots.some(isPlainField) || slots.some(isOwnContainer)
 }
 
 /** Whether the source text of the model's actions or properties contains a `catch`. Helper functions defined elsewhere are not visible. */

@@ -5,7 +5,8 @@
  * touches only typed arrays, and model code runs only on a cache miss.
  */
 import { extended } from '../../core/growing-array.ts'
-import { invariant } from '../../core/invariant.ts'
+import { nameModelFunction } from '../language/blame.ts'
+import { cacheMismatchError } from '../memo/tiers.ts'
 import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
@@ -135,7 +136,7 @@ export class Space {
     this.visitSteps(parent, (instance, after) => {
       if (found < 0 && after.every((value, slot) => value === target[slot])) found = instance
     })
-    invariant(found >= 0, 'a state is among the successors of its parent')
+    if (found < 0) throw cacheMismatchError(nameModelFunction('the successors of a state', this.machine.program))
     return found
   }
 

@@ -5,7 +5,8 @@ import { type Json, type Reveal, revealed } from '../../core/json.ts'
 import type { CellCodec } from '../values/cell-codec.ts'
 import { type CellPath, locateParts } from './arguments.ts'
 import { calls, errorWithCallers, verifyAfterCall } from './call.ts'
-import type { FlatSlot } from './state.ts'
+import { isCollection } from './collections.ts'
+import type { FlatSlot, StateShape } from './state.ts'
 
 /** Whether a slot holds a plain field, which the state object decodes itself. */
 export function isPlainField({ slot }: FlatSlot): boolean {
@@ -15,6 +16,17 @@ export function isPlainField({ slot }: FlatSlot): boolean {
 /** Whether a slot is a cell whose stored value never reaches model code, so that its order and identity cannot matter. */
 export function isHiddenCell(flat: FlatSlot): boolean {
   return isPlainField(flat) || (flat.slot.kind === 'cell' && flat.slot.isPrivate === true)
+}
+
+/**
+ * Whether the model's code can get frozen objects, or values without order and identity. Beside plain fields, networks, disks and the
+ * built-in monitors hand out neither.
+ */
+export function hasValueSlots({ slots, fields }: StateShape): boolean {
+  const holdsValues = ({ slot }: FlatSlot): boolean =>
+    slot.kind === 'cell' ? !slot.isPlain : isCollection(slot.type) || slot.type.isModelCode === true
+  // The parts of a network or disk have names such as `net.inbox`.
+  return fields === undefined || slots.some((flat) => !flat.family.includes('.') && holdsValues(flat))
 }
 
 /** Returns the result of `asJson`, or that of `asEncoded` if it meets a value that is not JSON. */

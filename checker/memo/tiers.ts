@@ -253,9 +253,12 @@ export class Tier {
   }
 }
 
+/** Two ways of evaluating the model have given different results. */
+export class MismatchError extends UserError {}
+
 /** @param what names the results that differ */
 export function cacheMismatchError(what: string): UserError {
-  return new UserError(
+  return new MismatchError(
     'impure',
     `${what}: two evaluations of the same state disagree, so the search cannot be trusted; make the model's functions depend only on the state and their arguments, or, if they do, report this as a bug in Counterpoint`,
   )
