@@ -59,6 +59,11 @@ describe.skipIf(missing !== null)(`the example lock service${missing === null ? 
     expect(await replayOnDriver(result.violations[0]?.trace as Trace, { driver })).toMatchObject({ verdict: 'prevented' })
   })
 
+  it('shows a forgotten promise in the default search of a restart', async () => {
+    const result = await checkDriver('chubby-cell', { driver: `${driver} promise-forgotten`, walks: 1 })
+    expect([result.violations[0]?.property, result.driver.searches?.at(-1)?.fault]).toEqual(['oneMaster', 'restart'])
+  })
+
   it('elects two masters only if clocks drift further than it assumes', async () => {
     const constants = { ticks: 1, drifts: 1 }
     const { violations } = await checkDriver('chubby-cell', { driver, constants })

@@ -40,7 +40,7 @@ describe('the simulation of a protocol family', () => {
     ['dynamo', 'dynamo', 'buffered-writes'],
     ['chubby', 'chubby', 'lease-from-receipt'],
     ['chubby-cache', 'chubby', 'invalidation-not-awaited'],
-    ['chubby-cell', 'chubby', 'promise-forgotten'],
+    ['chubby-cell', 'chubby', 'lease-not-checked'],
   ])('tells the example of %s from one with a bug', async (model, name, bug) => {
     expect((await simulate(model, example(name, bug))).trace).not.toBeNull()
     expect((await simulate(model, example(name), { walks: effort(60) })).trace).toBeNull()
