@@ -16,6 +16,7 @@ import { listRaisableBounds } from './language/constants.ts'
 import { watchCheck } from './language/model-scope.ts'
 import { programOptionNames } from './language/options.ts'
 import { type Program, program } from './language/program.ts'
+import { MismatchError } from './memo/tiers.ts'
 import type { BoundProbe, CheckResult, Limit, Progress } from './search/result.ts'
 import type { Search } from './search/search.ts'
 import { settingsOf, withSettings } from './settings.ts'
@@ -147,9 +148,11 @@ class Prober {
     this.#instance = instance
     this.#result = result
     this.#prepare = prepare
+    // A probe ends before a cache could beat the evaluation of plain fields in place.
+    const memoize = instance.shape.fields === undefined && options.memoize !== false
     this.#options = withSettings(
       { ...settings, pollIntervalMs: 10 },
-      pick(options, [...programOptionNames, 'memoryBytes', 'signal', 'memoize']),
+      { ...pick(options, [...programOptionNames, 'memoryBytes', 'signal']), memoize },
     )
     this.#deadline = settings.clock.now() + (options.timeMs === undefined ? Math.max(defaultTimeMs, spentMs) : options.timeMs - spentMs)
   }
@@ -239,6 +242,8 @@ function* runProbe(
     return { end: isBfs && limit === null && verdict === 'holds' ? 'complete' : 'exhausted', ...counts }
   } catch (error) {
     if (prepared === undefined && isUserError(error)) return { end: 'unusable', spent: 0, levels: [] }
+    // Only a check repeats its search in another way of evaluation.
+    if (error instanceof MismatchError) return exhausted
     const end = isUserError(error) ? { property: null, generated: maxStates } : recoverLimit(error)
     return isOverBudget() ? exhausted : { ...exhausted, end }
   }

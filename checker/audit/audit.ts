@@ -13,7 +13,7 @@ import { needsRealObjects, setRealObjects } from '../language/real-objects.ts'
 import { type Caveats, claimsAbsence } from '../search/caveats.ts'
 import type { CheckResult } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
-import { type Difference, formatWarning } from './difference.ts'
+import { type AuditFinding, formatWarning } from './difference.ts'
 import { type CheckedMember, type CheckedState, listPrefixes, listSteps, type Path, PathBuilder } from './paths.ts'
 import { Replayer } from './replay.ts'
 
@@ -59,7 +59,7 @@ class Auditor {
   readonly #builder: PathBuilder
   readonly #replayer: Replayer
   readonly #random: Random = seeded(1)
-  readonly #found: Difference[] = []
+  readonly #found: AuditFinding[] = []
   /** The members that walks have taken. */
   readonly #taken: Set<CheckedMember> = new Set()
   /** Those whose only step leaves the state unchanged. Walks take each once. */
@@ -73,7 +73,7 @@ class Auditor {
   }
 
   /** The differences with the shortest paths, at most one for each action or property. */
-  get differences(): Difference[] {
+  get differences(): AuditFinding[] {
     const sorted = sortBy(this.#found, ({ path }) => listSteps(path).length)
     return uniqBy(sorted, ({ definition }) => JSON.stringify(definition)).slice(0, warningsMax)
   }

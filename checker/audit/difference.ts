@@ -16,7 +16,7 @@ export interface Definition {
 }
 
 /** An observed difference between a replay and the check. */
-export interface Difference {
+export interface AuditFinding {
   /** The steps up to the difference. */
   readonly path: Path
   /** A clause with both results. */
@@ -48,7 +48,7 @@ export function formatCall(name: string, args: readonly unknown[]): string {
   return args.length === 0 ? name : `${name}(${args.map(formatValue).join(', ')})`
 }
 
-export function formatWarning(program: Program, { path, text, definition, error }: Difference): string {
+export function formatWarning(program: Program, { path, text, definition, error }: AuditFinding): string {
   const { slots } = program.shape
   const location = modelLocation(error) || (definition === null ? '' : locate(program, definition))
   const steps = listSteps(path).map(({ action, args }) => formatCall(program.actions[action]?.name as string, args))

@@ -13,7 +13,7 @@ import type { StepProperty } from '../language/properties.ts'
 import type { StateObject } from '../language/state.ts'
 import { LabelledArguments } from '../values/summary.ts'
 import type { Mismatch } from './compare.ts'
-import { type Definition, type Difference, describeError, describeMismatch, formatCall } from './difference.ts'
+import { type Definition, type AuditFinding, describeError, describeMismatch, formatCall } from './difference.ts'
 import { OrdinaryState } from './ordinary-state.ts'
 import {
   type CheckedMember,
@@ -66,7 +66,7 @@ export class Replayer {
   }
 
   /** Returns the first difference on a path. */
-  replay(path: Path): Difference | null {
+  replay(path: Path): AuditFinding | null {
     const exact = this.#attempt(path, (constant) => this.#templates.has(constant))
     if (exact.isComplete) return null
     // A constant has to keep its identity, unless it is only a template for a value that changes.
@@ -84,7 +84,7 @@ export class Replayer {
   #attempt(
     path: Path,
     shouldCopy: (constant: object) => boolean,
-  ): { isComplete: boolean; difference: Difference | null; changed: object[] } {
+  ): { isComplete: boolean; difference: AuditFinding | null; changed: object[] } {
     const prefixes = listPrefixes(path)
     let current = prefixes[0] as Path
     const initial = current.state.values

@@ -71,6 +71,7 @@ export function expandSets(shape: StateShape): ExpandedShape {
   }
   const byElement = (access: SlotAccess): SlotAccess => (sets.size === 0 ? access : new ElementAccess(access, sets))
   return {
+    ...shape,
     slots,
     joinTerms: (access) => access,
     modelSlotCount: shape.slots.length,

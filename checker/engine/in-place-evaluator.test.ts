@@ -111,6 +111,11 @@ describe('evaluation in place', () => {
     expect(construct).toHaveBeenCalled()
   })
 
+  it.each<Effect>([(s) => (s.a[-1] = 1), (s) => Object.seal(s.a)])('does not attribute %s to the next effect on that array', (effect) => {
+    const effects: Effect[] = [(s) => s.at === 3 && effect(s), (s) => s.a[0]++]
+    expect(compareInPlace(interleave(() => ({ a: [0] }), effects, 3)).states).toBe(12)
+  })
+
   it('counts the steps that leave the boundary as the cache does', () => {
     const effects: Effect[] = [(s) => s.a.push({ at: s.at }), (s) => s.a.shift()]
     const model = interleave(() => ({ a: [] }), effects, 8, { boundary: (s: Any) => s.a.length < 3 })
@@ -149,9 +154,24 @@ describe('a step that no sample repeats', () => {
     expect(checkRareStep(effect, isViolated).violations[0]?.trace.steps).toHaveLength(rareStep)
   })
 
+  it('reports a change to a constant that a second run would undo', () => {
+    const flags = { isOn: false }
+    const step = (s: Any) => {
+      s.last = {}
+      if (s.at === rareStep) s.flags.isOn = !s.flags.isOn
+    }
+    expect(() =>
+      check(
+        interleave(() => ({ flags, last: {} }), [step], rareStep),
+        { memoize: false },
+      ),
+    ).toThrow('stored in flags has changed')
+  })
+
   it.each<[string, Effect, Effect]>([
     ['is a closure', (s) => (s.a.last = () => 0), () => false],
     ['unknown field "c"', (s) => (s.c = 1), () => false],
+    ['unknown field "faild"', () => 0, (s) => s.at === rareStep && s.faild],
     ['only `then` may change the state', () => 0, (s) => s.at === rareStep && s.b.list.pop()],
   ])('reports a mistake: %s', (message, effect, isViolated) => {
     expect(() => checkRareStep(effect, isViolated)).toThrow(message)

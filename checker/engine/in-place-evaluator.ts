@@ -12,11 +12,12 @@ import { ReusedList } from '../../core/reused-list.ts'
 import { checkEffectResult, type UnlabelledMember } from '../language/actions.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import { type CallHost, callModel, calls } from '../language/call.ts'
-import { ChoiceOdometer, withChooser } from '../language/choices.ts'
+import { ChoiceOdometer, markEffectInPlace, withChooser } from '../language/choices.ts'
 import type { TermAccess } from '../language/collections.ts'
 import { findHeap, type PlainFields } from '../language/plain-heap.ts'
 import type { StateObject } from '../language/state.ts'
 import { renewState } from '../language/state-view.ts'
+import { createStrictStatePrototype } from '../language/strict-members.ts'
 import { listChanges, type SlotChanges } from '../memo/recorded-effect.ts'
 import type { DirectAccess } from '../memo/state-access.ts'
 import { cacheMismatchError } from '../memo/tiers.ts'
@@ -49,7 +50,6 @@ interface MemberSteps {
 export class InPlaceEvaluator {
   /** Whether the caller accepts `leavesBoundary` as a successor. */
   mayPrune = false
-  hasTakenSteps = false
   readonly #runtime: Runtime
   readonly #actions: ActionTable
   readonly #graph: ObjectGraph
@@ -60,6 +60,8 @@ export class InPlaceEvaluator {
   readonly #terms: TermAccess
   /** The access to the model's slots, or `null` if it has none. */
   readonly #slots: DirectAccess | null
+  /** The prototype that the record of the fields has while a model without slots uses it as its state object. */
+  readonly #strictPrototype: object
   /** The last state object of a model with slots, if `renewState` applies to it. */
   #proxy: StateObject | null = null
   /** By member ID; `null` for one that cannot run in place. */
@@ -87,6 +89,7 @@ export class InPlaceEvaluator {
     this.#graph = fields.createGraph(forms)
     this.#encoder = new ChangeEncoder(this.#graph, forms)
     this.#fieldSlots = fields.slots
+    this.#strictPrototype = createStrictStatePrototype(fields.prototype, shape.isOptional)
     this.#slots = this.#fieldSlots.length < shape.modelSlotCount ? slots : null
     this.#selected = new Int32Array(shape.slots.length)
     this.#state = this.#selected
@@ -148,7 +151,6 @@ export class InPlaceEvaluator {
     if (member.evaluatedIn !== this.#selection) this.#evaluateMembers()
     const { successors } = member
     if (successors === null || successors.length === 0) return successors
-    this.hasTakenSteps = true
     if (!this.#isSampled(id, successors) || this.#agrees(id, successors)) return successors
     const { program } = this.#runtime
     throw cacheMismatchError(nameModelFunction(`action ${program.actions[this.#actions.actionOf(id)]?.name}`, program))
@@ -194,7 +196,7 @@ export class InPlaceEvaluator {
     this.#graph.load(this.#fieldTerms)
     const result = this.#running(this.#createState(false))
     // A value with a codec always seems to have changed, because the codec returns new objects.
-    if (this.#graph.findChanges()) {
+    if (this.#findChanges()) {
       encoder.encode()
       if (encoder.newTerms.join() !== this.#fieldTerms.join()) throw new Error('a guard or property changes the state')
     }
@@ -228,7 +230,6 @@ export class InPlaceEvaluator {
       }
     }
     this.#encoder.requireSameShapes()
-    this.#runtime.program.registry.requireUnchangedConstants()
   }
 
   #takeSteps({ functions, enabled }: MemberSteps): SlotChanges[] {
@@ -248,9 +249,15 @@ export class InPlaceEvaluator {
     const encoder = this.#encoder
     const s = this.#createState(true)
     const result = this.#runEffect(functions, s, argument)
-    const isChanged = this.#graph.findChanges()
-    if (this.#choices.isEmpty) return null
-    if (this.#prunes && this.#runtime.program.keeps?.inside(s) === false) return leavesBoundary
+    const { keeps, registry } = this.#runtime.program
+    registry.requireUnchangedConstants()
+    const { isEmpty } = this.#choices
+    const isOutside = !isEmpty && this.#prunes && keeps?.inside(s) === false
+    const isChanged = this.#findChanges()
+    if (isEmpty || isOutside) {
+      encoder.skip()
+      return isOutside ? leavesBoundary : null
+    }
 
     const changes = this.#slots === null ? [] : listChanges(this.#slots.finish(), this.#state, this.#runtime.values)
     if (isChanged) encoder.encode()
@@ -268,17 +275,27 @@ export class InPlaceEvaluator {
 
   #runEffect(functions: UnlabelledMember, s: StateObject, argument: unknown): unknown {
     this.#choices.rewind()
+    markEffectInPlace(true)
     try {
       return functions.runEffect(s, argument)
     } catch (error) {
       if (this.#choices.isEmpty) return undefined
       throw error
+    } finally {
+      markEffectInPlace(false)
     }
+  }
+
+  #findChanges(): boolean {
+    const { object, shape } = this.#graph.root
+    if (this.#slots === null) Object.setPrototypeOf(object, shape.type.prototype)
+    return this.#graph.findChanges()
   }
 
   #createState(isForEffect: boolean): StateObject {
     this.#runtime.memo.runs++
-    if (this.#slots === null) return this.#graph.restore(null)
+    calls.version++
+    if (this.#slots === null) return Object.setPrototypeOf(this.#graph.restore(null), this.#strictPrototype)
     this.#slots.begin(this.#state)
     const s = (this.#proxy && renewState(this.#proxy)) ?? this.#slots.stateOf(this.#runtime.program.shape)
     this.#proxy = calls.current?.isNative ? null : s
@@ -309,14 +326,19 @@ export class InPlaceEvaluator {
     const actions = this.#actions
     const state = this.#selected
     const describe = (changes: SlotChanges): string => changes.map(String).sort().join(' ')
-    const expected: string[] = []
+    const expected: SlotChanges[] = []
     for (const instance of actions.instancesOf([member], state, null))
       if (actions.isEnabled(instance, state, null))
-        actions.eachOutcome(instance, state, null, (chosen, effect) => expected.push(describe(actions.changesOf(chosen, effect, state))))
-    return (
-      successors.length === expected.length &&
-      successors.every((changes, i) => changes === leavesBoundary || describe(changes) === expected[i])
-    )
+        actions.eachOutcome(instance, state, null, (chosen, effect) => expected.push(actions.changesOf(chosen, effect, state)))
+    const isConfirmed = (changes: SlotChanges, i: number): boolean =>
+      successors[i] === leavesBoundary ? this.#isOutside(changes) : describe(changes) === describe(successors[i] as SlotChanges)
+    return successors.length === expected.length && expected.every(isConfirmed)
+  }
+
+  #isOutside(changes: SlotChanges): boolean {
+    const after = this.#selected.slice()
+    for (const [slot, value] of changes) after[slot] = value
+    return this.read(after, (s) => this.#runtime.program.keeps?.inside(s)) === false
   }
 }
 

@@ -30,7 +30,7 @@ const choicesMax = 100
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const key: unique symbol = Symbol.for('counterpoint.choosing') as never
-const shared = globalThis as { [key]?: { run: EffectRun | null; chooser?: Chooser | undefined } }
+const shared = globalThis as { [key]?: { run: EffectRun | null; chooser?: Chooser | undefined; isInPlace?: boolean } }
 shared[key] ??= { run: null }
 /** Holds the effect that is currently running. */
 const running = shared[key]
@@ -62,7 +62,7 @@ function requireFewChoices(count: number): void {
     fail('bad-model', `a step calls choose(...) more than ${choicesMax} times; bound the loop, or split it into several steps`)
 }
 
-/** Runs an effect once, with `chooser` in place of `choose`. */
+/** Runs effects with `chooser` in place of `choose`. */
 export function withChooser(chooser: Chooser, effect: () => void): void {
   const outer = running.chooser
   running.chooser = chooser
@@ -80,7 +80,12 @@ export function labelChoices(classes: Classifier): void {
 
 /** Whether an effect of a model with plain fields is running. */
 export function isInPlainEffect(): boolean {
-  return running.run !== null && running.run.classes !== null
+  return running.isInPlace === true || (running.run !== null && running.run.classes !== null)
+}
+
+/** Records the start or end of an effect that runs in place, for `isInPlainEffect`. */
+export function markEffectInPlace(isRunning: boolean): void {
+  running.isInPlace = isRunning
 }
 
 function elementsOf(from: Iterable<unknown>): readonly unknown[] {
@@ -160,8 +165,9 @@ export class ChoiceOdometer {
 
 /** Returns the first occurrence of each element. Unlike a `Set`, it tells 0 from -0. */
 export function listDistinct(elements: Iterable<unknown>): unknown[] {
-  const distinct: unknown[] = []
-  for (const element of elements)
-    if (!distinct.includes(element) || distinct.findIndex((other) => Object.is(other, element)) < 0) distinct.push(element)
-  return distinct
+  const all = [...elements]
+  if (all.length < 2 || new Set(all).size === all.length) return all
+  return [...new Map(all.map((element) => [Object.is(element, -0) ? negativeZero : element, element])).values()]
 }
+
+const negativeZero: unique symbol = Symbol('-0')

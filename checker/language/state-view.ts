@@ -139,7 +139,6 @@ export class StateObjects implements SlotAccess {
     if (!this.#isReused) this.#parts.length = 0
     this.#isReused = true
     this.#objects = []
-    calls.version++
   }
 }
 

@@ -42,6 +42,8 @@ export interface StateShape {
   readonly slots: readonly FlatSlot[]
   /** Present if the state has plain fields. */
   readonly fields?: PlainFields | undefined
+  /** Whether a slot that is missing here exists with other constants or bugs, and therefore reads as `undefined`. */
+  readonly isOptional: (name: string) => boolean
   /** Creates the state object for one call of a model function. */
   build(access: SlotAccess): StateObject
   /** Creates the states before and after a step. They share the objects of families and collections whose slots are all unchanged. */
@@ -67,7 +69,6 @@ function createPlainFields(slots: readonly FlatSlot[], layout: Layout, { prototy
 }
 
 /**
- * @param isOptional whether a slot that is missing here exists with other constants or bugs
  * @param plain present if the state has plain fields
  */
 export function stateShape(layout: Layout, isOptional: (name: string) => boolean, plain?: PlainStateOptions): StateShape {
@@ -93,6 +94,7 @@ export function stateShape(layout: Layout, isOptional: (name: string) => boolean
   return {
     slots,
     fields,
+    isOptional,
     build: (access) => new StateObjects(access, fields?.createHeap(access)).createRoot(root, isOptional),
     buildStep: (before, after, isUnchanged) => {
       const one = new StateObjects(before, fields?.createHeap(before))

@@ -6,6 +6,7 @@ import { badOption } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'
 import { simulation } from '../interpreter/simulation.ts'
 import type { Program } from '../language/program.ts'
+import { specsNeedingCopies } from '../language/real-objects.ts'
 import type { Checkpoint, Journal, SavedFound } from '../search/checkpoint.ts'
 import type { SearchFinding } from '../search/findings.ts'
 import type { Search, StateIntArray } from '../search/search.ts'
@@ -82,6 +83,8 @@ export class Checkpointer {
       ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
       registeringSteps: machine.given.registry.steps,
       warnings: machine.given.tlc === null ? [...new Set([...this.#savedWarnings, ...machine.given.warnings()])] : [],
+      ...(specsNeedingCopies.has(machine.given.model.spec) && { needsCopies: true }),
+      ...(machine.memo.needsRealObjects && { needsRealObjects: true }),
       findings: this.encodeFindings(),
     })
     this.states.evictParents()

@@ -46,6 +46,12 @@ export class ChangeEncoder {
     for (const node of this.#graph.nodes) if (!node.isStale) this.#requireSameShape(node)
   }
 
+  /** Replaces `encode` if the result of an effect is not needed. Its objects may carry such changes from earlier effects. */
+  skip(): void {
+    const { stale } = this.#graph
+    for (let i = 0; i < stale.length; i++) this.#requireSameShape(stale.items[i] as ObjectNode)
+  }
+
   /** Sets `newTerms` to the terms of the fields after the changes that `findChanges` has found. */
   encode(): void {
     const root = this.#graph.root
@@ -53,8 +59,8 @@ export class ChangeEncoder {
     this.#foreign.length = 0
     for (let i = 0; i < this.#graph.stale.length; i++) {
       const node = this.#graph.stale.items[i] as ObjectNode
+      this.#requireSameShape(node)
       if (node.isChanged) this.#readChanged(node)
-      else this.#requireSameShape(node)
     }
     const { links, terms, count } = root.members
     for (let i = 0; i < count; i++) if (links[i] !== null) this.#reach(links[i] as ObjectNode, root, i, i)
@@ -67,8 +73,9 @@ export class ChangeEncoder {
     return this.#findNode(object) !== null || this.#forms.registry.constants.has(object)
   }
 
-  /** Replaces `findChanges` after the encoded effect has run again. Throws if both runs stored the same foreign object. */
+  /** Call it instead of `findChanges` after the encoded effect has run again. Throws if both runs stored the same foreign object. */
   requireNoConstants(): void {
+    // The second run has changed the same nodes as the first, and `restore` must undo that.
     for (let i = 0; i < this.#graph.stale.length; i++) (this.#graph.stale.items[i] as ObjectNode).isStale = true
     for (let i = 0; i < this.#foreign.length; i++) {
       const { node, holder, position } = this.#foreign.items[i] as Edge
@@ -82,9 +89,11 @@ export class ChangeEncoder {
   // First pass: read the changed and foreign objects.
 
   #requireSameShape({ object, shape }: ObjectNode): void {
-    if (shape.hasIntegrity(object) && (shape.hasNoFirstProperty(object) || this.#findForm(object).shape === shape)) return
-    this.#graph.watchesIntegrity ||= !shape.hasIntegrity(object)
-    throw unsupported
+    if (!this.#graph.watchesIntegrity && !shape.hasIntegrity(object)) {
+      this.#graph.watchesIntegrity = true
+      throw unsupported
+    }
+    if (!shape.hasNoFirstProperty(object) && this.#findForm(object).shape.keys.length > 0) throw unsupported
   }
 
   #findForm(object: object): ObjectForm {
@@ -95,7 +104,7 @@ export class ChangeEncoder {
 
   #readChanged(node: ObjectNode): void {
     const { object, shape } = node
-    if (shape.hasKeys(object) && shape.hasIntegrity(object) && shape.hasNoFirstProperty(object)) this.#linkMembers(node, node.decoded.form)
+    if (shape.hasKeys(object) && (!this.#graph.watchesIntegrity || shape.hasIntegrity(object))) this.#linkMembers(node, node.decoded.form)
     else if (node !== this.#graph.root) this.#linkMembers(node, this.#findForm(object))
     else throw unsupported
   }

@@ -255,8 +255,8 @@ export class ObjectGraph {
       const link = links[i] as ObjectNode | null
       if (link === null) continue
       if (link.isStale) this.#rebuild(link)
-      const object = link === this.root ? (this.rootProxy ?? link.object) : link.object
-      if (values[i] !== object) values[i] = object
+      else if (!node.hasSharing) continue
+      values[i] = link === this.root ? (this.rootProxy ?? link.object) : link.object
     }
     node.object = node.building === 'open' ? shape.build(values, count) : shape.fill(node.object, values, count)
     node.building = null

@@ -14,7 +14,9 @@ export function shareUnchangedObjects(before: ObjectGraph, after: ObjectGraph): 
   for (const node of after.nodes) {
     const partner = pairing.partners[node.index]
     node.isStale = partner === undefined
-    if (partner !== undefined) node.object = partner.object
+    if (partner === undefined || node.parent === null) continue
+    node.object = partner.object
+    node.parent.values[node.parent.children.indexOf(node)] = partner.object
   }
   return after.nodes.filter((node) => node.isStale)
 }

@@ -94,7 +94,7 @@ Exit status: 0 the violation no longer occurs, 1 it still occurs, 2 bad usage or
 input, such as a trace that the model does not allow, 3 a witness no longer holds.
 On a real system or an implementation driver: 0 prevented or conforms, 1 reproduced,
 3 inconclusive, or a walk diverged from the model.
-On a node driver: 1 reproduced, 3 not reproduced.`
+On a node driver: 0 prevented or conforms, 1 reproduced, 3 inconclusive.`
 
 /** Starts the driver, and replays the trace in the way that its first line selects. */
 function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {
@@ -104,7 +104,7 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
     if (findDriverKind(process) === 'node') {
       if (trace.file !== undefined)
         throw badOption(
-          `${file} is a trace of the model in ${trace.file}, but a node driver ("driver": 1) accepts only traces of bundled models; replay it with an implementation driver ("implementation": 1), or test the nodes with counterpoint check MODEL --driver CMD`,
+          `${file} is a trace of the model in ${trace.file}, but a node driver accepts only traces of bundled models; replay it with an implementation driver ("implementation": 1), or test the nodes with counterpoint check MODEL --driver CMD`,
         )
       rejectOptions(command, ['model', ...specificationOptions, 'runs'], 'cannot be combined with a node driver')
       const { replayOnNodes } = await import('./replay-nodes.ts')
