@@ -13,7 +13,7 @@ import type { StepProperty } from '../language/properties.ts'
 import type { StateObject } from '../language/state.ts'
 import { LabelledArguments } from '../values/summary.ts'
 import type { Mismatch } from './compare.ts'
-import { type Definition, type AuditFinding, describeError, describeMismatch, formatCall } from './difference.ts'
+import { type AuditFinding, type Definition, describeError, describeMismatch, formatCall } from './difference.ts'
 import { OrdinaryState } from './ordinary-state.ts'
 import {
   type CheckedMember,

@@ -39,14 +39,14 @@ interface TierCosts {
   readonly investedRuns: number
 }
 
-/** In the benchmarks, a miss costs as much as 4 to 40 direct evaluations of a TypeScript model. Those of a front end are cheaper. */
+/** In the benchmarks, a miss costs as much as 4 to 40 direct evaluations of a TypeScript model. Those of a front end, and those in place, are cheaper. */
 const modelCosts: TierCosts = { missCost: 12, missRateMax: 0.35, investmentRateMax: 0.6, investedRuns: 10_000 }
 const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRateMax: 0.15, investedRuns: 10_000 }
-const inPlaceCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.03, investedRuns: 2000 }
+const inPlaceCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.03, investedRuns: 1000 }
 /** The cost of adding an entry to a cache, without running the model. */
 const entryCost = 3
 const samplesPerReview = 16
-/** In a model with many tiers, the first review of each comes early: after `samples`, once all together have taken `total`. */
+/** The first review of a tier comes after only `samples` if the model has plain fields, or once all tiers together have taken `total`. */
 const earlyReview = { samples: 4, total: 64 }
 const [checkedFirst, checkIntervalMax] = [64, 8192]
 /** Above this miss rate the entries are mostly a waste of memory, and are freed. */
@@ -187,7 +187,7 @@ export class Tier {
     this.#tiers.bypass(() => compare(cached, evaluate()))
     this.#interval = Math.min(2 * this.#interval, this.#settings.sampleInterval.max)
     this.#untilSample = this.#interval * this.#backoff
-    const isEarly = ++this.#tiers.samples >= earlyReview.total && this.#callsBefore === 0
+    const isEarly = (++this.#tiers.samples >= earlyReview.total || this.#tiers.costs === inPlaceCosts) && this.#callsBefore === 0
     if (this.#settings.tier === 'alternate') this.#leaveCache(3, this.#calls % 2 === 0)
     else if (++this.#samples >= (isEarly ? earlyReview.samples : samplesPerReview)) this.#review()
     return cached
@@ -233,10 +233,12 @@ export class Tier {
 
   /** Whether a cache that is currently slower is likely to pay off later. */
   #isInvestment(missRate: number): boolean {
-    const { memo, successors } = this.#tiers.host
+    const { memo, successors, inPlace } = this.#tiers.host
     if (this.#subject === 'function' || successors.hasDirectGroup) return false
     if (this.#subject === 'actions' && missRate > wastefulMissRate) return false
-    return memo.runs < this.#tiers.costs.investedRuns || missRate <= this.#tiers.costs.investmentRateMax
+    // A property encodes no result, so its misses cost no more with plain fields than with slots.
+    const { investedRuns, investmentRateMax } = this.#subject === 'properties' && inPlace ? modelCosts : this.#tiers.costs
+    return memo.runs < investedRuns || missRate <= investmentRateMax
   }
 
   #leaveCache(untilTrial: number, shouldRelease: boolean): void {

@@ -1,9 +1,9 @@
 import { deepStrictEqual } from 'node:assert'
+import { finish } from '../../core/generators.ts'
 import type { InPlaceEvaluator } from '../engine/in-place-evaluator.ts'
 import { Machine } from '../engine/machine.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
-import { finish } from '../../core/generators.ts'
 
 /**
  * Expands every state of a model both in place and through its labelled functions, and throws if they disagree. A search would hide a
