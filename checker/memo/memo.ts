@@ -369,6 +369,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
       callModel(this.#host)
       return undefined
     } catch (error) {
+      throwIfHalted()
       return error
     }
   }
