@@ -22,9 +22,9 @@ describe('counterpoint replay --on', () => {
   })
   afterAll(() => rmSync(folder, { recursive: true }))
 
-  it('exits with 1 if the trace is reproduced, and 3 if it diverges', async () => {
+  it('exits with 1 if the trace is reproduced, and 0 if it is prevented', async () => {
     expect(await replay('votes-counted-not-voters.json', '--on', 'liferaft')).toMatchObject({ status: 1, stderr: '' })
-    expect(await replay('truncate-committed.json', '--on', 'liferaft')).toMatchObject({ status: 3, stderr: '' })
+    expect(await replay('truncate-committed.json', '--on', 'liferaft')).toMatchObject({ status: 0, stderr: '' })
   })
 
   it.skipIf(missing !== null)(`exits with 0 if the trace is prevented${skipNote}`, async () => {
