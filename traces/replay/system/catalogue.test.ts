@@ -152,6 +152,7 @@ describe('the catalogue of locks', () => {
     ['no fencing', 'late-write'],
     ['tokens compared as text', 'late-write'],
     ['counter in memory', 'token-reused'],
+    ['counter has a TTL', 'token-reused'],
   ])('finds "%s" as %s', (bug, only) => expectViolation(connectLock(bug), { only }))
 
   it('passes a correct lock if expire sleeps for much longer than the lease', async () => {
@@ -166,6 +167,24 @@ describe('the catalogue of locks', () => {
 
   it('allows late writes if the lock claims only mutual exclusion', async () => {
     expect(await expectPass(connectLock('no fencing'), { guarantee: 'mutual-exclusion' })).toContain('late-write')
+  })
+
+  it('finds a waiter that is granted the lock after its lease has expired', async () => {
+    const connect = (checksLease: boolean): SystemSpec<Set<string>, boolean> => ({
+      model: 'chubby',
+      guarantee: 'mutual-exclusion',
+      start: () => new Set(),
+      acquire: async (queue, client) => {
+        const ahead = new Set(queue)
+        queue.add(client)
+        while ([...ahead].some((other) => queue.has(other))) await sleep(10)
+        return queue.has(client) || !checksLease
+      },
+      release: (queue, client) => queue.delete(client),
+      expireWaiter: (queue, client) => queue.delete(client),
+    })
+    await expectPass(connect(true), { only: 'waiter-expired' })
+    await expectViolation(connect(false), { only: 'waiter-expired' })
   })
 
   it('checks a queueing mutex without tokens', async () => {

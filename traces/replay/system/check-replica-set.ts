@@ -3,8 +3,7 @@ import { groupsOf } from '../../../core/groups.ts'
 import { type HistoryEvent, keyValue, type LevelName, operationsOf, type Value, verifyOperations } from '../../../properties/index.ts'
 import { auditor, checkSiblings, formatSiblings } from '../quorum/check-siblings.ts'
 import type { ReplicaGuarantee } from './contract.ts'
-import type { SystemCall } from './execution.ts'
-import type { Observation } from './schedule.ts'
+import type { Observation, SystemCall } from './schedule.ts'
 
 interface ReplicaDesign {
   /** Whether writes take effect in real-time order. Without a primary, logical clocks may order them otherwise. */
@@ -41,6 +40,8 @@ export const guaranteeOfProperty: ReadonlyMap<string, ReplicaGuarantee> = new Ma
 
 export const replicaGuarantees: readonly ReplicaGuarantee[] = [...new Set(guaranteeOfProperty.values()), 'eventual']
 
+const sessionGuarantees = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads']
+
 const implied: Readonly<Record<string, readonly string[]>> = {
   linearizable: replicaGuarantees,
   regular: ['read-your-writes', 'no-lost-writes'],
@@ -52,30 +53,39 @@ export function impliesGuarantee(stronger: string, weaker: string): boolean {
 }
 
 export function observeReplicas(calls: readonly SystemCall[], design: ReplicaDesign): Observation {
-  const accesses = listAccesses(calls)
-  const history = buildHistory(accesses, ({ values }) => (values.length > 1 ? values : (values[0] ?? null)))
-  const findInKeys = (find: (ofKey: readonly ReplicaAccess[]) => string | null): string | null =>
-    [...groupsOf(accesses, ({ key }) => key).values()].map(find).find((problem) => problem !== null) ?? null
-
-  const findProblem = (guarantee: string): string | null => {
-    if (guarantee === 'eventual') return findProblem('convergence') ?? findProblem('no-lost-writes')
-    if (guarantee === 'convergence') return findInKeys(findDivergence)
-    if (guarantee === 'monotonic-writes') return findMissingDependency(accesses, 'write')
-    if (guarantee === 'writes-follow-reads') return findMissingDependency(accesses, 'read')
-    if (design.hasSiblings && guarantee !== 'linearizable') return findInKeys((ofKey) => findSiblingProblem(ofKey, guarantee))
-    if (guarantee === 'no-lost-writes') return findInKeys((ofKey) => findLostWrite(ofKey, design))
-    if (accesses.length === 0) return null
-    const options = { level: guarantee as LevelName, ...(!design.hasPrimary && { versions: 'sequential' as const }) }
-    const { decision } = verifyOperations(operationsOf(history, keyValue), keyValue, options)
-    return decision.verdict === 'violated' ? decision.sentence : null
-  }
   return {
-    history,
+    history: buildHistory(resolveDeletions(listAccesses(calls), false), encodeValues),
     findViolation: (guarantee) => {
-      const problem = findProblem(guarantee)
+      const problem = findProblem(resolveDeletions(listAccesses(calls), sessionGuarantees.includes(guarantee)), guarantee, design)
       return problem === null ? null : `${guarantee} violated: ${problem}`
     },
   }
+}
+
+function findProblem(accesses: readonly ReplicaAccess[], guarantee: string, design: ReplicaDesign): string | null {
+  const findInKeys = (find: (ofKey: readonly ReplicaAccess[]) => string | null): string | null =>
+    [...groupsOf(accesses, ({ key }) => key).values()].map(find).find((problem) => problem !== null) ?? null
+
+  if (guarantee === 'eventual') return findProblem(accesses, 'convergence', design) ?? findProblem(accesses, 'no-lost-writes', design)
+  if (guarantee === 'convergence') return findInKeys(findDivergence)
+  if (guarantee === 'monotonic-writes') return findMissingDependency(accesses, 'write')
+  if (guarantee === 'writes-follow-reads') return findMissingDependency(accesses, 'read')
+  if (design.hasSiblings && guarantee !== 'linearizable') return findInKeys((ofKey) => findSiblingProblem(ofKey, guarantee))
+  if (guarantee === 'no-lost-writes') return findInKeys((ofKey) => findLostWrite(ofKey, design))
+  if (accesses.length === 0) return null
+  const options = { level: guarantee as LevelName, ...(!design.hasPrimary && { versions: 'sequential' as const }) }
+  const { decision } = verifyOperations(operationsOf(buildHistory(accesses, encodeValues), keyValue), keyValue, options)
+  return decision.verdict === 'violated' ? decision.sentence : null
+}
+
+function encodeValues(access: ReplicaAccess): Value {
+  const { values, call } = access
+  if (call.step.operation === 'delete' || (values.length > 0 && isEmptyRead(access))) return 'deleted'
+  return values.length > 1 ? values : (values[0] ?? null)
+}
+
+function isEmptyRead({ f, call: { outcome } }: ReplicaAccess): boolean {
+  return f === 'read' && outcome.kind === 'ok' && [outcome.value ?? []].flat().length === 0
 }
 
 function listAccesses(calls: readonly SystemCall[]): readonly ReplicaAccess[] {
@@ -87,10 +97,26 @@ function listAccesses(calls: readonly SystemCall[]): readonly ReplicaAccess[] {
     if (step.operation !== 'read')
       return [{ ...common, f: 'write', values: [value], ended: outcome.kind === 'ok' ? ended : Number.POSITIVE_INFINITY }]
     if (outcome.kind !== 'ok') return []
-    const values = [outcome.value ?? []].flat() as number[]
-    const deletion = calls.find((other) => other.step.operation === 'delete' && other.step.key === key && other.began < ended)
-    return [{ ...common, f: 'read', values: values.length === 0 && deletion !== undefined ? [deletion.step.value ?? 0] : values, ended }]
+    return [{ ...common, f: 'read', values: [outcome.value ?? []].flat() as number[], ended }]
   })
+}
+
+/**
+ * Attributes reads of nothing to the key's deletion, unless they may have seen the initial state. That is ruled out once a value has been
+ * written or read: by the same client if `isPerSession`, and otherwise by any.
+ */
+function resolveDeletions(accesses: readonly ReplicaAccess[], isPerSession: boolean): readonly ReplicaAccess[] {
+  return accesses.map((read) => {
+    const deletion = read.values.length === 0 ? findDeletion(accesses, read) : undefined
+    if (deletion === undefined) return read
+    const earlier = accesses.filter(({ key, values, ended }) => key === read.key && values.length > 0 && ended < read.began)
+    return earlier.some(({ client }) => !isPerSession || client === read.client) ? { ...read, values: deletion.values } : read
+  })
+}
+
+/** Returns the deletion that a read may have seen. A schedule has at most one per key. */
+function findDeletion(accesses: readonly ReplicaAccess[], read: ReplicaAccess): ReplicaAccess | undefined {
+  return accesses.find(({ call, key, began }) => call.step.operation === 'delete' && key === read.key && began < read.ended)
 }
 
 /** An unacknowledged write stays open forever, so it gets a process of its own, unless `keepsClients` is set. */
@@ -124,6 +150,9 @@ function describeResult({ node, call: { outcome } }: ReplicaAccess): string {
 function findDivergence(ofKey: readonly ReplicaAccess[]): string | null {
   const reads = listFinalReads(ofKey)
   if (new Set(reads.map(({ values }) => values.join())).size <= 1) return null
+  // A write that returns during the audit may take effect between two of its reads.
+  const auditBegan = Math.min(...reads.map(({ began }) => began))
+  if (ofKey.some(({ f, call }) => f === 'write' && Number.isFinite(call.ended) && call.ended > auditBegan)) return null
   return `after all links have healed, ${reads.map(describeResult).join(', ')} for ${reads[0]?.key}`
 }
 
@@ -132,8 +161,10 @@ function findLostWrite(ofKey: readonly ReplicaAccess[], { hasPrimary }: ReplicaD
   const finalReads = listFinalReads(ofKey)
   const atPrimary = finalReads.filter(({ call }) => hasPrimary && call.step.isAtPrimary)
   const reads = atPrimary.length > 0 ? atPrimary : finalReads
+  // A read of nothing at a lagging node does not show that the deletion has taken effect.
+  const evidence = ofKey.filter((access) => !isEmptyRead(access))
   const isOlder = (value: number, write: ReplicaAccess): boolean =>
-    ofKey.some(
+    evidence.some(
       ({ values, ended, client, node }) =>
         values.includes(value) && ended < write.began && (hasPrimary || (client === write.client && node === write.node)),
     )
@@ -154,6 +185,7 @@ function findMissingDependency(accesses: readonly ReplicaAccess[], dependsOn: Re
     const write = accesses.find(({ f, key, values }) => f === 'write' && key === seen.key && seen.values.includes(values[0] ?? 0))
     const next = reads.find(({ client, node, began }) => client === seen.client && node === seen.node && began === seen.ended + 1)
     if (write === undefined || next === undefined || next.key === seen.key || next.values.length > 0) continue
+    if (findDeletion(accesses, next) !== undefined) continue
     const dependency = accesses.find(
       ({ f, client, key, values, ended }) =>
         f === dependsOn && client === write.client && key === next.key && values.length > 0 && ended < write.began,

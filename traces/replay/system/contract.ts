@@ -112,6 +112,8 @@ export interface LockSpec<Instance, Token> extends CommonSystemSpec<Instance> {
   readonly use?: (lock: Instance, client: string, token: Token) => unknown
   /** Lets the holder's lease run out without telling the holder, for example by sleeping, which takes virtual time. */
   readonly expire?: ((lock: Instance, client: string, token: Token) => unknown) | null
+  /** If waiters have leases too: ends the lease of a client whose `acquire` is pending, but not that of the holder. */
+  readonly expireWaiter?: (lock: Instance, client: string) => unknown
   /** Crashes the lock service, and starts it from its durable state. */
   readonly restart?: ((lock: Instance) => unknown) | null
 }

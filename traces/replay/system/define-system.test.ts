@@ -21,10 +21,15 @@ const myTransactions = await loadStarter('transactions')
 
 const store = connectStore(createOptimisticStore)
 const skewed = connectStore(() => createOptimisticStore('reads unchecked'))
-const lock = connectLock()
+const lock = { ...connectLock(), expireWaiter: () => {} }
 const refuse = () => Promise.reject(new Error('busy'))
 const reset = Object.assign(new Error('reset'), { code: 'ECONNRESET' })
 const define = (spec: object) => defineSystem(spec as SystemSpec)
+
+function shareInstance(spec: { start(nodes: number): unknown }): object {
+  const instance = spec.start(3)
+  return { ...spec, start: () => instance }
+}
 
 describe('a broken adapter', () => {
   it.each<readonly [string, object, RegExp]>([
@@ -37,6 +42,10 @@ describe('a broken adapter', () => {
     ['drops its writes', { ...store, write: () => {} }, /returned null after 100 was written/],
     ['returns rows', { ...store, read: () => ({ value: 1 }) }, /returned \{ value: 1 \}; return the number/],
     ['never answers', { ...store, blockedAfterMs: 1, read: () => new Promise(() => {}) }, /never returned/],
+    ['misuses a timer', { ...store, read: () => setTimeout(undefined as never) }, /define-system.test.ts/],
+    ['reuses a store', shareInstance(store), /not empty/],
+    ['reuses a lock', shareInstance(lock), /not empty/],
+    ['reuses a replica set', shareInstance(connectQuorum()), /not empty/],
     ['cannot start', { ...store, start: refuse }, /start threw Error: busy/],
     ['cannot stop', { ...store, stop: refuse }, /stop threw Error: busy/],
     ['never grants the lock', { ...lock, acquire: () => null }, /"A: acquire" failed/],
@@ -55,7 +64,10 @@ describe('a broken adapter', () => {
     ['lost-update', { ...store, isRefusal: () => false }, /"T2: commit" threw Error: conflict/],
     ['lost-update', { ...store, commit: (tx: TestTransaction) => tx.commit().catch(() => Promise.reject(reset)) }, /threw Error: reset/],
     ['late-release', { ...lock, expire: undefined }, /step 2 needs "expire"/],
-    ['late-release', { ...lock, expire: () => {} }, /"B: acquire" failed/],
+    ['late-release', { ...lock, expire: () => {} }, /"expire" did not end the lease/],
+    ['stale-read', { ...connectQuorum(), cut: () => {} }, /"cut" did not stop/],
+    ['stale-read', { ...connectPrimaryBackup(), cut: () => {} }, /"cut" did not stop/],
+    ['stale-read', { ...connectPrimaryBackup('async', 'local reads'), cut: () => {}, failover: null }, /"cut" did not stop/],
     ['late-write', { ...lock, use: () => false }, /"A: use" failed/],
     ['split-brain', { ...connectPrimaryBackup(), failover: refuse }, /"fail over to node 2" failed/],
     ['stale-read', { ...connectQuorum(), cut: undefined, heal: undefined }, /step 1 needs "cut" and "heal"/],
@@ -78,11 +90,21 @@ describe('a broken adapter', () => {
 
 describe('a check', () => {
   it('passes without the anomalies that are excluded, unless none is left', async () => {
-    await define(connectLock('counter in memory')).assert({ skip: 'token-reused' })
-    await define({ ...lock, restart: null }).assert()
-    await expect(define({ ...lock, restart: null }).assert({ only: 'token-reused' })).rejects.toThrow('nothing was run')
+    await define(connectLock('counter in memory')).assert({ skip: 'token-reused', schedules: 20 })
+    await define({ ...lock, restart: null }).assert({ schedules: 20 })
+    await expect(define({ ...lock, restart: null }).assert({ only: 'grant-forgotten' })).rejects.toThrow('nothing was run')
     await expect(define(lock).check({ skip: 'late-wirte' })).rejects.toThrow('late-write')
     expect(await define(lock).check({ signal: AbortSignal.abort() })).toMatchObject({ verdict: 'inconclusive' })
+  })
+
+  it('asks for no hook that the claim does not need', async () => {
+    const { text } = await define({ ...lock, use: undefined }).check({ guarantee: 'mutual-exclusion', only: 'late-write' })
+    expect(text).toContain('skipped: the claim allows it')
+  })
+
+  it('names the violated claim beside an anomaly that the claim does not list', async () => {
+    const { text } = await define(connectPrimaryBackup('async')).check({ guarantee: 'no-lost-writes', only: 'session-forgotten' })
+    expect(text).toContain('its schedule violates no-lost-writes')
   })
 
   it.each([false, { ok: false }, { success: false }])('takes a commit that returns %j for an abort', async (result) => {
@@ -121,7 +143,7 @@ describe('a check', () => {
     vi.useFakeTimers()
     try {
       const before = [setTimeout, Date]
-      const results = await Promise.all([define(connectLock('polls')).check(), define(connectLock('no fencing')).check()])
+      const results = await Promise.all([define(connectLock('polls')).check({ schedules: 20 }), define(connectLock('no fencing')).check()])
       expect(results.map(({ verdict }) => verdict)).toEqual(['holds', 'violated'])
       expect([setTimeout, Date]).toEqual(before)
     } finally {
@@ -172,7 +194,7 @@ describe('a trace', { tags: 'slow' }, () => {
     ['durable', 'promotes-the-last', replication, connectPrimaryBackup('promotes any'), primary],
     ['durable', 'promotes-the-last', myReplication, connectPrimaryBackup('promotes any'), primary],
     ['readYourWrites', 'token-dropped-on-failover', replication, connectPrimaryBackup('async'), primary],
-    ['convergence', 'ties-unbroken', dynamo, connectQuorum('last message wins'), quorum],
+    ['convergence', 'ties-unbroken', dynamo, connectQuorum('ties'), quorum],
     ['convergence', 'last-message-wins', dynamo, connectQuorum('last message wins'), quorum],
     ['durability', 'buffered-writes', dynamo, connectQuorum('in memory'), quorum],
     ['linearizable', { reads: 2 }, dynamo, connectQuorum('no write-back'), quorum],
@@ -182,6 +204,21 @@ describe('a trace', { tags: 'slow' }, () => {
     const [before, after] = [await define(faulty).check({ trace }), await define(fixed).check({ trace })]
     expect(before.verdict, before.text).toBe('violated')
     expect(after.verdict, after.text).toBe('holds')
+  })
+
+  it('is not prevented if it depends on clock skew', async () => {
+    const trace = findTrace(dynamo, 'durability', {
+      nodes: 2,
+      N: 2,
+      R: 1,
+      W: 1,
+      versions: 'lww',
+      writes: 2,
+      readers: 0,
+      skew: 2,
+      check: 'durability',
+    })
+    await expect(define(quorum).assert({ trace })).rejects.toThrow('not run: the trace has clock skew')
   })
 
   it('is not run without a hook that it needs, and is rejected by another kind of system', async () => {

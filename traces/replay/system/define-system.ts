@@ -12,7 +12,7 @@ import { readTrace } from '../../document/read-trace.ts'
 import { type Replay, replay } from '../../document/replay.ts'
 import type { SystemSpec } from './contract.ts'
 import { isGap, isViolation, type SystemResult, showSystem } from './show-system.ts'
-import { type AnomalyResult, createKind, resolveGuarantees, SystemCheck } from './system-check.ts'
+import { type AnomalyResult, createKind, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
 import { withVirtualTime } from './system-runtime.ts'
 
 /** Selects what a system replays. By default, that is the whole catalogue of its model. */
@@ -25,7 +25,7 @@ export interface SystemCheckOptions {
   readonly only?: string | readonly string[]
   /** The names of anomalies to leave out. */
   readonly skip?: string | readonly string[]
-  /** The maximum number of schedules per anomaly. Defaults to all, or to 6 if the system uses files or sockets. */
+  /** The maximum number of schedules per anomaly, and the number of random ones. Defaults to 6 if the system uses files or sockets. */
   readonly schedules?: number
   /** Stops the check, which leaves the remaining anomalies not run. */
   readonly signal?: AbortSignal
@@ -62,7 +62,7 @@ const contracts: Readonly<Record<SystemSpec['model'], Contract>> = {
   },
   replication: { model: replication, ...replicaOperations, faults: ['cut', 'heal', 'restart', 'failover'] },
   dynamo: { model: dynamo, ...replicaOperations, faults: ['cut', 'heal', 'restart'] },
-  chubby: { model: chubby, required: ['acquire', 'release'], optional: ['use', 'renew'], faults: ['expire', 'restart'] },
+  chubby: { model: chubby, required: ['acquire', 'release'], optional: ['use', 'renew', 'expireWaiter'], faults: ['expire', 'restart'] },
 }
 
 /**
@@ -148,13 +148,11 @@ async function runSelection(check: SystemCheck, spec: SystemSpec, options: Syste
     const replayed = openTrace(options.trace, contracts[spec.model].model)
     return [await withVirtualTime(() => check.runTrace(replayed))]
   }
-  const catalogue = check.kind.listAnomalies()
-  const names = catalogue.map(({ name }) => name)
+  const names = [...check.kind.listAnomalies().map(({ name }) => name), randomSchedules]
   const [only, skip] = [[options.only ?? names].flat(), [options.skip ?? []].flat()]
   const unknown = [...only, ...skip].find((name) => !names.includes(name))
   if (unknown !== undefined) throw badOption(`unknown anomaly "${unknown}"${suggest(unknown, names, names.length)}`)
-  const selected = catalogue.filter(({ name }) => only.includes(name))
-  return withVirtualTime(() => check.runCatalogue(selected, skip, options.schedules))
+  return withVirtualTime(() => check.runCatalogue(only, skip, options.schedules))
 }
 
 function openTrace(source: NonNullable<SystemCheckOptions['trace']>, model: Model): Replay {

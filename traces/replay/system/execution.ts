@@ -1,23 +1,16 @@
 /** One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return. */
+
+import { fileURLToPath } from 'node:url'
 import { inspect } from 'node:util'
 import { thrownText } from '../../../core/errors.ts'
 import type { Json } from '../../../core/json.ts'
+import { locateFrameFolders } from '../../../core/package-folders.ts'
 import { redactText } from '../../../core/redact.ts'
 import type { CompletedOperation, OperationResult } from '../../../servers/operation-result.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../scenario.ts'
 import type { SystemSpec } from './contract.ts'
-import type { SystemStep } from './schedule.ts'
+import type { SystemCall, SystemStep } from './schedule.ts'
 import { type IoUsage, SystemRuntime } from './system-runtime.ts'
-
-/** A call of one of the adapter's functions. `began` and `ended` are positions in the order of all calls and returns. */
-export interface SystemCall {
-  readonly step: SystemStep
-  readonly text: string
-  readonly began: number
-  /** Infinite while the call is pending. */
-  ended: number
-  outcome: OperationResult
-}
 
 /** What the earlier runs of a check have shown about the system's timing. */
 export interface SystemProfile extends IoUsage {
@@ -217,10 +210,18 @@ export class SystemExecution {
     await this.#wait(isDone, this.#runtime.isRealTime ? this.#blockedAfterMs : timeoutMs, maxAdvances)
   }
 
-  /** Lets time pass. */
-  async sleep(delayMs: number): Promise<void> {
-    this.#runtime.setAlarm(delayMs, () => {})
-    await this.#wait(() => false, delayMs)
+  /** Lets a call get ahead of the step that overlaps it: by its head start, or else by `stagger` microtasks. */
+  async giveHeadStart({ client, headStart }: SystemStep, stagger = 0): Promise<void> {
+    if (headStart !== undefined) return this.waitForBackground(() => this.isIdle(client), headStart)
+    // The caller's `await` is the first microtask.
+    for (let tick = 1; tick < stagger; tick++) await Promise.resolve()
+  }
+
+  /** Lets time pass, for at most `maxAdvances` rounds of timers. */
+  async sleep(delayMs: number, maxAdvances?: number): Promise<void> {
+    const cancel = this.#runtime.setAlarm(delayMs, () => {})
+    await this.#wait(() => false, delayMs, maxAdvances)
+    cancel()
   }
 
   /** @throws if a call is still pending */
@@ -273,9 +274,16 @@ export class SystemExecution {
 
 function describeFailure(where: string, error: unknown): Error {
   const { name, stack } = Object(error) as Partial<Error>
-  const location = error instanceof ResultError ? undefined : /^\s+at (?:.*\()?(?!node:)([^\s()]+:\d+):\d+\)?$/m.exec(stack ?? '')?.[1]
+  const location = error instanceof ResultError ? undefined : findUserFrame(stack ?? '')
   const problem = error instanceof ResultError ? error.message : `threw ${name === undefined ? '' : `${name}: `}${thrownText(error)}`
   return new Error(`${where} ${problem}${location === undefined ? '' : ` (${location})`}`, { cause: error })
+}
+
+/** Returns the file and line of the innermost frame outside Node and the virtual timers. */
+function findUserFrame(stack: string): string | undefined {
+  const folders = locateFrameFolders('scheduler').flatMap((url) => [url.href, fileURLToPath(url)])
+  const frames = [...stack.matchAll(/^\s+at (?:.*\()?([^\s()]+:\d+):\d+\)?$/gm)].map(([, frame = '']) => frame)
+  return frames.find((frame) => !['node:', ...folders].some((prefix) => frame.startsWith(prefix)))
 }
 
 /** A result of the adapter that the contract does not allow. */

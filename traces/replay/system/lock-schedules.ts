@@ -6,12 +6,12 @@
 import type { Replay } from '../../document/replay.ts'
 import { clientName, lockPlan } from '../locks/lock-plan.ts'
 import type { LockGuarantee } from './contract.ts'
-import type { Control, KnownAnomaly, SystemSchedule, SystemStep } from './schedule.ts'
+import { type Control, type KnownAnomaly, notEmptyReason, type SystemCall, type SystemSchedule, type SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
 /**
- * A step is an operation and its client. `&` starts the next step at the same moment, and `hold` lets a part of a lease pass. A client
- * that waits or holds does not acquire again.
+ * A step is an operation and its client. `&` starts the next step at the same moment. `hold` lets a part of a lease pass, and `idle` a
+ * long time while the lock is free. A client that waits or holds does not acquire again.
  */
 const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...schedules: string[]])[] = [
   ['double-grant', 'mutual-exclusion', 'acquire A, acquire B, acquire C, acquire B, hold, acquire D'],
@@ -47,6 +47,7 @@ const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...s
     'acquire A, expire, renew A, acquire B',
     'acquire A, expire, renew A &, acquire B',
   ],
+  ['waiter-expired', 'mutual-exclusion', 'acquire A, acquire B, expireWaiter, release A, acquire C'],
   ['grant-forgotten', 'mutual-exclusion', 'acquire A, restart, acquire B'],
   [
     'late-write',
@@ -57,16 +58,32 @@ const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...s
     // Tokens that are compared as text go wrong between 9 and 10.
     ...[8, 9].map((grants) => `${'acquire A, release A, '.repeat(grants)}acquire A, expire, acquire B, use B, use A`),
   ],
-  ['token-reused', 'fencing', 'acquire A, release A, acquire A, expire, restart, acquire B, use B, use A'],
+  [
+    'token-reused',
+    'fencing',
+    ...['restart', 'idle'].map((fault) => `acquire A, release A, acquire A, expire, ${fault}, acquire B, use B, use A`),
+  ],
 ]
 
 export const lockControls: readonly Control[] = [
   { hook: null, schedule: parseSchedule('acquire A, release A, acquire B, release B') },
+  // This leaves the lock held, which the next instance must not notice.
+  { hook: null, schedule: parseSchedule('acquire A') },
+  { hook: null, schedule: parseSchedule('acquire B'), diagnose: (calls) => (isDenied(calls, 'B') ? notEmptyReason : null) },
   { hook: 'use', schedule: parseSchedule('acquire A, use A, release A') },
   { hook: 'renew', schedule: parseSchedule('acquire A, renew A, release A') },
-  { hook: 'expire', schedule: parseSchedule('acquire A, expire, acquire B, measure') },
+  {
+    hook: 'expire',
+    schedule: parseSchedule('acquire A, expire, acquire B, measure'),
+    diagnose: (calls) => (isDenied(calls, 'B') ? '"expire" did not end the lease: the next client could not acquire the lock' : null),
+  },
   { hook: 'restart', schedule: parseSchedule('acquire A, release A, restart') },
 ]
+
+function isDenied(calls: readonly SystemCall[], client: string): boolean {
+  const outcome = calls.find(({ step }) => step.client === client)?.outcome
+  return outcome?.kind === 'blocked' || (outcome?.kind === 'error' && outcome.definite)
+}
 
 /** @param neverExpires whether time can pass while the lock is held, so that waiters can give up */
 export function listLockAnomalies(neverExpires: boolean): readonly KnownAnomaly[] {

@@ -6,6 +6,7 @@ import { checkFencedLock, checkMutex } from '../locks/check-lock.ts'
 import type { LockSpec } from './contract.ts'
 import { formatResult, RefusalError, requireAccepted, type SystemExecution } from './execution.ts'
 import { listLockAnomalies, lockControls, planLockTrace } from './lock-schedules.ts'
+import { createLockGenerator } from './random-schedules.ts'
 import type { Observation, SystemSchedule, SystemStep } from './schedule.ts'
 import type { SystemKind } from './system-kind.ts'
 
@@ -30,16 +31,24 @@ interface Grant {
 /** If `expire` returns sooner, it has ended the lease by other means than sleeping. */
 const minLeaseMs = 20
 const maxJitterMs = 500
-const leaseProbes = 16
+/** The probes may all wait at once, and an `EventEmitter` warns above 10 listeners. */
+const leaseProbes = 9
+/** The time for which a lease of unknown length is trusted. */
+const assumedLeaseMs = 1000
+/** An `idle` step outlasts the usual TTLs, unless periodic timers use up its rounds first. */
+const idleMs = 40 * 24 * 3_600_000
+const idleRounds = 300
 
 export function createLockKind(spec: UntypedSpec): SystemKind {
   const profile: LockProfile = { successes: new Map(), safeLeaseMs: Number.POSITIVE_INFINITY, holdMs: 0 }
   let latest: LockRun
   return {
     guarantees: ['mutual-exclusion', 'fencing'],
+    hooks: ['use', 'renew', 'expire', 'expireWaiter', 'restart'],
     controls: lockControls,
     implies: (stronger, weaker) => stronger === weaker || stronger === 'fencing',
     listAnomalies: () => listLockAnomalies(spec.expire === null),
+    createGenerator: createLockGenerator,
     planTrace: planLockTrace,
     run: (schedule, execution) => {
       latest = new LockRun(spec, profile, execution)
@@ -62,7 +71,8 @@ class LockRun implements Observation {
   #lock: unknown
   #generations = 0
   #firstGrantMs: number | undefined
-  #isExpiring = false
+  /** While `expire` runs: the clients whose leases are yet to be ended. */
+  #expiring: string[] | null = null
   #hasLapsed = false
   #isOver = false
 
@@ -72,13 +82,16 @@ class LockRun implements Observation {
     this.#execution = execution
   }
 
-  async run({ steps, stagger = 0 }: SystemSchedule): Promise<void> {
+  async run({ steps, stagger = 0, isRandom }: SystemSchedule): Promise<void> {
     try {
       this.#lock = await this.#execution.start(() => this.#spec.start())
       for (const [i, step] of steps.entries()) {
+        if (isRandom && this.#isLeaseAtRisk()) break
+        // A hook cannot stop the calls in progress, as a real crash would.
+        if (step.operation === 'restart' && !this.#execution.isIdle()) continue
         if (step.overlapsNext) {
           this.#submit(step)
-          for (let tick = 0; tick < stagger; tick++) await Promise.resolve()
+          if (stagger > 0) await this.#execution.giveHeadStart(step, stagger)
           continue
         }
         const beganMs = this.#execution.nowMs
@@ -98,12 +111,21 @@ class LockRun implements Observation {
       ...(this.#generations > 0 ? [checkMutex(this.history.filter(({ f }) => f !== 'use'))] : []),
       ...(guarantee === 'fencing' && this.history.some(({ f }) => f === 'use') ? [checkFencedLock(this.history)] : []),
     ]
-    return findings.find(({ violated }) => violated)?.text ?? null
+    return findings.find(({ violated }) => violated)?.text.replace(/^\S+/, guarantee) ?? null
+  }
+
+  /** Tests whether a lease might run out by itself during another step. */
+  #isLeaseAtRisk(): boolean {
+    const { holdMs, safeLeaseMs } = this.#profile
+    const limitMs = 1.5 * holdMs || Math.min(safeLeaseMs / 2, assumedLeaseMs)
+    return [...this.#holders.values()].some((sinceMs) => this.#execution.nowMs - sinceMs > limitMs)
   }
 
   async #take(step: SystemStep): Promise<void> {
     const execution = this.#execution
     if (step.operation === 'expire') await this.#expire(step)
+    else if (step.operation === 'expireWaiter') await this.#expireWaiter(step)
+    else if (step.operation === 'idle') await this.#idle(step)
     else if (step.operation === 'restart') await this.#restart(step)
     else if (step.operation === 'wait') await execution.waitForBackground(() => execution.isIdle())
     else if (step.operation === 'hold') await this.#hold(step)
@@ -165,17 +187,33 @@ class LockRun implements Observation {
 
   async #expire(step: SystemStep): Promise<void> {
     const execution = this.#execution
-    const client = [...this.#holders.keys()].at(-1) ?? [...this.#grants.keys()].at(-1)
-    if (client === undefined) return
+    const latest = [...this.#holders.keys()].at(-1) ?? [...this.#grants.keys()].at(-1)
+    if (latest === undefined) return
     for (const holder of this.#holders.keys()) this.#endHolding(holder)
     const beganMs = execution.nowMs
-    this.#isExpiring = true
-    await execution.injectFault(step, `the lease of ${client} expires`, () =>
-      this.#spec.expire?.(this.#lock, client, this.#grants.get(client)?.token),
-    )
-    this.#isExpiring = false
+    this.#expiring = [latest]
+    for (const client of this.#expiring) {
+      await execution.injectFault(step, `the lease of ${client} expires`, () =>
+        this.#spec.expire?.(this.#lock, client, this.#grants.get(client)?.token),
+      )
+    }
+    this.#expiring = null
     const tookMs = execution.nowMs - beganMs
     if (execution.isControl && tookMs >= minLeaseMs) this.#profile.safeLeaseMs = tookMs / 2
+  }
+
+  async #expireWaiter(step: SystemStep): Promise<void> {
+    const client = this.#execution.pendingCalls[0]?.step.client
+    if (client === undefined) return
+    await this.#execution.injectFault(step, `the lease of ${client} expires while it waits`, () =>
+      this.#spec.expireWaiter?.(this.#lock, client),
+    )
+  }
+
+  async #idle(step: SystemStep): Promise<void> {
+    if (this.#holders.size > 0 || this.#execution.isRealTime) return
+    await this.#execution.call(step, 'a long time passes', async () => null)
+    await this.#execution.sleep(idleMs, idleRounds)
   }
 
   /** A service that forgets its grants is safe if it stays down until they have expired. */
@@ -214,8 +252,9 @@ class LockRun implements Observation {
   }
 
   #beginHolding(client: string): void {
-    // A lease that is granted while `expire` lets time pass may be over as well.
-    if (this.#isExpiring || this.#holders.has(client)) return
+    // A lease that is granted while `expire` lets time pass may or may not be over, so it is ended as well.
+    this.#expiring?.push(client)
+    if (this.#expiring !== null || this.#holders.has(client)) return
     const { nowMs } = this.#execution
     for (const [holder, sinceMs] of this.#holders) {
       if (nowMs - sinceMs < this.#profile.safeLeaseMs) continue

@@ -6,7 +6,15 @@
 import { ids } from '../../../checker/index.ts'
 import { uniqBy } from '../../../core/collections.ts'
 import type { ReplicaGuarantee, ReplicaSetSpec } from './contract.ts'
-import type { Control, KnownAnomaly, SystemSchedule, SystemStep } from './schedule.ts'
+import {
+  type Control,
+  type KnownAnomaly,
+  listValuesRead,
+  notEmptyReason,
+  type SystemCall,
+  type SystemSchedule,
+  type SystemStep,
+} from './schedule.ts'
 
 type ModelName = ReplicaSetSpec<unknown>['model']
 
@@ -21,6 +29,8 @@ type ModelName = ReplicaSetSpec<unknown>['model']
  * `&` starts the next step at the same moment.
  */
 type Entry = readonly [name: string, violates: ReplicaGuarantee, ...schedules: string[]]
+
+const leakReason = '"cut" did not stop the traffic: a write at node 0 reached another node, although all links of node 0 were cut'
 
 const replicated = 'A write x 0, settle'
 
@@ -153,13 +163,40 @@ export function listReplicaControls(model: ModelName, nodes: number): readonly C
     const { steps } = parseSchedule(text, nodes, [0, 1, 2])
     return { hook, schedule: { steps: steps.map((step) => (step.operation === 'read' ? { ...step, predicted: 1 } : step)), nodes } }
   }
+  const createProbe = (
+    hook: string | null,
+    text: string,
+    reason: string,
+    isBroken: (calls: readonly SystemCall[]) => boolean,
+  ): Control => ({
+    hook,
+    schedule: parseSchedule(text, nodes, [0, 1, 2]),
+    allowsRefusals: true,
+    diagnose: (calls) => (isBroken(calls) ? reason : null),
+  })
+  const hasData = (calls: readonly SystemCall[]): boolean => listValuesRead(calls, 'B').length > 0
+  // With a primary, reads may be forwarded. The data has crossed only if the node lacked it at first, or has become the primary.
+  const leaks =
+    model === 'dynamo'
+      ? ['cut, A write x 0, settle, B read x 1']
+      : ['cut, A write x 0, C read x 1, settle, B read x 1', 'cut 12, A write x 0, settle, failover 1, B read x']
+  const hasLeaked = (calls: readonly SystemCall[]): boolean => {
+    const untilHealed = calls.slice(
+      0,
+      calls.findIndex(({ step }) => step.operation === 'heal'),
+    )
+    const isSequential = untilHealed.every(({ outcome, began, ended }) => outcome.kind === 'ok' && ended === began + 1)
+    return isSequential && untilHealed.at(-1)?.step.node !== 0 && hasData(calls) && listValuesRead(calls, 'C').length === 0
+  }
   const roundTrip = 'A write x, settle, A read x'
   return [
     createControl(null, roundTrip),
+    createProbe(null, 'B read x', notEmptyReason, hasData),
     createControl('cut', `cut, cut 012, settle, ${roundTrip}`),
     createControl('delete', `${roundTrip}, A delete x`),
     createControl('restart', `restart 1, settle, ${roundTrip}`),
     ...(model === 'replication' ? [createControl('failover', `failover 2, settle, ${roundTrip}`)] : []),
+    ...leaks.map((text) => createProbe('cut', text, leakReason, hasLeaked)),
   ]
 }
 

@@ -6,6 +6,7 @@ import { auditor } from '../quorum/check-siblings.ts'
 import { impliesGuarantee, observeReplicas, replicaGuarantees } from './check-replica-set.ts'
 import type { ReplicaSession, ReplicaSetSpec } from './contract.ts'
 import { parseValue, ResultError, requireAccepted, type SystemExecution } from './execution.ts'
+import { createReplicaGenerator } from './random-schedules.ts'
 import { listReplicaAnomalies, listReplicaControls } from './replica-schedules.ts'
 import { planReplicaTrace } from './replica-traces.ts'
 import type { SystemSchedule, SystemStep } from './schedule.ts'
@@ -27,9 +28,16 @@ export function createReplicaSetKind(spec: UntypedSpec): SystemKind {
   const profile: ReplicaProfile = { hasSiblings: false }
   return {
     guarantees: replicaGuarantees,
+    hooks: ['delete', 'cut', 'restart', ...(model === 'replication' ? ['failover'] : [])],
     controls: listReplicaControls(model, nodes),
     implies: impliesGuarantee,
     listAnomalies: () => listReplicaAnomalies(model, nodes),
+    // A read does not show a deletion that is concurrent with a sibling.
+    createGenerator: (hooks) =>
+      createReplicaGenerator(
+        hooks.filter((hook) => hook !== 'delete' || !profile.hasSiblings),
+        nodes,
+      ),
     planTrace: (replayed) => planReplicaTrace(replayed, model, spec.nodes),
     run: (schedule, execution) => new ReplicaSetRun(spec, profile, execution, schedule.nodes ?? nodes).run(schedule),
     observe: (_, { calls }) => observeReplicas(calls, { hasPrimary: model === 'replication', hasSiblings: profile.hasSiblings }),
@@ -55,27 +63,46 @@ class ReplicaSetRun {
     this.#nodes = ids(nodes)
   }
 
-  async run({ steps }: SystemSchedule): Promise<void> {
+  async run({ steps, isRandom }: SystemSchedule): Promise<void> {
     this.#cluster = await this.#execution.start(() => this.#spec.start(this.#nodes.length))
-    for (const step of steps) await this.#take(step)
+    for (const step of steps) {
+      // A hook cannot stop the calls in progress, as a real crash would.
+      if (isRandom && step.operation === 'restart' && !this.#execution.isIdle()) continue
+      await this.#take(step)
+    }
     await this.#connect({ operation: 'cut', groups: [this.#nodes] })
+    await this.#finishRequests()
     await this.#settle()
-    await this.#execution.waitForBackground(() => this.#execution.isIdle())
     for (const key of new Set(steps.flatMap((step) => step.key ?? []))) await this.#audit(key)
   }
 
   async #take(step: SystemStep): Promise<void> {
     const { operation, node = 0 } = step
+    // An overlapping request starts in a microtask, and a fault must not overtake it.
+    if (step.client === undefined) await Promise.resolve()
     if (operation === 'cut') return this.#connect(step)
     if (operation === 'settle') return this.#settle()
     if (operation === 'restart')
       return this.#execution.injectFault(step, `node ${node} restarts`, () => this.#spec.restart?.(this.#cluster, node))
     const client = step.client ?? 'monitor'
+    // The successive requests of a client get different timestamps.
+    if (!this.#execution.isIdle(client)) await this.#execution.waitForBackground(() => true)
     this.#execution.enqueue(client, () => (operation === 'failover' ? this.#failOver(step) : this.#request(step)))
     if (!step.overlapsNext) await this.#awaitClient(client)
+    else if (step.headStart !== undefined) await this.#execution.giveHeadStart(step)
   }
 
-  async #awaitClient(client: string): Promise<void> {
+  /** Waits for as long as clients get on with their queued requests. */
+  async #finishRequests(): Promise<void> {
+    const execution = this.#execution
+    for (let begun = -1; !execution.isIdle() && begun < execution.calls.length; ) {
+      begun = execution.calls.length
+      await this.#awaitClient()
+    }
+  }
+
+  /** Runs replication and timers until a client, or by default every client, has finished or is blocked. */
+  async #awaitClient(client?: string): Promise<void> {
     const execution = this.#execution
     const isDone = (): boolean => execution.isIdle(client)
     if (this.#spec.replicate !== undefined) {
@@ -86,7 +113,7 @@ class ReplicaSetRun {
         if (!isDone()) await this.#replicate()
       }
     }
-    if (execution.isControl && !client.startsWith(auditor)) await execution.waitForTimeouts(isDone)
+    if (execution.isControl && !client?.startsWith(auditor)) await execution.waitForTimeouts(isDone)
     else await execution.waitForBackground(isDone)
   }
 

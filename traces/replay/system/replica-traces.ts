@@ -27,7 +27,37 @@ export function planReplicaTrace(replayed: Replay, model: string, fixedNodes: nu
   if (nodes < needed) throw badOption(`the trace has ${needed} nodes, but the system has ${nodes}; check the model with fewer`)
   const planDynamo = trace.model === 'dynamo' ? planBundledDynamo : planStarterDynamo
   const steps = model === 'replication' ? planReplication(trace, nodes) : planDynamo(replayed)
-  return { name: property, violates, schedules: [{ steps, nodes }] }
+  // The system may need more links for a request than the model, and its writes get equal timestamps only if they start together.
+  const connected = steps.filter(({ operation }) => operation !== 'cut' && operation !== 'settle')
+  const simultaneous = connected.map((step, i) => ({
+    ...step,
+    overlapsNext: step.operation === 'write' && connected[i + 1]?.operation === 'write',
+  }))
+  const partitioned = [{ operation: 'cut', groups: [] }, ...simultaneous]
+  const schedules = [steps, connected, simultaneous, partitioned].map((variant) => ({ steps: variant, nodes }))
+  return { name: property, violates, schedules, omits: trace.model === 'dynamo' ? findInexpressible(trace) : undefined }
+}
+
+/** Describes a part of a trace of `dynamo` that cutting and healing links cannot bring about. */
+function findInexpressible({ initial, property, steps }: TraceDocument): string | undefined {
+  const offsets = Object.entries(initial).flatMap(([name, value]) => (name.startsWith('ahead[') ? [value] : []))
+  // Skew affects convergence only through equal timestamps, which simultaneous writes have too.
+  if (new Set(offsets).size > 1 && property !== 'convergence') return 'clock skew'
+  /** By link, the index of the step that began the latest write that it has delivered. */
+  const delivered = new Map<string, number>()
+  const writes = steps.map(({ action, args }) => (action === 'ask' ? (args[1] as unknown as CoordinatedOperation).operation.write : null))
+  for (const [i, { action, args }] of steps.entries()) {
+    if (action !== 'receive') continue
+    const { from, message } = args[1] as {
+      readonly from: number
+      readonly message: { readonly versions: readonly { readonly write: number }[] }
+    }
+    const link = `${from} ${args[0]}`
+    const began = Math.max(...message.versions.map(({ write }) => writes.indexOf(write)))
+    if (began < (delivered.get(link) ?? began)) return `a message that another overtakes on the same link (step ${i + 1})`
+    delivered.set(link, began)
+  }
+  return undefined
 }
 
 /** Takes the steps while only the nodes of `group` are connected. */

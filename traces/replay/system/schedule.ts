@@ -1,5 +1,7 @@
 /** Schedules of client operations and faults, and the anomalies that they provoke. */
+import type { Random } from '../../../core/random.ts'
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
+import type { OperationResult } from '../../../servers/operation-result.ts'
 
 export interface SystemStep {
   /** The name of the adapter's function, or of a step that the kind of system interprets itself. */
@@ -13,8 +15,10 @@ export interface SystemStep {
   readonly value?: number
   /** For `cut`: the groups of nodes that stay connected. Every other link is cut. */
   readonly groups?: readonly (readonly number[])[]
-  /** Whether the next step starts at the same moment. */
+  /** Whether the next step starts without waiting for this one. */
   readonly overlapsNext?: boolean
+  /** With `overlapsNext`: the rounds of timers before the next step. If absent, both start at the same moment. */
+  readonly headStart?: number
   /** The 1-based number of the trace's step. */
   readonly of?: number
   /** The result of a read in the model, if it is known. */
@@ -25,18 +29,41 @@ export interface SystemSchedule {
   readonly steps: readonly SystemStep[]
   /** For a store: the keys that exist at the start. */
   readonly existingKeys?: readonly string[]
-  /** For a lock: the number of microtasks between the starts of overlapping steps. */
+  /** The number of microtasks between the starts of overlapping steps. */
   readonly stagger?: number
   /** For a replica set: its size. */
   readonly nodes?: number
+  /** Whether it was generated. If so, a run leaves out the steps whose outcome could not be judged. */
+  readonly isRandom?: boolean
+}
+
+/** A source of random schedules for one system. */
+export interface ScheduleGenerator {
+  /** The default number of schedules. */
+  readonly count: number
+  draw(drawBelow: Random): SystemSchedule
+  /** Turns any subsequence of drawn steps into steps that a correct system must withstand. */
+  repair(steps: readonly SystemStep[]): readonly SystemStep[]
+}
+
+/** A call of one of the adapter's functions. `began` and `ended` are positions in the order of all calls and returns. */
+export interface SystemCall {
+  readonly step: SystemStep
+  readonly text: string
+  readonly began: number
+  /** Infinite while the call is pending. */
+  ended: number
+  outcome: OperationResult
 }
 
 export interface KnownAnomaly {
   readonly name: string
   /** The weakest guarantee that forbids it. */
   readonly violates: string
-  /** The schedules that may provoke it, the most likely first. None needs a hook that the first does not. */
+  /** The schedules that may provoke it, the most likely first. */
   readonly schedules: readonly SystemSchedule[]
+  /** A part of the trace that the schedules cannot express. They may then reproduce the anomaly, but cannot show that it is prevented. */
+  readonly omits?: string | undefined
 }
 
 /** What the clients saw in one run. */
@@ -46,9 +73,21 @@ export interface Observation {
   findViolation(guarantee: string): string | null
 }
 
-/** A schedule without contention, in which a working system refuses nothing. Without it, a broken adapter would prevent every anomaly. */
+/** A test of the adapter itself, by default a schedule in which a working system refuses nothing. Without it, a broken adapter would prevent every anomaly. */
 export interface Control {
   /** The hook that it tests, or null for the required operations. */
   readonly hook: string | null
   readonly schedule: SystemSchedule
+  /** Whether calls may block or be refused, so that only `diagnose` judges the run. */
+  readonly allowsRefusals?: boolean
+  /** Describes a mistake in the adapter that the calls show, or returns null. */
+  readonly diagnose?: (calls: readonly SystemCall[]) => string | null
 }
+
+/** Returns the values that a client has read. */
+export function listValuesRead(calls: readonly SystemCall[], client: string): readonly unknown[] {
+  const reads = calls.filter(({ step }) => step.client === client && step.operation === 'read')
+  return reads.flatMap(({ outcome }) => (outcome.kind === 'ok' ? [outcome.value ?? []].flat() : []))
+}
+
+export const notEmptyReason = '"start" returned an instance that is not empty; create a new one, or clear it, on every call'

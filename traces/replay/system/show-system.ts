@@ -24,9 +24,8 @@ export function isViolation({ verdict, isForbidden }: AnomalyResult): boolean {
   return verdict === 'reproduced' && isForbidden
 }
 
-/** A missing hook matters only for a forbidden anomaly, but a run that fails always does. */
-export function isGap({ verdict, isForbidden, run }: AnomalyResult): boolean {
-  return verdict === 'not-run' && (isForbidden || run !== null)
+export function isGap({ verdict }: AnomalyResult): boolean {
+  return verdict === 'not-run'
 }
 
 export function showSystem(result: Omit<SystemResult, 'text'>, { width, colours }: RunTextOptions): string {
@@ -49,12 +48,12 @@ export function showSystem(result: Omit<SystemResult, 'text'>, { width, colours 
 }
 
 function describeVerdict(anomaly: AnomalyResult, previous: AnomalyResult | undefined): readonly [mark: string, style: Style, text: string] {
-  const { verdict, isForbidden, reason } = anomaly
+  const { verdict, isForbidden, reason, violatedClaim } = anomaly
+  if (violatedClaim !== undefined) return ['✗', 'red', `its schedule violates ${violatedClaim}`]
   if (verdict === 'prevented') return ['✓', 'green', verdict]
   if (verdict === 'reproduced') return isForbidden ? ['✗', 'red', verdict] : ['·', 'dim', 'reproduced, which the claim allows']
   if (verdict === 'skipped') return ['·', 'dim', `skipped: ${reason}`]
-  const text = `not run: ${reason === previous?.reason ? 'as above' : reason}`
-  return isGap(anomaly) ? ['?', 'yellow', text] : ['·', 'dim', text]
+  return ['?', 'yellow', `not run: ${reason === previous?.reason ? 'as above' : reason}`]
 }
 
 function listSteps(run: RealRun, width: number): readonly StyledText[] {

@@ -13,7 +13,7 @@ import { isolationLevelOf, meaningOf } from '../../../properties/isolation/latti
 import type { Replay } from '../../document/replay.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { actorOf, workloadOf } from '../transactions/requests.ts'
-import type { Control, KnownAnomaly, SystemSchedule, SystemStep } from './schedule.ts'
+import { type Control, type KnownAnomaly, listValuesRead, notEmptyReason, type SystemSchedule, type SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
 /** The value of the keys that exist at the start. It is not 0, which many stores confuse with a missing value. */
@@ -60,10 +60,11 @@ const catalogue: readonly (readonly [name: string, violates: IsolationLevel, ...
 const operations: Readonly<Record<string, string>> = { r: 'read', w: 'write', d: 'delete', s: 'scan', c: 'commit', a: 'rollback' }
 
 /** The number of random interleavings that are drawn for an anomaly. */
-const interleavings = 60
+const interleavings = 30
 
 export const storeControls: readonly Control[] = [
   { hook: null, schedule: parseSchedule('r1x=100 r1p w1x w1p c1 r2x=1 r2p=1 w2x a2') },
+  { hook: null, schedule: parseSchedule('r1p c1'), diagnose: (calls) => (listValuesRead(calls, 'T1').length > 0 ? notEmptyReason : null) },
   { hook: 'scan', schedule: parseSchedule('w1p w1q c1 s2 c2') },
   { hook: 'delete', schedule: parseSchedule('d1x c1') },
 ]
@@ -93,11 +94,15 @@ function parseSchedule(text: string): SystemSchedule {
 }
 
 /** Adds the missing begins and commits, and gives the writes of each key distinct values. */
-function completeTransactions(statements: readonly SystemStep[]): readonly SystemStep[] {
+export function completeTransactions(statements: readonly SystemStep[]): readonly SystemStep[] {
   const steps: SystemStep[] = []
   const open = new Set<string>()
   for (const statement of statements) {
-    const { client = '', operation, key } = statement
+    const { client, operation, key } = statement
+    if (client === undefined) {
+      steps.push(statement)
+      continue
+    }
     if (!open.has(client) && operation !== 'begin') steps.push({ client, operation: 'begin' })
     if (operation === 'commit' || operation === 'rollback') open.delete(client)
     else open.add(client)

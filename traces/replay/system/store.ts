@@ -9,8 +9,9 @@ import { observer } from '../transactions/history.ts'
 import { checkIsolationLevel } from '../transactions/plan.ts'
 import { type OpenTransaction, openCallbackTransaction } from './callback-transaction.ts'
 import type { StoreSpec } from './contract.ts'
-import { parseValue, ResultError, requireAccepted, type SystemCall, type SystemExecution } from './execution.ts'
-import type { SystemSchedule, SystemStep } from './schedule.ts'
+import { parseValue, ResultError, requireAccepted, type SystemExecution } from './execution.ts'
+import { createStoreGenerator } from './random-schedules.ts'
+import type { SystemCall, SystemSchedule, SystemStep } from './schedule.ts'
 import { initialValue, listStoreAnomalies, planStoreTrace, storeControls } from './store-schedules.ts'
 import type { SystemKind } from './system-kind.ts'
 
@@ -21,15 +22,19 @@ type MicroOperation = readonly [f: 'r' | 'w', key: string, value: Value]
 const setup = 'setup'
 /** In a history, null is a key's initial value, so this stands for the absence of a key that existed. */
 const deleted = 'deleted'
+/** The rounds of timers in an `idle` step, for background work such as garbage collection. */
+const idleRounds = 10
 
 export function createStoreKind(spec: UntypedSpec): SystemKind {
   /** By level and history. Many interleavings have the same history. */
   const violations = new Map<string, string | null>()
   return {
     guarantees: isolationLevels,
+    hooks: ['scan', 'delete'],
     controls: storeControls,
     implies,
     listAnomalies: listStoreAnomalies,
+    createGenerator: createStoreGenerator,
     planTrace: planStoreTrace,
     run: (schedule, execution) => runSchedule(spec, schedule, execution),
     observe: ({ existingKeys = [] }, { calls }) => ({
@@ -42,7 +47,11 @@ export function createStoreKind(spec: UntypedSpec): SystemKind {
   }
 }
 
-async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: SystemSchedule, execution: SystemExecution): Promise<void> {
+async function runSchedule(
+  spec: UntypedSpec,
+  { steps, existingKeys = [], stagger = 0 }: SystemSchedule,
+  execution: SystemExecution,
+): Promise<void> {
   const store = await execution.start(() => spec.start())
   const open = new Map<string, OpenTransaction>()
 
@@ -96,10 +105,16 @@ async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: Syst
       existingKeys.map((key) => ({ operation: 'write', key, value: initialValue })),
     )
   for (const step of steps) {
+    if (step.operation === 'idle') {
+      await execution.call(step, 'time passes', async () => null)
+      await execution.waitForBackground(() => false, idleRounds)
+      continue
+    }
     const isBlocked = execution.pendingCalls.some((call) => call.step.client === step.client)
     const mayUnblock = step.operation === 'commit' || step.operation === 'rollback'
     submit(step)
     if (!step.overlapsNext) await execution.waitBriefly(() => isBlocked || execution.isIdle(mayUnblock ? undefined : step.client))
+    else if (stagger > 0 || step.headStart !== undefined) await execution.giveHeadStart(step, stagger)
   }
   await execution.waitForTimeouts(() => execution.isIdle())
   // A store without deadlock detection prevents an anomaly by blocking forever. That takes two transactions that have begun.
@@ -153,7 +168,7 @@ function buildHistory(calls: readonly SystemCall[], existingKeys: readonly strin
     return rows.filter((row) => hasPhantoms || row in found).map((row) => toRead(row, found[row] ?? null))
   }
   const transactions = groupsOf(
-    calls.filter(({ step }) => step.client !== setup),
+    calls.filter(({ step }) => step.client !== undefined && step.client !== setup),
     ({ step }) => step.client ?? '',
   )
   const events = [...transactions].flatMap(([process, own]): HistoryEvent<Value>[] => {

@@ -3,17 +3,19 @@ import { clock } from '../../../core/clock.ts'
 import { linkDeprecatedMembers } from '../../../core/deprecated-members.ts'
 import { badOption, thrownText } from '../../../core/errors.ts'
 import { suggest } from '../../../core/names.ts'
+import { seeded } from '../../../core/random.ts'
 import { redactText } from '../../../core/redact.ts'
+import { removalCandidates } from '../../../core/shrink.ts'
 import { joinWithAnd } from '../../../core/text/quantities.ts'
 import type { Replay } from '../../document/replay.ts'
 import { auditor } from '../quorum/check-siblings.ts'
 import { findLastStepMismatch, outcomeText, type RealRun } from '../replayer.ts'
 import type { ReplayedStep } from '../scenario.ts'
 import type { SystemSpec } from './contract.ts'
-import { type SystemCall, SystemExecution, type SystemProfile } from './execution.ts'
+import { SystemExecution, type SystemProfile } from './execution.ts'
 import { createLockKind } from './lock.ts'
 import { createReplicaSetKind } from './replica-set.ts'
-import type { KnownAnomaly, Observation, SystemSchedule } from './schedule.ts'
+import type { KnownAnomaly, Observation, ScheduleGenerator, SystemCall, SystemSchedule } from './schedule.ts'
 import { createStoreKind } from './store.ts'
 import type { SystemKind } from './system-kind.ts'
 import { unobservableError } from './trace-errors.ts'
@@ -26,6 +28,8 @@ export interface AnomalyResult {
   readonly verdict: 'reproduced' | 'prevented' | 'not-run' | 'skipped'
   /** Whether the claimed guarantee forbids the anomaly. Always true for a trace. */
   readonly isForbidden: boolean
+  /** The claim that a schedule violated, if the claim does not list this anomaly, or the schedule showed another. */
+  readonly violatedClaim?: string
   /** A one-sentence explanation of the verdict. */
   readonly reason: string
   /** The number of schedules that were run. */
@@ -53,10 +57,22 @@ interface Trial {
   readonly seconds: number
 }
 
+interface FailedTrial extends Trial {
+  readonly failure: string
+}
+
+interface ClaimViolation {
+  readonly claim: string
+  readonly reason: string
+}
+
 /** A system without these operations cannot have their anomalies. A fault, in contrast, can happen whether or not it has a hook. */
-const optionalOperations = ['scan', 'delete', 'renew']
+const optionalOperations = ['scan', 'delete', 'renew', 'expireWaiter']
 /** The default number of schedules per anomaly if they take real time. */
 const realTimeSchedules = 6
+
+/** The name of the last entry of every catalogue. */
+export const randomSchedules = 'random-schedules'
 
 export function createKind(spec: SystemSpec): SystemKind {
   if (spec.model === 'transactions') return createStoreKind(spec)
@@ -82,7 +98,7 @@ export class SystemCheck {
   readonly #signal: AbortSignal | undefined
   readonly #profile: SystemProfile = { latencyMs: 0, usesFiles: false, isRemote: false }
   /** By hook, the run of its control if that failed. Null until the controls have run. */
-  #failedControls: Map<string | null, Trial> | null = null
+  #failedControls: Map<string | null, FailedTrial> | null = null
   /** Violations of the claims in schedules that did not show their own anomaly. */
   readonly #incidental = new Map<string, AnomalyResult>()
 
@@ -98,16 +114,23 @@ export class SystemCheck {
    * Replays anomalies of the catalogue. The schedule of one anomaly often shows another as well, so a violation that is not the
    * schedule's own is reported only if no row accounts for it.
    */
-  async runCatalogue(anomalies: readonly KnownAnomaly[], skip: readonly string[], limit?: number): Promise<readonly AnomalyResult[]> {
+  async runCatalogue(only: readonly string[], skip: readonly string[], limit?: number): Promise<readonly AnomalyResult[]> {
+    const anomalies = this.kind.listAnomalies()
+    const skipped = anomalies.filter(({ name, violates }) => skip.includes(name) && this.#forbids(this.claims, violates))
+    const plan = { claims: this.claims, excused: skipped.map(({ violates }) => violates), limit }
     const results: AnomalyResult[] = []
-    const excused = anomalies.filter(({ name }) => skip.includes(name)).map(({ violates }) => violates)
-    for (const anomaly of anomalies) {
+    for (const anomaly of anomalies.filter(({ name }) => only.includes(name))) {
       const isForbidden = this.#forbids(this.claims, anomaly.violates)
-      if (skip.includes(anomaly.name))
-        results.push({ name: anomaly.name, verdict: 'skipped', isForbidden, reason: 'on request', schedules: 0, run: null })
-      else results.push(await this.#runAnomaly(anomaly, { claims: this.claims, excused, limit }))
+      if (skip.includes(anomaly.name)) results.push({ ...this.#toResult(anomaly.name, 'skipped', 'on request'), isForbidden })
+      else results.push(await this.#runAnomaly(anomaly, plan))
     }
     const isExplained = results.some(({ verdict, isForbidden }) => isForbidden && verdict === 'reproduced')
+    if (only.includes(randomSchedules)) {
+      if (skip.includes(randomSchedules)) results.push(this.#toResult(randomSchedules, 'skipped', 'on request'))
+      else if (isExplained || this.#incidental.size > 0)
+        results.push(this.#toResult(randomSchedules, 'skipped', 'the claim is already violated'))
+      else results.push(await this.#runRandomSchedules(plan))
+    }
     return isExplained ? results : results.map((result) => this.#incidental.get(result.name) ?? result)
   }
 
@@ -126,50 +149,97 @@ export class SystemCheck {
     return claims.some((claim) => this.kind.implies(claim, guarantee))
   }
 
-  async #runAnomaly({ name, violates, schedules }: KnownAnomaly, { claims, excused = [], limit }: AnomalyPlan): Promise<AnomalyResult> {
-    const isForbidden = this.#forbids(claims, violates)
+  get #isRealTime(): boolean {
+    return this.#profile.usesFiles || this.#profile.isRemote
+  }
+
+  async #runAnomaly({ name, violates, schedules, omits }: KnownAnomaly, plan: AnomalyPlan): Promise<AnomalyResult> {
+    const isForbidden = this.#forbids(plan.claims, violates)
     let count = 0
     const conclude = (verdict: AnomalyResult['verdict'], reason: string, trial: Trial | null = null): AnomalyResult => {
-      return { name, verdict, isForbidden, reason, schedules: count, run: trial && this.#toRun(name, verdict, reason, trial) }
+      return { ...this.#toResult(name, verdict, reason, trial, count), isForbidden }
     }
-    const [first] = schedules as readonly [SystemSchedule]
-    const missing = this.#findMissingHook(first)
-    if (missing !== null) return conclude(...missing)
-    this.#failedControls ??= await this.#runControls()
-    for (const [hook, trial] of this.#failedControls) {
-      if (hook === null || first.steps.some(({ operation }) => operation === hook))
-        return conclude('not-run', `even without contention, ${trial.failure}`, trial)
-    }
-
+    const failedControls = await this.#runControls()
     let allowed: AnomalyResult | undefined
     let prevented: AnomalyResult | undefined
     let failed: AnomalyResult | undefined
-    const isRealTime = this.#profile.usesFiles || this.#profile.isRemote
-    for (const schedule of schedules.slice(0, limit ?? (isRealTime ? realTimeSchedules : undefined))) {
+    let skipped: AnomalyResult | undefined
+    for (const schedule of schedules) {
+      if (count === (plan.limit ?? (this.#isRealTime ? realTimeSchedules : undefined))) break
       if (this.#signal?.aborted) return conclude('not-run', 'the run was interrupted')
+      const missing = this.#findMissingHook(schedule)
+      if (missing !== null) {
+        if (missing[0] === 'skipped') skipped ??= conclude(...missing)
+        else if (isForbidden) failed ??= conclude(...missing)
+        else skipped ??= conclude('skipped', 'the claim allows it')
+        continue
+      }
+      const control = failedControls.get(null) ?? schedule.steps.map(({ operation }) => failedControls.get(operation)).find(Boolean)
+      if (control !== undefined) return conclude('not-run', control.failure, control)
+
       const trial = await this.#runSchedule(schedule, false)
       count++
       const own = trial.observation.findViolation(violates)
-      const claimed = claims.map((claim) => trial.observation.findViolation(claim)).find((text) => text !== null)
-      if (own !== null && claimed !== undefined) return { ...conclude('reproduced', claimed, trial), isForbidden: true }
-      if (
-        claimed !== undefined &&
-        !this.#incidental.has(name) &&
-        !excused.some((known) => this.#forbids(claims, known) && trial.observation.findViolation(known))
-      )
-        this.#incidental.set(name, { ...conclude('reproduced', claimed, trial), isForbidden: true })
+      const violation = findViolatedClaim(trial, own === null ? plan : { claims: plan.claims })
+      if (violation !== null) {
+        const result = this.#toResult(name, 'reproduced', violation.reason, trial, count)
+        const explained = { ...result, violatedClaim: violation.claim }
+        if (own !== null) return isForbidden ? result : explained
+        if (!this.#incidental.has(name)) this.#incidental.set(name, explained)
+      }
       if (trial.failure !== null) {
         failed ??= conclude('not-run', trial.failure, trial)
         // Another schedule may still show the anomaly, but each might take until a timeout.
-        if (isRealTime) break
+        if (this.#isRealTime) break
       } else if (own !== null) allowed ??= { ...conclude('reproduced', own, trial), isForbidden: false }
+      else if (omits !== undefined)
+        failed ??= conclude('not-run', `the trace has ${omits}, which an adapter cannot cause; use a node driver`, trial)
       else prevented ??= conclude('prevented', describePrevention(trial, violates), trial)
     }
-    return { ...((failed ?? allowed ?? prevented) as AnomalyResult), schedules: count }
+    return { ...((failed ?? allowed ?? prevented ?? skipped) as AnomalyResult), schedules: count }
+  }
+
+  /** The seed is fixed, so every check runs the same schedules, and a higher limit only adds more. */
+  async #runRandomSchedules(plan: AnomalyPlan): Promise<AnomalyResult> {
+    const [control] = (await this.#runControls()).values()
+    if (control !== undefined) return this.#toResult(randomSchedules, 'not-run', control.failure, control)
+    const generator = this.kind.createGenerator(this.kind.hooks.filter((name) => this.#getHook(name)))
+    const total = plan.limit ?? (this.#isRealTime ? realTimeSchedules : generator.count)
+    const drawBelow = seeded(1)
+    for (let count = 1; count <= total; count++) {
+      const drawn = generator.draw(drawBelow)
+      const trial = await this.#runDrawn(drawn, generator)
+      if (findViolatedClaim(trial, plan) !== null) {
+        const shrunk = (await this.#shrink(drawn, generator, plan)) ?? trial
+        const { reason } = findViolatedClaim(shrunk, plan) as ClaimViolation
+        return this.#toResult(randomSchedules, 'reproduced', reason, shrunk, count)
+      }
+      if (trial.failure !== null) return this.#toResult(randomSchedules, 'not-run', trial.failure, trial, count)
+    }
+    return this.#toResult(randomSchedules, 'prevented', `no schedule violated ${joinWithAnd(plan.claims)}`, null, total)
+  }
+
+  #runDrawn(drawn: SystemSchedule, generator: ScheduleGenerator): Promise<Trial> {
+    return this.#runSchedule({ ...drawn, steps: generator.repair(drawn.steps), isRandom: true }, false)
+  }
+
+  /** Removes steps for as long as a claim stays violated. Returns the last such run, or null if every step is needed. */
+  async #shrink(drawn: SystemSchedule, generator: ScheduleGenerator, plan: AnomalyPlan): Promise<Trial | null> {
+    let { steps } = drawn
+    let shrunk: Trial | null = null
+    const ranges = removalCandidates(steps.length)
+    for (let range = ranges.next(); !range.done && !this.#signal?.aborted; range = ranges.next(steps.length)) {
+      const kept = [...steps.slice(0, range.value.from), ...steps.slice(range.value.to)]
+      const trial = await this.#runDrawn({ ...drawn, steps: kept }, generator)
+      if (findViolatedClaim(trial, plan) === null) continue
+      steps = kept
+      shrunk = trial
+    }
+    return shrunk
   }
 
   #findMissingHook({ steps }: SystemSchedule): readonly [verdict: 'skipped' | 'not-run', reason: string] | null {
-    const needs = steps.filter(({ operation }) => this.kind.controls.some(({ hook }) => hook === operation) && !this.#getHook(operation))
+    const needs = steps.filter(({ operation }) => this.kind.hooks.includes(operation) && !this.#getHook(operation))
     const excluded = needs.find(({ operation }) => this.#getHook(operation) === null || optionalOperations.includes(operation))
     const step = excluded ?? needs[0]
     if (step === undefined) return null
@@ -183,14 +253,18 @@ export class SystemCheck {
     return Reflect.get(this.#spec, name)
   }
 
-  async #runControls(): Promise<Map<string | null, Trial>> {
-    const failed = new Map<string | null, Trial>()
-    for (const { hook, schedule } of this.kind.controls) {
-      if (failed.has(null) || (hook !== null && !this.#getHook(hook))) continue
-      const trial = await this.#runSchedule(schedule, true)
-      const failure = trial.calls.map(findControlFailure).find((text) => text !== null) ?? trial.failure
+  /** Runs the controls on the first call, and returns those that failed. */
+  async #runControls(): Promise<ReadonlyMap<string | null, FailedTrial>> {
+    if (this.#failedControls !== null) return this.#failedControls
+    const failed = new Map<string | null, FailedTrial>()
+    for (const { hook, schedule, allowsRefusals, diagnose } of this.kind.controls) {
+      if (failed.has(null) || failed.has(hook) || this.#findMissingHook(schedule) !== null) continue
+      const trial = await this.#runSchedule(schedule, !allowsRefusals)
+      const symptom = allowsRefusals ? null : (trial.calls.map(findControlFailure).find((text) => text !== null) ?? trial.failure)
+      const failure = diagnose?.(trial.calls) ?? (symptom === null ? null : `even without contention, ${symptom}`)
       if (failure !== null) failed.set(hook, { ...trial, failure })
     }
+    this.#failedControls = failed
     return failed
   }
 
@@ -205,6 +279,10 @@ export class SystemCheck {
     await execution.stop().catch(recordFailure)
     const { steps, calls } = execution
     return { steps, calls, observation: this.kind.observe(schedule, execution), failure, seconds: (clock.now() - started) / 1000 }
+  }
+
+  #toResult(name: string, verdict: AnomalyResult['verdict'], reason: string, trial: Trial | null = null, schedules = 0): AnomalyResult {
+    return { name, verdict, isForbidden: true, reason, schedules, run: trial && this.#toRun(name, verdict, reason, trial) }
   }
 
   #toRun(scenario: string, verdict: AnomalyResult['verdict'], reason: string, trial: Trial | null): RealRun {
@@ -223,6 +301,15 @@ export class SystemCheck {
       seconds: trial?.seconds ?? 0,
     })
   }
+}
+
+/** Returns the first claim that a run violates, or null if there is none or a skipped anomaly accounts for it. */
+function findViolatedClaim({ observation }: Trial, { claims, excused = [] }: AnomalyPlan): ClaimViolation | null {
+  for (const claim of claims) {
+    const reason = observation.findViolation(claim)
+    if (reason !== null) return excused.some((guarantee) => observation.findViolation(guarantee) !== null) ? null : { claim, reason }
+  }
+  return null
 }
 
 /** Replicas may refuse the final reads. An error that is no refusal is already the run's failure. */

@@ -1,14 +1,18 @@
 /** The interface that stores, replica sets and locks implement for `SystemCheck`. */
 import type { Replay } from '../../document/replay.ts'
 import type { SystemExecution } from './execution.ts'
-import type { Control, KnownAnomaly, Observation, SystemSchedule } from './schedule.ts'
+import type { Control, KnownAnomaly, Observation, ScheduleGenerator, SystemSchedule } from './schedule.ts'
 
 /** A user's system, as one of the kinds that have a contract. An object serves one check, and may learn from its controls. */
 export interface SystemKind {
   readonly guarantees: readonly string[]
+  /** The operations and faults that steps may need, and that an adapter may lack. */
+  readonly hooks: readonly string[]
   readonly controls: readonly Control[]
   implies(stronger: string, weaker: string): boolean
   listAnomalies(): readonly KnownAnomaly[]
+  /** @param hooks the optional operations and faults that the adapter has */
+  createGenerator(hooks: readonly string[]): ScheduleGenerator
   /** @throws UserError `bad-option` if clients cannot take the trace's steps or observe its property */
   planTrace(replayed: Replay): KnownAnomaly
   /** Starts an instance and takes the steps. Throws if the schedule cannot be completed. */

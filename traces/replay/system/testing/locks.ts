@@ -26,6 +26,7 @@ export function connectLock(variant = ''): LockSpec<LockState, number | string |
         return variant === 'undefined' ? undefined : null
       }
       if (variant === 'check then set' || (variant === 'takeover not atomic' && lock.owner !== null)) await sleep(0)
+      if (variant === 'counter has a TTL' && Date.now() > lock.until + 3_600_000) lock.counter = 0
       lock.owner = lock.counter++
       lock.until = Date.now() + leaseMs
       if (variant === 'timer not cancelled') setTimeout(() => Object.assign(lock, { owner: null }), leaseMs)
