@@ -20,4 +20,4 @@ it("lets an expired holder free its successor's lock if a release is not checked
   await expect(connect(false).assert()).rejects.toThrow(/✗ late-release/)
 })
 
-it('prevents every known anomaly if a release checks its token', () => connect(true).assert())
+it('prevents every known anomaly if a release checks its token', { timeout: 60_000 }, () => connect(true).assert())

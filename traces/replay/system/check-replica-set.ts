@@ -114,7 +114,7 @@ function resolveDeletions(accesses: readonly ReplicaAccess[], isPerSession: bool
   })
 }
 
-/** Returns the deletion that a read may have seen. A schedule has at most one per key. */
+/** Returns the deletion that a read may have seen. The catalogue has at most one per key and schedule. */
 function findDeletion(accesses: readonly ReplicaAccess[], read: ReplicaAccess): ReplicaAccess | undefined {
   return accesses.find(({ call, key, began }) => call.step.operation === 'delete' && key === read.key && began < read.ended)
 }

@@ -50,7 +50,7 @@ describe('a broken adapter', () => {
     ['cannot stop', { ...store, stop: refuse }, /stop threw Error: busy/],
     ['never grants the lock', { ...lock, acquire: () => null }, /"A: acquire" failed/],
     ['never releases the lock', { ...lock, release: () => {} }, /"B: acquire" failed/],
-    ['frees the lock only by expiry', { ...connectLock('polls'), release: () => {} }, /"release" did not free/],
+    ['frees the lock only by expiry', { ...lock, ...connectLock('polls'), release: () => {} }, /"release" did not free/],
     ['refuses every write', { ...connectQuorum(), write: refuse }, /write x := 1 at node 0" failed/],
     ['refuses every read', { ...connectPrimaryBackup(), read: refuse }, /read x at node 0" failed/],
   ])('prevents nothing if it %s', async (_, spec, reason) => {
@@ -195,7 +195,6 @@ describe('a trace', { tags: 'slow' }, () => {
     ['durable', 'promotes-the-last', myReplication, connectPrimaryBackup('promotes any'), primary],
     ['readYourWrites', 'token-dropped-on-failover', replication, connectPrimaryBackup('async'), primary],
     ['convergence', 'ties-unbroken', dynamo, connectQuorum('ties'), quorum],
-    ['convergence', 'last-message-wins', dynamo, connectQuorum('last message wins'), quorum],
     ['durability', 'buffered-writes', dynamo, connectQuorum('in memory'), quorum],
     ['linearizable', { reads: 2 }, dynamo, connectQuorum('no write-back'), quorum],
     ['freshReads', { R: 1, W: 1 }, myDynamo, connectQuorum('one replica'), quorum],
@@ -204,6 +203,12 @@ describe('a trace', { tags: 'slow' }, () => {
     const [before, after] = [await define(faulty).check({ trace }), await define(fixed).check({ trace })]
     expect(before.verdict, before.text).toBe('violated')
     expect(after.verdict, after.text).toBe('holds')
+  })
+
+  it('can be reproduced, but not prevented, if one message overtakes another', async () => {
+    const trace = findTrace(dynamo, 'convergence', 'last-message-wins')
+    expect(await define(connectQuorum('last message wins')).check({ trace })).toMatchObject({ verdict: 'violated' })
+    await expect(define(quorum).assert({ trace })).rejects.toThrow('not run: the trace has a message that another overtakes')
   })
 
   it('is not prevented if it depends on clock skew', async () => {

@@ -34,7 +34,10 @@ export function planReplicaTrace(replayed: Replay, model: string, fixedNodes: nu
     overlapsNext: step.operation === 'write' && connected[i + 1]?.operation === 'write',
   }))
   const partitioned = [{ operation: 'cut', groups: [] }, ...simultaneous]
-  const schedules = [steps, connected, simultaneous, partitioned].map((variant) => ({ steps: variant, nodes }))
+  const schedules = [steps, connected, simultaneous, ...(model === 'dynamo' ? [partitioned] : [])].map((variant) => ({
+    steps: variant,
+    nodes,
+  }))
   return { name: property, violates, schedules, omits: trace.model === 'dynamo' ? findInexpressible(trace) : undefined }
 }
 
