@@ -111,9 +111,11 @@ export function createLockGenerator(hooks: readonly string[]): ScheduleGenerator
     draw: (drawBelow) => {
       const operations = ['acquire', 'acquire', 'release', ...drawSubset(drawBelow, ['release', 'hold', 'idle', ...hooks, ...hooks])]
       const clients = ['A', 'B', 'C', 'D'].slice(0, 2 + drawBelow(3))
-      const steps = ids(10 + drawBelow(20)).map((): SystemStep => {
+      const steps = ids(10 + drawBelow(20)).flatMap((): SystemStep | SystemStep[] => {
         const operation = pick(drawBelow, operations)
-        if (operation !== 'use' && !canOverlap({ operation })) return { operation }
+        // Two rounds try every pair of tokens in both orders.
+        if (operation === 'use') return [...clients, ...clients].map((client) => ({ operation, client }))
+        if (!canOverlap({ operation })) return { operation }
         return { operation, client: pick(drawBelow, clients), overlapsNext: drawBelow(3) === 0 }
       })
       return { steps, stagger: drawBelow(6) }
