@@ -45,7 +45,11 @@ export const defineReplay: Command = (command, io, end) => {
     .optionsGroup('On your own system, without a trace:')
     .option('--only <anomaly>', 'replay only this anomaly (repeatable)', collect)
     .option('--skip <anomaly>', 'leave out this anomaly (repeatable)', collect)
-    .option('--schedules <n>', 'maximum schedules per anomaly (default: all, or 6 if the system uses files or sockets)', integerAtLeast(1))
+    .option(
+      '--schedules <n>',
+      'maximum schedules per anomaly, and the number of random ones (default: all, or 6 if the system uses files or sockets)',
+      integerAtLeast(1),
+    )
     .optionsGroup('On a driver:')
   addDriverOptions(command, 'shell command that starts a driver for your implementation')
     .option('--set <name=value>', 'override a budget of the guided search, such as restarts=3 (repeatable)', collect)
