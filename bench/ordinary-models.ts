@@ -1,6 +1,8 @@
 /**
- * `npm run bench -- ordinary`: checks users' models with the packaged command line and one worker. With plain fields, the peer is a naive
- * search. If `RELEASE` is the folder of an earlier, built release, that is a peer too, also with slots. `--smoke` uses tiny sizes.
+ * `npm run bench -- ordinary`: checks users' models with the packaged command line and one worker, including start-up. With plain fields,
+ * the peer is a naive search, excluding start-up.
+ *
+ * If `RELEASE` is the folder of an earlier, built release, that is a peer too, also with slots. `--smoke` uses tiny sizes.
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -64,8 +64,19 @@ describe('an interruption inside a model function', () => {
     'gives an inconclusive result with consistent counts under $strategy, even if the model catches the error',
     { tags: 'slow' },
     (options) => {
-      const results = [...interruptThroughout(options)]
+      const all = [...interruptThroughout(options)]
+      const searchEnd = all.findLastIndex(({ limit }) => limit === 'interrupted') + 1
+      const results = all.slice(0, searchEnd)
       expect(results.length).toBeGreaterThan(10)
+      // The later calls belong to the audit, which leaves the result of the search as it is.
+      const whole = check(
+        counters(() => {}),
+        options,
+      )
+      for (const audited of all.slice(searchEnd)) {
+        expect(audited).toMatchObject({ verdict: whole.verdict, limit: whole.limit, generated: whole.generated })
+        if (whole.verdict === 'holds') expect(audited.untested).toEqual([expect.stringContaining('stopped early (interrupted)')])
+      }
       for (const { verdict, limit, distinct, generated, levels, properties } of results) {
         expect({ verdict, limit }).toEqual({ verdict: 'inconclusive', limit: 'interrupted' })
         expect(properties['full']?.verdict).not.toBe('holds')
