@@ -10,7 +10,6 @@ import { join, resolve } from 'node:path'
 import { runChild } from './child.ts'
 import type { Measurement } from './measurement.ts'
 import { measureProcess } from './process-usage.ts'
-import { median } from './statistics.ts'
 import { formatCount, formatMegabytes, printTable } from './table.ts'
 import { ordinaryWorkloads, type Workload } from './workloads.ts'
 
@@ -46,14 +45,11 @@ async function measurePackage(root: string, name: string, { options }: Workload,
 }
 
 async function measureRow(name: string, workload: Workload, storage: Storage): Promise<string[]> {
-  const rounds: (Figures | null)[][] = []
-  while (rounds.length < (smoke ? 1 : 3))
-    rounds.push([
-      await measurePackage(resolve(import.meta.dirname, '..'), name, workload, storage),
-      storage === 'plain' ? runChild<Measurement>('measure.ts', [name, 'naive', String(smoke)]) : null,
-      release === undefined ? null : await measurePackage(resolve(release), name, workload, storage),
-    ])
-  const [own, ...peers] = [0, 1, 2].map((column) => summarize(rounds.flatMap((round) => round[column] ?? [])))
+  const own = await measurePackage(resolve(import.meta.dirname, '..'), name, workload, storage)
+  const peers = [
+    storage === 'plain' ? runChild<Measurement>('measure.ts', [name, 'naive', String(smoke)]) : null,
+    release === undefined ? null : await measurePackage(resolve(release), name, workload, storage),
+  ]
   if (!own) throw new Error(`${workload.title}: expected the verdict holds`)
   const comparisons = peers.flatMap((peer) => {
     if (peer === null) return ['', '', '']
@@ -62,12 +58,6 @@ async function measureRow(name: string, workload: Workload, storage: Storage): P
     return [peer.cpuSeconds.toFixed(2), formatMegabytes(peer.peakBytes), (own.cpuSeconds / peer.cpuSeconds).toFixed(2)]
   })
   return [workload.title, storage, formatCount(own.distinct), own.cpuSeconds.toFixed(2), formatMegabytes(own.peakBytes), ...comparisons]
-}
-
-function summarize(runs: readonly Figures[]): Figures | null {
-  const [first] = runs
-  if (first === undefined) return null
-  return { ...first, cpuSeconds: median(runs.map((run) => run.cpuSeconds)), peakBytes: median(runs.map((run) => run.peakBytes)) }
 }
 
 const rows: string[][] = []
