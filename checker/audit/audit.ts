@@ -62,7 +62,7 @@ class Auditor {
   readonly #found: AuditFinding[] = []
   /** The members that walks have taken. */
   readonly #taken: Set<CheckedMember> = new Set()
-  /** Those whose only step leaves the state unchanged. Walks take each once. */
+  /** The members whose only step is a stuttering step. Walks take each once. */
   readonly #stuttering: Set<CheckedMember> = new Set()
 
   constructor(search: Search, result: CheckResult) {

@@ -1,4 +1,4 @@
-/** What a user implements to connect a store, a replica set or a lock. Every function may return a promise. */
+/** The adapter interfaces for stores, replica sets and locks. Every function may return a promise. */
 import type { IsolationLevel } from '../../../properties/index.ts'
 
 /** The fields that all kinds of system have. */
@@ -43,7 +43,7 @@ export interface StoreSpec<Instance, Transaction> extends CommonSystemSpec<Insta
   readonly rollback?: (transaction: Transaction, store: Instance) => unknown
 }
 
-/** What a replica set can claim. `eventual` means both `convergence` and `no-lost-writes`, and `linearizable` implies all others. */
+/** A guarantee of a replica set. `eventual` means both `convergence` and `no-lost-writes`, and `linearizable` implies all others. */
 export type ReplicaGuarantee =
   | 'linearizable'
   | 'regular'
@@ -91,7 +91,7 @@ export interface ReplicaSetSpec<Instance> extends CommonSystemSpec<Instance> {
   readonly restart?: ((cluster: Instance, node: number) => unknown) | null
 }
 
-/** What a lock can claim. `fencing` adds that the resource never serves an earlier holder after a later one. */
+/** A guarantee of a lock. `fencing` adds that the resource never serves an earlier holder after a later one. */
 export type LockGuarantee = 'mutual-exclusion' | 'fencing'
 
 /** One lock. A token is whatever `acquire` returns. Set a hook to null if its fault does not apply. */

@@ -12,7 +12,7 @@ import type { SystemSpec } from './contract.ts'
 import type { SystemCall, SystemStep } from './schedule.ts'
 import { type IoUsage, SystemRuntime } from './system-runtime.ts'
 
-/** What the earlier runs of a check have shown about the system's timing. */
+/** The timing of a system, as measured in the earlier runs of a check. */
 export interface SystemProfile extends IoUsage {
   /** The longest virtual time that a client's call took without contention. */
   latencyMs: number
@@ -41,7 +41,7 @@ const blocked: OperationResult = { kind: 'blocked', on: 'a later step' }
 const defaultBlockedAfterMs = 100
 /** Long enough for the usual timeouts of locks and replication to fire. */
 const timeoutMs = 120_000
-/** The same in real time, as a multiple of `blockedAfterMs`. */
+/** The timeout of a system on real time, as a multiple of `blockedAfterMs`. */
 const realTimeoutFactor = 50
 /** A hook may sleep through a long lease. */
 const hookTimeoutMs = 2 ** 31

@@ -12,7 +12,7 @@ import type { SystemKind } from './system-kind.ts'
 
 type UntypedSpec = LockSpec<unknown, unknown>
 
-/** What the controls have shown about a lock. */
+/** The behaviour of a lock, as observed in the control runs. */
 interface LockProfile {
   /** By operation, its first result, which is a success. */
   readonly successes: Map<string, unknown>

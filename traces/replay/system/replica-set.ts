@@ -14,7 +14,7 @@ import type { SystemKind } from './system-kind.ts'
 
 type UntypedSpec = ReplicaSetSpec<unknown>
 
-/** What the controls have shown about a replica set. */
+/** The behaviour of a replica set, as observed in the control runs. */
 interface ReplicaProfile {
   hasSiblings: boolean
 }
