@@ -15,7 +15,7 @@ import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts
 import { Run, type RunCall } from './scheduler/run.ts'
 import { executeRun } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
-import { recordChoices } from './search/replay-string.ts'
+import { ExtendedStepMark, recordChoices } from './search/replay-string.ts'
 
 export interface ExecutionSettings {
   readonly startsTogether?: boolean
@@ -63,6 +63,7 @@ export class RaceExecutor {
   readonly #modules: ProjectModules
   readonly #sessions: AdapterSession[] = []
   readonly #cancellation: SearchCancellation
+  readonly #extendedSteps: ExtendedStepMark
   readonly #knownWaits: Set<string> = new Set()
   /** The errors of `restart`, which must fail the search, and not the call that is retried. */
   readonly #restartErrors: unknown[] = []
@@ -75,6 +76,7 @@ export class RaceExecutor {
   constructor(options: AnyRaceOptions, origins: readonly string[]) {
     this.#options = options
     this.tracksIds = options.check === undefined
+    this.#extendedSteps = new ExtendedStepMark(options.replay)
     this.#modules = new ProjectModules(origins)
     this.#cancellation = new SearchCancellation(options.signal)
   }
@@ -88,7 +90,7 @@ export class RaceExecutor {
       maxPauseMs: this.#options.maxPause ?? raceDefaults.maxPause,
     }
     const { replay, faults } = this.#options
-    const adapters = replay === undefined || replay.endsWith('~') ? [...lowLevelAdapters, ...clientAdapters] : clientAdapters
+    const adapters = replay === undefined || replay.includes('~') ? [...lowLevelAdapters, ...clientAdapters] : clientAdapters
     for (const adapter of adapters) this.#sessions.push(adapter(environment))
     if (faults !== undefined) ignoreRejectionsAfterFaults(this.#patches)
     this.#modules.refresh()
@@ -150,6 +152,7 @@ export class RaceExecutor {
       isSerial,
       knownWaits: this.#knownWaits,
       faults: isSerial ? undefined : faults,
+      extendedSteps: this.#extendedSteps,
       maxSteps,
       idleTimeoutMs,
       ...(locator && { locate: () => locator.locate() }),
@@ -187,7 +190,7 @@ export class RaceExecutor {
         if (this.#restartErrors.length > 0) throw this.#restartErrors[0]
         const evaluation = runAfterCalls(() => this.#evaluate(run, app, firstMs))
         if (settings.limitsObserve && !(await settlesWithin(evaluation, idleTimeoutMs))) throw new Error('observe waits for the calls')
-        return { run, replay: tokens.join('') + (run.hasLowLevelSteps ? '~' : ''), ...(await evaluation) }
+        return { run, replay: tokens.join('') + (run.hasLowLevelSteps ? '~' : '') + this.#extendedSteps.suffix, ...(await evaluation) }
       } finally {
         await runAfterCalls(async () => teardown?.(app))
       }

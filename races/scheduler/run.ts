@@ -28,6 +28,8 @@ export interface RunSettings {
    */
   readonly knownWaits?: Set<string>
   readonly faults?: RaceFaults | undefined
+  /** Implements `Run.admitExtendedStep`. Without it, the run takes no extended steps. */
+  readonly extendedSteps?: { admit(): boolean }
   readonly maxSteps: number
   /** The real time for which unfinished calls may have no step before they count as stuck, if no real I/O is known to be pending. */
   readonly idleTimeoutMs: number
@@ -189,6 +191,14 @@ export class Run {
     this.#pending.push(step)
     this.wake()
     return step
+  }
+
+  /**
+   * Returns whether the run may take a step, or ask a question, that unmarked replay strings have no token for; see replay-string.ts. If it
+   * may, its string gets the mark, so call this only when the step is about to be added.
+   */
+  admitExtendedStep(): boolean {
+    return this.settings.extendedSteps?.admit() ?? false
   }
 
   /**

@@ -4,10 +4,37 @@
  *
  * A leading `+` starts all calls in one tick. A trailing `~` says that the run has steps for files, SQLite or protocols on the wire. Strings
  * of earlier versions have no letters for those steps, so without the mark that I/O is not scheduled.
+ *
+ * A final `^` does the same for extended steps: the steps and questions that version 0.2.0 lacks, such as the completion of a hash.
  */
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
-export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?$/
+export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?\^?$/
+
+/**
+ * The mark for extended steps. All runs of a search share it, because a replay must also repeat the serial orders, which may have such
+ * steps even if the failing run has none.
+ */
+export class ExtendedStepMark {
+  readonly #isAllowed: boolean
+  #isSet: boolean
+
+  /** @param replay the string that the search replays, if any */
+  constructor(replay: string | undefined) {
+    this.#isSet = replay?.endsWith('^') === true
+    this.#isAllowed = replay === undefined || this.#isSet
+  }
+
+  /** Returns whether the search takes extended steps, and sets the mark if it does. */
+  admit(): boolean {
+    this.#isSet = this.#isAllowed
+    return this.#isAllowed
+  }
+
+  get suffix(): string {
+    return this.#isSet ? '^' : ''
+  }
+}
 
 function letterOf({ call }: StepChoice): string {
   return call < 0 ? '_' : String.fromCharCode('a'.charCodeAt(0) + call)
