@@ -30,6 +30,17 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
   readonly observe?: (app: App) => unknown
   /** Matches the outgoing requests that may be repeated or left out, by their method and path, such as `POST /search`. */
   readonly harmless?: RegExp
+  /** How the results of the calls are judged. */
+  readonly results?: {
+    /**
+     * Marks the errors and return values that mean "busy, try again", as the statuses 409, 423 and 429 do: an error class, or a synchronous
+     * predicate that gets every result. A call that ends so must change nothing, and the others must behave as if it had not run.
+     */
+    // biome-ignore lint/suspicious/noExplicitAny: a predicate reads the fields of arbitrary errors
+    readonly conflict?: ((result: any) => boolean) | (abstract new (...args: never[]) => Error)
+    /** With `true`, the results of successful calls are not compared. Data, effects, refusals and errors still are. */
+    readonly ignore?: boolean
+  }
   /** The faults to inject. After the retry and `recover`, the data and effects must equal those of a serial order without faults. */
   readonly faults?: RaceFaults
   /** With `false`, a call that a fault has broken is not retried, and must have happened entirely or not at all. */
@@ -102,6 +113,7 @@ const optionNames: OptionNames<AnyRaceOptions> = {
   check: true,
   observe: true,
   harmless: true,
+  results: true,
   faults: true,
   retry: true,
   restart: true,
@@ -145,6 +157,7 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
     fail('harmless must be a regular expression, as in /^POST \\/search/, and is for the comparison that check replaces')
   if (options.recover !== undefined && Object.hasOwn(calls, recoveryName))
     fail(`calls.${recoveryName} has the name of an option; rename it`)
+  validateResults(options, fail)
   validateFaults(options, fail)
   if (replay !== undefined && (typeof replay !== 'string' || replay === '' || !replayPattern.test(replay)))
     fail(`${JSON.stringify(replay)} is not a replay string; copy it from the report, as in replay: 'aabba'`)
@@ -161,6 +174,16 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
     fail("html must be the path of a file, as in html: 'race.html'")
   for (const name of ['requireExhaustive', 'separate', 'retry'] as const)
     if (typeof (options[name] ?? false) !== 'boolean') fail(`${name} must be true or false`)
+}
+
+function validateResults({ results = {}, check }: AnyRaceOptions, fail: (problem: string) => never): void {
+  if (typeof results !== 'object' || results === null || Array.isArray(results)) fail('results must be an object, as in { ignore: true }')
+  requireOptions('checkRaces: results', results, { conflict: true, ignore: true }, badOption)
+  if (results.conflict !== undefined && typeof results.conflict !== 'function')
+    fail("results.conflict must be an error class or a function, as in (result) => result.code === 'BUSY'")
+  if (typeof (results.ignore ?? false) !== 'boolean') fail('results.ignore must be true or false')
+  if (results.ignore && check !== undefined)
+    fail('results.ignore is for the comparison with serial orders, which check replaces; remove one')
 }
 
 function validateFaults({ faults = {}, restart, retry }: AnyRaceOptions, fail: (problem: string) => never): void {

@@ -53,8 +53,13 @@ interface SerialVariant {
   readonly ttlMs: number
 }
 
-/** The reason why a schedule is a race. It is minor if only results differ, while the data is right. */
-export type RaceProblem = { readonly isMinor?: boolean } & (
+/** The reason why a schedule is a race. */
+export type RaceProblem = {
+  /** Whether only results differ, while the data is right. */
+  readonly isMinor?: boolean
+  /** The run to report, if the problem shows in a follow-up of the schedule. It has the schedule's replay string. */
+  readonly followUp?: RaceExecution
+} & (
   | { readonly kind: 'stuck'; readonly calls: readonly string[] }
   | { readonly kind: 'threw'; readonly call: string; readonly cause: unknown }
   | { readonly kind: 'check'; readonly message: string; readonly cause: unknown }
