@@ -14,6 +14,7 @@ import { createRandomStrategy } from './search/random-strategy.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
 import { CostMeter, scheduleCosts, searchSchedules } from './search/search.ts'
 import { searchServerOrders } from './search/server-orders.ts'
+import { SearchSizeEstimate } from './search/size-estimate.ts'
 import { withExecutor } from './search-queue.ts'
 
 /** The budget for finding a schedule with fewer preemptions than the first failing one. */
@@ -22,7 +23,10 @@ const maxSimplifyingSchedules = 100
 const maxRandomSchedules = 100
 /** The budget for finding damaged data, once a schedule has shown a wrong result. */
 const maxSchedulesAfterMinor = 200
-/** The default budget after the orders at the servers. It is exceeded to try every single preemption and every single late reply. */
+/**
+ * The default budget after the orders at the servers. Every single preemption and every single late reply is tried regardless, and further
+ * schedules only while the search may still finish within it.
+ */
 const lateReplySchedules = 200
 
 /**
@@ -39,7 +43,9 @@ export async function searchForRaces(
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
   const origins = [...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')]
-  const found = await withExecutor(options, origins, (executor) => new RaceSearch(options, executor).run())
+  const coverage = new SearchCoverage(options)
+  const watched = { ...options, calls: coverage.watchCalls() }
+  const found = await withExecutor(watched, origins, (executor) => new RaceSearch(options, executor, coverage).run())
   if (!('problem' in found)) return found
   if (options.html === undefined) throw new RaceError(found)
   // A file that cannot be written must not hide the race.
@@ -71,11 +77,11 @@ class RaceSearch {
   /** The latest execution of a concurrent schedule. */
   #last: RaceExecution | undefined
 
-  constructor(options: AnyRaceOptions, executor: RaceExecutor) {
+  constructor(options: AnyRaceOptions, executor: RaceExecutor, coverage: SearchCoverage) {
     this.#options = options
     this.#executor = executor
     this.#oracle = new SerialOracle(options, executor)
-    this.#coverage = new SearchCoverage(options)
+    this.#coverage = coverage
     this.#maxSchedules = options.schedules ?? raceDefaults.schedules
   }
 
@@ -91,12 +97,17 @@ class RaceSearch {
     // Functions of this process are so quick that one complete search is affordable.
     const usesServers = (first.reached.has('server') || first.reached.has('handler')) && !separate
     const maxOrders = usesServers ? this.#maxSchedules - Math.min(lateReplySchedules, Math.ceil(this.#maxSchedules / 2)) : 0
-    const attempt = (strategy: SchedulingStrategy): Promise<null> => this.#try(strategy)
+    const isBrief = usesServers && budget === undefined && !requireExhaustive
+    const size = new SearchSizeEstimate(lateReplySchedules)
+    const attempt = async (strategy: SchedulingStrategy): Promise<null> => {
+      await this.#try(strategy)
+      if (isBrief && this.#last !== undefined) size.add(this.#last.run.trace)
+      return null
+    }
     const settings = { isReduced: true, maxSchedules: maxOrders, shouldStop: () => this.#isOver() }
     const ordered = maxOrders > 0 ? await searchServerOrders(attempt, settings) : undefined
-    const isBrief = usesServers && budget === undefined && !requireExhaustive
     const shouldStop = (count: number, cost: number): boolean =>
-      this.#isOver() || (isBrief && count >= lateReplySchedules && cost > scheduleCosts.lateReply)
+      this.#isOver() || (isBrief && cost > scheduleCosts.lateReply && Math.max(count + 1, size.schedules) > lateReplySchedules)
     const all = this.#isOver() ? undefined : await searchSchedules(attempt, { ...settings, maxSchedules: this.#maxSchedules, shouldStop })
     const diverged = (ordered?.diverged ?? 0) + (all?.diverged ?? 0)
     // A run that does not repeat its prefix loses all schedules below it, which can end the search after a few runs.
@@ -138,13 +149,12 @@ class RaceSearch {
   }
 
   /** Runs a schedule of the search. A failure ends the search, but after a minor one it looks a little further for damaged data. */
-  async #try(strategy: SchedulingStrategy, settings?: ExecutionSettings): Promise<null> {
+  async #try(strategy: SchedulingStrategy, settings?: ExecutionSettings): Promise<void> {
     const failure = await this.#attempt(strategy, settings, this.#found !== undefined)
     const schedules = ++this.#schedules
-    if (failure === null) return null
+    if (failure === null) return
     this.#found = { ...failure, schedules }
     this.#maxSchedules = Math.min(this.#maxSchedules, schedules + (failure.problem.isMinor ? maxSchedulesAfterMinor : 0))
-    return null
   }
 
   /** Looks for a failure that is as bad and has fewer preemptions. The reduction keeps any one of several equivalent schedules. */

@@ -1,6 +1,9 @@
 /** Collects what the runs of a search have covered, and turns that into the result of a pass. */
+import { inspect, types } from 'node:util'
+import mapValues from 'lodash/mapValues.js'
 import { clip } from '../core/text/text.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
+import { isJsonObject } from './oracle/outcome.ts'
 import { isRejection } from './oracle/refusal.ts'
 import type { SerialOracle } from './oracle/serial-oracle.ts'
 import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
@@ -25,9 +28,23 @@ export class SearchCoverage {
   #hasSkippedTimer = false
   #hasRequests = false
   #hasSeveralRequests = false
+  /** Whether a call has awaited anything, even if that was no scheduling point. */
+  #hasAwaited = false
+  /** The first HTTP request that got an error status, as a sentence. It is meaningful only if no other operation was reached. */
+  #refusedRequest: string | undefined
 
   constructor(options: AnyRaceOptions) {
     this.#options = options
+  }
+
+  /** Returns the calls, wrapped to record whether they await anything. */
+  watchCalls(): AnyRaceOptions['calls'] {
+    return mapValues(this.#options.calls, (call) => (app: unknown) => {
+      const result = call(app)
+      // Calling `then` instead would start a lazy query.
+      this.#hasAwaited ||= types.isPromise(result) && inspect(result, { depth: 0 }).includes('<pending>')
+      return result
+    })
   }
 
   add(run: Run): void {
@@ -43,6 +60,8 @@ export class SearchCoverage {
     this.#hasRequests ||= run.trace.some(({ kind }) => kind === 'send')
     this.#hasSeveralRequests ||= run.trace.filter(({ kind }) => kind === 'send').length > run.calls.length
     this.#hasSkippedTimer ||= run.hasSkippedTimer
+    const refused = run.log.find(({ result }) => Number(result) >= 400)
+    this.#refusedRequest ??= refused && `${refused.text} got status ${refused.result}.`
   }
 
   /**
@@ -64,11 +83,12 @@ export class SearchCoverage {
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
     const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other') && !this.#hasSeveralRequests
     // The fix for a race between plain awaits, such as a shared promise, leaves calls that do real work in one step.
-    const areCallsAtomic = this.#reached.size === 0 && !this.#hasRequests && uncontrolled.length === 0 && (await oracle.findsChange())
+    const areCallsAtomic = this.#reached.size === 0 && !this.#hasRequests && uncontrolled.length === 0 && (await this.#didRealWork(oracle))
     if ((this.#reached.size === 0 && !areCallsAtomic) || (hasOnlyHandlers && uncontrolled.length > 0))
       throw new Error(
         [
           'checkRaces: nothing was explored, because the calls and their handlers reached no scheduling point, such as a query, a successful request or a timer; check the routes, and wrap unknown clients in controlled().',
+          ...(this.#refusedRequest === undefined ? this.#describeRefusals(oracle) : [this.#refusedRequest]),
           ...gaps,
         ].join(' '),
       )
@@ -89,15 +109,28 @@ export class SearchCoverage {
     return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes }
   }
 
+  /** Whether the calls change something, or are accepted and await something or return an object. */
+  async #didRealWork(oracle: SerialOracle): Promise<boolean> {
+    const returnsObject = oracle.serialOutcomes.some(({ pattern }) => Object.values(pattern.outcome.results).some(isJsonObject))
+    const isAccepted = this.#describeRefusals(oracle).length === 0
+    return (isAccepted && (this.#hasAwaited || returnsObject)) || oracle.findsChange()
+  }
+
+  /** Returns a warning if every call is refused in every serial order. */
+  #describeRefusals(oracle: SerialOracle): string[] {
+    const names = Object.keys(this.#options.calls)
+    const outcomes = oracle.serialOutcomes.map(({ pattern }) => pattern.outcome)
+    if (!outcomes.every(({ results }) => names.every((name) => isRejection(results[name])))) return []
+    const [name = ''] = names
+    const example = clip(JSON.stringify(outcomes[0]?.results[name]), 120)
+    return [`Every call is refused even without concurrency, such as ${name} with ${example}; make setup allow one to succeed.`]
+  }
+
   /** Returns a warning if the serial orders suggest that the calls never reach the code under test, or that its work is invisible. */
   async #inspectSerialOrders(oracle: SerialOracle): Promise<string[]> {
-    const { calls, check, observe } = this.#options
-    const [names, outcomes] = [Object.keys(calls), oracle.serialOutcomes.map(({ pattern }) => pattern.outcome)]
-    const [name = ''] = names
-    if (outcomes.every(({ results }) => names.every((one) => isRejection(results[one])))) {
-      const example = clip(JSON.stringify(outcomes[0]?.results[name]), 120)
-      return [`Every call is refused even without concurrency, such as ${name} with ${example}; make setup allow one to succeed.`]
-    }
+    const { check, observe } = this.#options
+    const refusals = this.#describeRefusals(oracle)
+    if (refusals.length > 0) return refusals
     if (check !== undefined || (await oracle.findsChange())) return []
     const [data, remedy] = observe === undefined ? ['data that the search can see', 'check or observe'] : ['what observe returns', 'check']
     return [`No call changed ${data}, and no result depends on the order of the calls; give ${remedy}.`]
