@@ -11,3 +11,6 @@ installSteppingClock(clock)
 
 // Child processes would inherit this variable, which overrides NO_COLOR.
 delete process.env['FORCE_COLOR']
+
+// Progress is printed by real time, so it must stay out of the output that tests compare, also in child processes.
+process.env['COUNTERPOINT_PROGRESS'] = '0'

@@ -483,7 +483,7 @@ function tsc(args: readonly string[], cwd = project): void {
 function run(command: string, args: readonly string[], status = 0, cwd = project): string {
   // Node 20 parses extra certificates whenever it starts, and only installations need them.
   const isInstallation = /(?:^| )(?:install|add) /.test(args.join(' '))
-  const env = isInstallation ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: undefined }
+  const env = isInstallation ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: undefined, COUNTERPOINT_PROGRESS: '0' }
   const ended = spawnSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   if (ended.status === status) return ended.stdout
   const reason = ended.error?.message ?? `expected exit status ${status}, got ${ended.status ?? ended.signal}`

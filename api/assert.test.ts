@@ -90,8 +90,8 @@ describe('an assertion', () => {
 })
 
 describe('a common mistake gets a remedy', () => {
-  it('if events have no index', () => {
-    const events = staleRead.map(({ index: _, ...event }) => event) as unknown as History
+  it('if only some events have an index', () => {
+    const events = staleRead.map(({ index, ...event }) => (index === 0 ? event : { ...event, index }))
     expect(() => verify(events, register)).toThrow('the first event has no index; number the events')
   })
 

@@ -1,6 +1,6 @@
 /**
- * Assertions about models and recorded histories, for any test runner. Each throws Node's `AssertionError` if it finds a counterexample,
- * and also if it decides nothing, for example because a limit stopped it.
+ * Assertions about models, implementations, databases and recorded histories, for any test runner. Each throws Node's `AssertionError` if
+ * it finds a counterexample, and also if it decides nothing, for example because a limit stopped it.
  *
  * @example
  * import { assertBreaks, assertHolds } from 'counterpoint/assert'
@@ -13,16 +13,22 @@
 import { AssertionError } from 'node:assert'
 import type { Model, ModelNames } from '../checker/index.ts'
 import type { KnownName, WithKnownNames } from '../checker/internal.ts'
+import type { DatabaseCheckOptions } from '../databases/check-database.ts'
 import type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
 import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
 import type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
+import type { EventList } from '../properties/history.ts'
 import type { History, IsolationLevel, Spec, Value, WorkloadName } from '../properties/index.ts'
+import type { FuzzOptions } from '../traces/fuzz/fuzz.ts'
+import type { Target } from '../traces/replay/target.ts'
 import type { LogEvent } from '../traces/validation/log.ts'
 import type { ValidateOptions } from '../traces/validation/validate.ts'
 import {
   type AssertionOutcome,
   evaluateBreaks,
+  evaluateConforms,
   evaluateConsistency,
+  evaluateDatabase,
   evaluateExplainedBy,
   evaluateHolds,
   evaluateInvariant,
@@ -82,12 +88,37 @@ export function assertExplainedBy(log: readonly LogEvent[], model: Model, option
 }
 
 /**
+ * Asserts that an implementation follows the model on the random walks of `fuzz`. Requires the peer dependency `fast-check`.
+ *
+ * @example
+ * await assertConforms(lock, myLock, { runs: 200 })
+ */
+export async function assertConforms(model: Model, target: Target, options?: FuzzOptions): Promise<void> {
+  requirePass(assertConforms, await evaluateConforms(model, target, options))
+}
+
+/**
+ * Asserts that a database keeps its promises under the workloads of `checkDatabase`.
+ * @param target the URL of a server, or `postgres`, `mariadb`, `mysql` or `redis` to start a private one
+ *
+ * @example
+ * await assertDatabase('postgres', { transactions: 500 })
+ */
+export async function assertDatabase(target: string, options?: DatabaseCheckOptions): Promise<void> {
+  requirePass(assertDatabase, await evaluateDatabase(target, options))
+}
+
+/**
  * Asserts that each operation appears to take effect at one moment between its call and its return.
  *
  * @example
  * assertLinearizable(record, register, { save: 'history.edn' })
  */
-export function assertLinearizable<S extends Value>(recorded: HistoryOrRecorder, spec: Spec<S>, options?: ConsistencyOptions): void {
+export function assertLinearizable<S extends Value>(
+  recorded: HistoryOrRecorder | EventList,
+  spec: Spec<S>,
+  options?: ConsistencyOptions,
+): void {
   requirePass(assertLinearizable, evaluateConsistency(false, recorded, 'linearizable', spec, options))
 }
 
@@ -98,7 +129,7 @@ export function assertLinearizable<S extends Value>(recorded: HistoryOrRecorder,
  * assertSequentiallyConsistent(record, register)
  */
 export function assertSequentiallyConsistent<S extends Value>(
-  recorded: HistoryOrRecorder,
+  recorded: HistoryOrRecorder | EventList,
   spec: Spec<S>,
   options?: ConsistencyOptions,
 ): void {
@@ -112,7 +143,7 @@ export function assertSequentiallyConsistent<S extends Value>(
  * assertConsistency(record, 'causal', register)
  */
 export function assertConsistency<S extends Value>(
-  recorded: HistoryOrRecorder,
+  recorded: HistoryOrRecorder | EventList,
   level: ConsistencyLevel,
   spec: Spec<S>,
   options?: ConsistencyOptions,
@@ -126,7 +157,7 @@ export function assertConsistency<S extends Value>(
  * @example
  * assertSerializable(transactions)
  */
-export function assertSerializable(recorded: HistoryOrRecorder, options?: IsolationMatcherOptions): void {
+export function assertSerializable(recorded: HistoryOrRecorder | EventList, options?: IsolationMatcherOptions): void {
   requirePass(assertSerializable, evaluateIsolation(false, recorded, 'serializable', options))
 }
 
@@ -136,7 +167,7 @@ export function assertSerializable(recorded: HistoryOrRecorder, options?: Isolat
  * @example
  * assertStrictSerializable(transactions)
  */
-export function assertStrictSerializable(recorded: HistoryOrRecorder, options?: IsolationMatcherOptions): void {
+export function assertStrictSerializable(recorded: HistoryOrRecorder | EventList, options?: IsolationMatcherOptions): void {
   requirePass(assertStrictSerializable, evaluateIsolation(false, recorded, 'strict-serializable', options))
 }
 
@@ -146,7 +177,7 @@ export function assertStrictSerializable(recorded: HistoryOrRecorder, options?: 
  * @example
  * assertSnapshotIsolated(transactions)
  */
-export function assertSnapshotIsolated(recorded: HistoryOrRecorder, options?: IsolationMatcherOptions): void {
+export function assertSnapshotIsolated(recorded: HistoryOrRecorder | EventList, options?: IsolationMatcherOptions): void {
   requirePass(assertSnapshotIsolated, evaluateIsolation(false, recorded, 'snapshot-isolation', options))
 }
 
@@ -156,7 +187,7 @@ export function assertSnapshotIsolated(recorded: HistoryOrRecorder, options?: Is
  * @example
  * assertIsolation(transactions, 'read-committed')
  */
-export function assertIsolation(recorded: HistoryOrRecorder, level: IsolationLevel, options?: IsolationMatcherOptions): void {
+export function assertIsolation(recorded: HistoryOrRecorder | EventList, level: IsolationLevel, options?: IsolationMatcherOptions): void {
   requirePass(assertIsolation, evaluateIsolation(false, recorded, level, options))
 }
 
@@ -167,7 +198,7 @@ export function assertIsolation(recorded: HistoryOrRecorder, level: IsolationLev
  * assertInvariant(record, 'bank', { total: 100 })
  */
 export function assertInvariant<Name extends WorkloadName>(
-  recorded: HistoryOrRecorder,
+  recorded: HistoryOrRecorder | EventList,
   workload: Name,
   options?: InvariantOptions<Name>,
 ): void {

@@ -30,7 +30,9 @@ import {
 import { encodePlan } from '../cluster/replay-string.ts'
 import { ClusterError } from '../cluster/report.ts'
 import { type FailedRun, searchCluster } from '../cluster/search.ts'
+import { enforceFailOnWarning } from '../core/caveats.ts'
 import { badOption, thrownText } from '../core/errors.ts'
+import { withPrintedProgress } from '../core/progress.ts'
 import type { MaelstromHostOptions, MaelstromNode } from '../maelstrom/maelstrom-host.ts'
 import type { DriverHostOptions, DriverNode } from '../traces/drivers/driver-host.ts'
 
@@ -71,8 +73,10 @@ export async function checkCluster(given: object): Promise<ClusterResult> {
   const options: GivenOptions = { ...given }
   validateClusterOptions(options)
   const host = await createHost(options)
-  const result = await searchCluster(options, host).finally(() => host.close?.())
+  const searchOptions = options.quiet ? options : withPrintedProgress('checkCluster', options)
+  const result = await searchCluster(searchOptions, host).finally(() => host.close?.())
   if ('run' in result) throw await createError(result, options.html)
+  enforceFailOnWarning('checkCluster', result, options)
   if (!options.quiet) console.log(result.summary)
   return result
 }

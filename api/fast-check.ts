@@ -18,6 +18,7 @@
  */
 import * as fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
+import { badArgument, badOption } from '../core/errors.ts'
 import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
 import { byDelays, type Choose, createRoundRobinStrategy } from '../histories/concurrent/delay-bounding.ts'
 import { type ClientCall, ConcurrentProgram, replaceCall, shrinkProgram } from '../histories/concurrent/program.ts'
@@ -112,7 +113,10 @@ export type SystemOf<C extends Commands> = {
 }
 
 /** The options of `linearizable` and `consistent`. */
-export interface ConcurrentOptions<C extends Commands> extends ProgramShape, ConsistencyOptions, RunOptions {
+export interface ConcurrentOptions<C extends Commands>
+  extends ProgramShape,
+    Omit<ConsistencyOptions, 'signal' | 'onProgress' | 'failOnWarning'>,
+    RunOptions {
   /** Maps each operation that clients may call to an arbitrary for its input. List the simplest operations first. */
   readonly commands: C
   /** Creates a fresh system for each interleaving. Every asynchronous dependency must be wrapped by `schedule`. */
@@ -126,9 +130,12 @@ export interface ConcurrentOptions<C extends Commands> extends ProgramShape, Con
   readonly mayBlock?: boolean
 }
 
+// A property checks many histories, and fast-check controls the run as a whole.
+const { signal: _, onProgress: __, failOnWarning: ___, ...historyOptionNames } = consistencyOptionNames
+
 const concurrentNames: OptionNames<ConcurrentOptions<Commands>> = {
   ...shapeNames,
-  ...consistencyOptionNames,
+  ...historyOptionNames,
   commands: true,
   system: true,
   interleavings: true,
@@ -225,14 +232,14 @@ export function consistent<S extends Value, C extends Commands>(
         `${level}: warning: no race was found, but one may remain. In ${tried.programs} programs, no operation reached a scheduling point; wrap the system's asynchronous dependencies in schedule().`,
       )
     if (!hasAnswered && tried.programs >= maxProgramsWithoutResult)
-      throw new Error(`nothing was checked: no operation completed in ${tried.programs} programs; check that the system responds`)
+      throw badOption(`nothing was checked: no operation completed in ${tried.programs} programs; check that the system responds`)
     for (const { failure: reason, hasSucceeded } of [tally.reads, tally.updates])
       if (reason !== null && !hasSucceeded && tried.programs >= maxProgramsWithoutResult)
-        throw new Error(`nothing was checked: in ${tried.programs} programs, ${reason}`)
+        throw badOption(`nothing was checked: in ${tried.programs} programs, ${reason}`)
     for (const f of invoked) if (incomplete.get(f) !== null) incomplete.set(f, (incomplete.get(f) ?? 0) + 1)
     for (const [f, count] of incomplete)
       if (count !== null && count >= maxProgramsWithoutResult)
-        throw new Error(`${f} was not checked: it blocked or threw every time in ${count} programs; check that the system completes it`)
+        throw badOption(`${f} was not checked: it blocked or threw every time in ${count} programs; check that the system completes it`)
   })
   return Object.assign(property, { tried })
 }
@@ -275,7 +282,7 @@ function describeFailure<S extends Value>(
     history,
     level,
     spec,
-    pickOptions(options, consistencyOptionNames),
+    pickOptions(options, historyOptionNames),
   )
   for (const kind of ['reads', 'updates'] as const) {
     tally[kind].hasSucceeded ||= outcomes[kind].hasSucceeded
@@ -327,7 +334,7 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
     super()
     this.#commands = Object.entries(commands)
     this.#shape = shape
-    if (this.#commands.length === 0) throw new RangeError('commands is empty; define at least one command')
+    if (this.#commands.length === 0) throw badArgument('commands is empty; define at least one command', RangeError)
   }
 
   override generate(random: fc.Random, bias: number | undefined): fc.Value<ConcurrentProgram> {

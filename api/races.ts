@@ -14,7 +14,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { searchForRaces } from '../races/check-races.ts'
-import type { AnyRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
+import type { GivenRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
 import type { RaceReport } from '../races/report.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 
@@ -33,7 +33,7 @@ export { RaceError } from '../races/report.ts'
  * })
  */
 export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptions<App, Calls>): Promise<RaceSearchResult> {
-  return searchForRaces(options as unknown as AnyRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
+  return searchForRaces(options as unknown as GivenRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
 }
 
 /** Loads the report page on demand, since most searches do not need it. */

@@ -9,7 +9,7 @@ import type { CheckResult, Progress, PropertyResult } from './search/result.ts'
 import { ProgressTimer, progressOf, type Search } from './search/search.ts'
 
 /** A result before its warnings are known. */
-export type ResultBeforeWarnings = Omit<CheckResult, 'unreduced' | 'warnings'>
+export type ResultBeforeWarnings = Omit<CheckResult, 'unreduced' | 'warnings' | 'untested' | 'summary'>
 
 /** Returns the result with the verdicts that the hooks decide. The caller must recompute the overall verdict. */
 export function* concludeSearch(

@@ -59,7 +59,7 @@ export type { SymmetrySubject, TermBuilder, ValuePermutation, ValueSymmetry } fr
 export { findIneffectiveOptions } from './option-warnings.ts'
 export { findWorkersConflict, planCheckpoints, planSearch, walkDefaults } from './plan.ts'
 export { prepareWithinLimits } from './preparation.ts'
-export { type Caveats, mergeCaveats } from './search/caveats.ts'
+export { describeVerdict, summarizeCheck } from './search/caveats.ts'
 export { type Checkpoint, type Journal, type JournalStates, type JournalStore, semanticsVersion } from './search/checkpoint.ts'
 export { reportedFindings, statesSeen, viewQualifier } from './search/result.ts'
 export { enumerateInitialStates, ProgressTimer, type SearchLimits, StateIntArray } from './search/search.ts'

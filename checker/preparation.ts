@@ -3,6 +3,7 @@ import { memoryUsage } from 'node:process'
 import { type HaltReason, recoverLimit, runHaltable } from '../core/halt.ts'
 import type { Model } from './language/model.ts'
 import { selectConstants } from './language/program.ts'
+import { summarizeCheck } from './search/caveats.ts'
 import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 import { limits } from './strategies/limits.ts'
@@ -36,7 +37,7 @@ export function prepareWithinLimits<T>(
 /** Returns the result of a check that reached a limit before its first state. Its actions and properties may be unknown, so it lists none. */
 function createUnstartedResult(model: Model, options: CheckOptions, limit: HaltReason, seconds: number): CheckResult {
   const { bugs = [], fairness = true, strategy = 'bfs', seed = null, witness = null } = options
-  return {
+  return summarizeCheck({
     model: model.name,
     constants: selectConstants(model, options),
     bugs,
@@ -77,5 +78,6 @@ function createUnstartedResult(model: Model, options: CheckOptions, limit: HaltR
     slots: {},
     guarantee: null,
     warnings: ['The search did not start: the check was still compiling the model, or evaluating its constants or initial states.'],
-  }
+    untested: [],
+  })
 }

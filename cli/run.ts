@@ -2,7 +2,6 @@
 
 import { Command, CommanderError } from 'commander'
 import { isUserError } from '../core/errors.ts'
-import { isHistoryError } from '../core/history-error.ts'
 import { redactText } from '../core/redact.ts'
 import { visible } from '../core/text/text.ts'
 import { commands } from './commands.ts'
@@ -76,7 +75,7 @@ export function reportError(error: unknown, io: Io, argv: readonly string[] = []
     io.stderr.write(`error: ${redactText(error.message, argv).split('\n').map(visible).join('\n')}\n`)
     return exitStatus.badInput
   }
-  if (isUserError(error) || isHistoryError(error)) {
+  if (isUserError(error)) {
     io.stderr.write(`error: ${lineOf(error)}\n`)
     return exitStatus.badInput
   }

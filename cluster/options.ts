@@ -1,6 +1,18 @@
 /** The options and the result of `checkCluster`. */
+
+import type { SharedCheckResult } from '../core/caveats.ts'
+import { rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
 import { badOption } from '../core/errors.ts'
 import { suggest } from '../core/names.ts'
+import {
+  booleanRule,
+  countRule,
+  functionRule,
+  type OptionRule,
+  type OptionRules,
+  stringRule,
+  validateOptions,
+} from '../core/option-rules.ts'
 import { requireOptions } from '../core/options.ts'
 import type { Value } from '../core/value.ts'
 import type { RecorderOptions } from '../histories/recording/recorder.ts'
@@ -46,7 +58,7 @@ export interface CallEvent extends HistoryEvent<Untyped> {
 export type ClusterProperty<Node, Result> = (nodes: Node[], history: readonly CallEvent[]) => Result
 
 /** The options for every kind of node. */
-export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'errors'> {
+export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'errors'>, SharedCheckOptions {
   /** The number of nodes, from 1 to 64; 3 by default. */
   readonly nodes?: number
   /** The client operations. A call that throws, or whose node crashes, has an unknown outcome. */
@@ -84,17 +96,13 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
    * is violated.
    */
   readonly maxEvents?: number
-  /** The real time after which no further run starts, with a warning. Unlimited by default. */
-  readonly timeMs?: number
-  /** Aborts the check between runs, which then rejects. Pass the test's signal, so that a check does not outlive its test. */
-  readonly signal?: AbortSignal
   /** Called before each run, to reset any state that is kept outside the nodes. */
   readonly beforeRun?: () => unknown
   /** Returns the part of a node's state to show in diagrams. */
   readonly inspect?: (node: Node) => unknown
   /** The path of the HTML report to write for a violation. */
   readonly html?: string
-  /** Suppresses the summary that a pass prints. */
+  /** Suppresses the progress, and the summary that a pass prints. */
   readonly quiet?: boolean
 }
 
@@ -111,60 +119,55 @@ export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>
 }
 
 /** The coverage of a passing check. */
-export interface ClusterResult extends Readonly<RunSample> {
+export interface ClusterResult extends Readonly<RunSample>, SharedCheckResult {
   /**
    * The properties for which nothing that they read from the nodes or the history was seen to change, such as `oneLeader` if no node ever
    * leads; also `linearizable` if any history was too hard to decide. Nothing is known about them.
    */
   readonly untested: readonly string[]
-  /** Complete sentences about anything that makes the pass mean less than it seems. */
-  readonly warnings: readonly string[]
-  /** All of the above, as text. */
-  readonly summary: string
 }
 
 export type AnyClusterOptions = Partial<ClusterOptions<unknown>>
 
-type OptionRule = readonly [expected: string, fits: (value: Untyped) => boolean]
-
 const maxNodes = 64
 const isRecord = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
-const isFunction = (value: unknown): boolean => typeof value === 'function'
-const callback: OptionRule = ['a function', isFunction]
-const flag: OptionRule = ['true or false', (value) => typeof value === 'boolean']
-const text: OptionRule = ['a string', (value) => typeof value === 'string']
-const count: OptionRule = ['a positive integer', (value) => Number.isSafeInteger(value) && value > 0]
-const properties: OptionRule = ['an object of named functions', (value) => isRecord(value) && Object.values(value).every(isFunction)]
+const isFunction = functionRule.fits
+const propertiesRule: OptionRule = {
+  expected: 'an object of named functions',
+  fits: (value) => isRecord(value) && Object.values(value).every(isFunction),
+}
 
-const rules: Readonly<Record<keyof AnyClusterOptions, OptionRule>> = {
-  start: callback,
-  load: callback,
-  clockSkewMs: count,
-  loseUnsyncedWrites: flag,
-  nodes: [`an integer from 1 to ${maxNodes}`, (value) => count[1](value) && value <= maxNodes],
-  calls: [
-    'an object of named functions, or of objects with a function run',
-    (value) => isRecord(value) && Object.values(value).every((call) => isFunction(call?.run ?? call)),
-  ],
-  always: properties,
-  eventually: properties,
-  linearizable: ['a specification, such as register from counterpoint/properties', isSpec],
-  errors: callback,
-  faults: ['a list of names', (value) => Array.isArray(value) && value.every(text[1])],
-  network: ['"unordered" or "fifo"', (value) => value === 'unordered' || value === 'fifo'],
-  runs: count,
-  seed: ['an integer', Number.isSafeInteger],
-  replay: text,
-  durationMs: count,
-  settleMs: count,
-  latencyMs: count,
-  maxEvents: count,
-  timeMs: ['a positive number', (value) => typeof value === 'number' && value > 0],
-  signal: ['an AbortSignal', (value) => isFunction(value?.throwIfAborted)],
-  beforeRun: callback,
-  inspect: callback,
-  html: text,
-  quiet: flag,
+const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly maelstrom: true } = {
+  driver: true,
+  maelstrom: true,
+  start: functionRule,
+  load: functionRule,
+  clockSkewMs: countRule,
+  loseUnsyncedWrites: booleanRule,
+  nodes: { expected: `an integer from 1 to ${maxNodes}`, fits: (value) => countRule.fits(value) && Number(value) <= maxNodes },
+  calls: {
+    expected: 'an object of named functions, or of objects with a function run',
+    fits: (value) => isRecord(value) && Object.values(value).every((call) => isFunction(call?.run ?? call)),
+  },
+  always: propertiesRule,
+  eventually: propertiesRule,
+  linearizable: { expected: 'a specification, such as register from counterpoint/properties', fits: isSpec },
+  errors: functionRule,
+  faults: { expected: 'a list of names', fits: (value) => Array.isArray(value) && value.every(stringRule.fits) },
+  network: { expected: '"unordered" or "fifo"', fits: (value) => value === 'unordered' || value === 'fifo' },
+  runs: countRule,
+  seed: { expected: 'an integer', fits: Number.isSafeInteger },
+  replay: stringRule,
+  durationMs: countRule,
+  settleMs: countRule,
+  latencyMs: countRule,
+  maxEvents: countRule,
+  ...sharedOptionRules,
+  signal: rejectingSignalRule,
+  beforeRun: functionRule,
+  inspect: functionRule,
+  html: stringRule,
+  quiet: booleanRule,
 }
 
 /** @throws UserError `bad-option` */
@@ -172,11 +175,7 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
   const fail = (problem: string): never => {
     throw badOption(`checkCluster: ${problem}`)
   }
-  requireOptions('checkCluster', options, [...Object.keys(rules), 'driver', 'maelstrom'], badOption)
-  for (const [name, [expected, fits]] of Object.entries(rules)) {
-    const value = options[name as keyof AnyClusterOptions]
-    if (value !== undefined && !fits(value)) fail(`${name} must be ${expected}, not ${formatValue(value)}`)
-  }
+  validateOptions('checkCluster', options, rules)
   const { nodes = 3, calls = {}, faults, linearizable, loseUnsyncedWrites } = options
   for (const fault of faults ?? [])
     if (!defaultFaults.includes(fault))

@@ -1,4 +1,6 @@
 /** The search of `checkCluster`: runs random plans until one fails, and makes sure that a pass has tested something. */
+
+import { summarize } from '../core/caveats.ts'
 import { clock } from '../core/clock.ts'
 import { badOption, UserError } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
@@ -58,6 +60,7 @@ class ClusterSearch {
   #hasTestedHistory = false
   #hasStoredData = false
   #hasStartedTimer = false
+  #isShrinking = false
   #runsCutShort = 0
   /** Why the first history that could not be decided was not. */
   #undecided: string | undefined
@@ -138,7 +141,8 @@ class ClusterSearch {
   }
 
   async #run(plan: ClusterPlan, mode: RunMode & Partial<SimulatorSettings>): Promise<UserWorkload> {
-    const { signal, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
+    const { signal, onProgress, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
+    onProgress?.(`${plural(this.#sample.runs, 'run')}${this.#isShrinking ? '; shrinking a violation' : ''}`)
     await beforeRun?.()
     // Let any other code in the process finish its microtasks, which would otherwise run as a node.
     await nextTurn()
@@ -171,6 +175,7 @@ class ClusterSearch {
 
   async #shrink(found: UserWorkload): Promise<FailedRun> {
     const { defaultRuns } = this.#test.host
+    this.#isShrinking = true
     let attempts = 0
     const mayContinue = (events: number): boolean =>
       attempts++ < defaultRuns && (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) && clock.now() < this.#deadline
@@ -260,9 +265,8 @@ class ClusterSearch {
       ...describeSample(this.#sample),
       `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
       ...[...reasons].map(([name, reason]) => `${name} was not tested: ${reason}.`),
-      ...warnings.map((warning) => `warning: ${warning}`),
     ]
-    return { ...this.#sample, untested: [...reasons.keys()], warnings, summary: lines.map(visible).join('\n  ') }
+    return { ...this.#sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }
   }
 }
 

@@ -1,5 +1,6 @@
 /** The released names of options and members that have been renamed. All other code uses the current names. */
 import { isDeepStrictEqual } from 'node:util'
+import { badArgument } from './errors.ts'
 
 /** By type, the current name of each deprecated member. */
 const currentNames = {
@@ -39,7 +40,7 @@ const linked = Symbol.for('counterpoint.linkedMembers')
 export function linkDeprecatedMembers<K extends keyof RenamedTypes, T extends object>(
   type: K,
   object: T,
-  errorOf: (message: string) => Error = (message) => new TypeError(message),
+  errorOf: (message: string) => Error = badArgument,
 ): T & DeprecatedMembers<K, T> {
   let members = object as Readonly<Record<string, unknown>> & { readonly [linked]?: Readonly<Record<string, unknown>> }
   for (const [old, current] of Object.entries(currentNames[type])) {

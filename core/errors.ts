@@ -1,10 +1,15 @@
+import type { HistoryErrorCode } from './history-error.ts'
+
 export type ErrorCode =
+  | HistoryErrorCode
   | 'unknown-constant'
   | 'bad-constant'
   | 'unknown-bug'
   | 'unknown-property'
   | 'unknown-action'
   | 'bad-option'
+  /** The code of a `TypeError` or `RangeError` for an argument. */
+  | 'bad-argument'
   | 'bad-model'
   | 'model-threw'
   | 'impure'
@@ -16,10 +21,7 @@ export type ErrorCode =
   /** Unlike the others, its message has further lines, which quote the exchange with the driver and its stderr. */
   | 'bad-driver'
 
-/**
- * An error caused by the user's model, options or files. It has a stable `code` and a one-line message with the location and a fix. Unless
- * it is a `HistoryError`, anything else thrown is a bug in this package.
- */
+/** An error caused by the user's model, options or files. It has a stable `code` and a one-line message with the location and a fix. */
 export class UserError extends Error {
   readonly code: ErrorCode
 
@@ -30,9 +32,13 @@ export class UserError extends Error {
   }
 }
 
-/** Tests by name instead of class, to recognize errors from a second copy of this package that a model file may have loaded. */
+/**
+ * Returns whether a thrown value reports a mistake in the use of this package: a `UserError`, a `HistoryError`, or the `TypeError` or
+ * `RangeError` for an invalid argument. A violation that a check has found is not such a mistake.
+ */
 export function isUserError(error: unknown): error is UserError {
-  return error instanceof Error && error.name === 'UserError' && 'code' in error
+  // Names also identify the errors of a second copy of this package, which a model file may have loaded.
+  return error instanceof Error && 'code' in error && (/^(User|History)Error$/.test(error.name) || error.code === 'bad-argument')
 }
 
 /** Returns an error's message without the suggested fix, which follows the last semicolon. */
@@ -47,3 +53,8 @@ export function thrownText(thrown: unknown): string {
 
 export const badOption = (message: string): UserError => new UserError('bad-option', message)
 export const badModel = (message: string): UserError => new UserError('bad-model', message)
+
+/** Creates an error of a built-in class that `isUserError` recognizes. */
+export function badArgument(message: string, errorClass: new (message: string) => Error = TypeError): Error {
+  return Object.assign(new errorClass(message), { code: 'bad-argument' })
+}

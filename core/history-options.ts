@@ -46,20 +46,27 @@ export const readingNames: OptionNames<Reading> = {
   deleted: ['null', 'initial'],
 }
 
-const badOption = (message: string): HistoryError => new HistoryError('option', message)
+export const badHistoryOption = (message: string): HistoryError => new HistoryError('option', message)
 
 /**
  * Validates option names and enumerated values, including those nested in `limits` and `reading`.
  * @throws HistoryError `option`, suggesting the closest valid name
  */
 export function requireOptions<T extends object>(context: string, options: T, names: OptionNames<NoInfer<T>>): void {
-  requireKnown(context, options, names, badOption)
+  requireKnown(context, options, names, badHistoryOption)
+  requireNestedOptions(context, options, Object.hasOwn(names, 'limits'))
+}
+
+/**
+ * Validates `limits` and `reading`, and that each limit agrees with its alias.
+ * @param hasAliases false for a function without `limits`, which validates its own limits
+ */
+export function requireNestedOptions(context: string, options: object, hasAliases: boolean = true): void {
   const { timeMs, memoryBytes, limits, reading } = options as LimitOptions & { readonly reading?: Reading }
-  if (limits !== undefined) requireKnown(`${context}: limits`, limits, limitNames, badOption)
-  if (reading !== undefined) requireKnown(`${context}: reading`, reading, readingNames, badOption)
-  // A function without `limits` has no aliases, and validates its own limits.
-  if (!Object.hasOwn(names, 'limits')) return
-  const badLimit = (problem: string): HistoryError => badOption(`${context}: ${problem}`)
+  if (limits !== undefined) requireKnown(`${context}: limits`, limits, limitNames, badHistoryOption)
+  if (reading !== undefined) requireKnown(`${context}: reading`, reading, readingNames, badHistoryOption)
+  if (!hasAliases) return
+  const badLimit = (problem: string): HistoryError => badHistoryOption(`${context}: ${problem}`)
   requireLimit('timeMs', timeMs, { name: 'limits.seconds', value: limits?.seconds, unit: 1000 }, badLimit)
   requireLimit('memoryBytes', memoryBytes, { name: 'limits.megabytes', value: limits?.megabytes, unit: 2 ** 20 }, badLimit)
 }

@@ -10,7 +10,7 @@ import { requireInstalled } from '../servers/require-installed.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { addedRemedy, findFaultyPostgres } from '../servers/testing/added-servers.ts'
 import { anomalies as hermitageAnomalies, published } from '../traces/replay/transactions/testing/hermitage.ts'
-import { checkDatabase, type DatabaseCheckResult, testGuarantees } from './check-database.ts'
+import { checkDatabase, type DatabaseOutcome, testGuarantees } from './check-database.ts'
 import type { DatabaseSetup, ScratchDatabase } from './database.ts'
 import { openRedis } from './open-redis.ts'
 import { openPostgres } from './open-sql.ts'
@@ -28,9 +28,9 @@ function openPrivate(open: (setup: DatabaseSetup) => Promise<ScratchDatabase>): 
   return open({ url: undefined, replica: undefined, name: 'counterpoint_test', defer: (cleanUp) => onTestFinished(cleanUp) })
 }
 
-const listVerdicts = ({ guarantees }: DatabaseCheckResult) => Object.fromEntries(guarantees.map(({ name, verdict }) => [name, verdict]))
-const findGuarantee = ({ guarantees }: DatabaseCheckResult, name: string) => guarantees.find((one) => one.name.startsWith(name))
-const listAnomalies = (result: DatabaseCheckResult, name: string) =>
+const listVerdicts = ({ guarantees }: DatabaseOutcome) => Object.fromEntries(guarantees.map(({ name, verdict }) => [name, verdict]))
+const findGuarantee = ({ guarantees }: DatabaseOutcome, name: string) => guarantees.find((one) => one.name.startsWith(name))
+const listAnomalies = (result: DatabaseOutcome, name: string) =>
   findGuarantee(result, name)?.workloads.flatMap(({ anomalies }) => anomalies) ?? []
 
 /** Our names for those of Hermitage. G0 shows as lists in incompatible orders. */
@@ -45,13 +45,13 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
  * OTV has no name of its own; monotonic atomic view is the level that forbids it. Hermitage tests it with a read-only transaction. At
  * InnoDB's repeatable read, an append also reveals elements that are newer than the snapshot, so those workloads are left out.
  */
-function showsOtv(result: DatabaseCheckResult, level: string): boolean | undefined {
+function showsOtv(result: DatabaseOutcome, level: string): boolean | undefined {
   return findGuarantee(result, level)
     ?.workloads.filter(({ model }) => model !== 'list-append' || level !== 'repeatable read')
     .some(({ verdicts }) => verdicts['monotonic-atomic-view'] !== 'holds')
 }
 
-function expectHermitage(result: DatabaseCheckResult, product: keyof typeof published): void {
+function expectHermitage(result: DatabaseOutcome, product: keyof typeof published): void {
   for (const [level, occurrences] of Object.entries(published[product])) {
     const found = listAnomalies(result, level).map(({ name }) => name)
     for (const [i, anomaly] of hermitageAnomalies.entries()) {
@@ -249,6 +249,12 @@ describeIfInstalled('checking Redis', redisProgram(), redisRemedy, () => {
     const replica = await RedisServer.start(sandbox, program, ['--replicaof', '127.0.0.1', String(primary.port)])
     const result = await checkDatabase(`redis://127.0.0.1:${primary.port}`, { replica: `redis://127.0.0.1:${replica.port}` })
     expect(result.guarantees.at(-1)).toMatchObject({ verdict: 'holds', observed: expect.arrayContaining(['monotonic-reads']) })
+  })
+
+  it('fails the command with --fail-on-warning if a parameter of the URL has no effect', async () => {
+    const { port } = await RedisServer.start(createSandbox(), requireInstalled(redisProgram(), redisRemedy))
+    const ran = await runCli(['database', `redis://127.0.0.1:${port}?colour=red`, '--transactions', '40', '--fail-on-warning'])
+    expect(ran).toMatchObject({ status: 1, stderr: expect.stringContaining('--fail-on-warning is set') })
   })
 
   it('keeps the other keys of a server, and is inconclusive if the server refuses writes', async () => {

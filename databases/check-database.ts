@@ -1,7 +1,11 @@
 /** Runs workloads on a database server, and compares the guarantees that they observe with those that the server promises. */
 import { randomBytes } from 'node:crypto'
+import { enforceFailOnWarning, type SharedCheckResult, summarize } from '../core/caveats.ts'
+import { type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
+import { clock } from '../core/clock.ts'
 import { isUserError, thrownText, UserError } from '../core/errors.ts'
-import { type OptionNames, requireOptions } from '../core/history-options.ts'
+import { badHistoryOption } from '../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../core/option-rules.ts'
 import { redactText, redactUrl } from '../core/redact.ts'
 import { worstVerdict } from '../histories/verdicts/verdict-document.ts'
 import type { OracleVerdict } from '../properties/decision.ts'
@@ -18,15 +22,11 @@ import { TransactionLog } from './transaction-log.ts'
 import { runAppends, runBookings, runCrash, runDisconnections, runTransfers, runUpserts } from './transaction-workloads.ts'
 
 /** The options of `checkDatabase`. */
-export interface DatabaseCheckOptions {
+export interface DatabaseCheckOptions extends SharedCheckOptions {
   /** The URL of a replica of the server, from which to read. */
   readonly replica?: string
   /** The number of transactions or operations in each workload, from 20 to 10,000. The default is 200. */
   readonly transactions?: number
-  /** Ends the check early. Its objects are still removed, and the guarantees that it has not tested are unknown. */
-  readonly signal?: AbortSignal
-  /** Called with a line of text that describes the current stage. */
-  readonly onProgress?: (text: string) => void
 }
 
 export interface DatabaseGuarantee {
@@ -44,17 +44,14 @@ export interface DatabaseGuarantee {
 }
 
 /** The guarantees that `checkDatabase` tested, each with its verdict. */
-export interface DatabaseCheckResult {
+export interface DatabaseCheckResult extends SharedCheckResult {
   /** The product and version. */
   readonly database: string
   readonly verdict: OracleVerdict
   readonly guarantees: readonly DatabaseGuarantee[]
-  /** The untested guarantees, each with its reason. */
-  readonly untested: readonly string[]
-  readonly warnings: readonly string[]
 }
 
-const optionNames: OptionNames<DatabaseCheckOptions> = { replica: true, transactions: true, signal: true, onProgress: true }
+const optionRules: OptionRules<DatabaseCheckOptions> = { replica: true, transactions: true, ...sharedOptionRules }
 const transactionCounts = { min: 20, usual: 200, max: 10_000 } as const
 
 const openers: Readonly<Record<string, (setup: DatabaseSetup) => Promise<ScratchDatabase>>> = {
@@ -67,7 +64,8 @@ const productsByAlias: Readonly<Record<string, string>> = { postgresql: 'postgre
 
 /**
  * Tests the isolation, atomicity and durability of PostgreSQL, MariaDB, MySQL or Redis. It touches only objects that it creates, and kills
- * only a server that it has started.
+ * only a server that it has started. After a time limit or an abort, its objects are still removed, and the remaining guarantees are unknown.
+ * It resolves with any verdict; in a test, call `assertDatabase`.
  * @param target the URL of a server, or `postgres`, `mariadb`, `mysql` or `redis` to start a private one
  * @throws UserError `bad-option` if an option is invalid, the server cannot be used, or the objects cannot be removed (which is only
  * a warning if a promise was broken)
@@ -76,7 +74,8 @@ const productsByAlias: Readonly<Record<string, string>> = { postgresql: 'postgre
  * const { verdict, guarantees } = await checkDatabase(process.env.DATABASE_URL)
  */
 export async function checkDatabase(target: string, options: DatabaseCheckOptions = {}): Promise<DatabaseCheckResult> {
-  requireOptions('checkDatabase', options, optionNames)
+  validateOptions('checkDatabase', options, optionRules, badHistoryOption)
+  const startedMs = clock.now()
   const { replica, transactions = transactionCounts.usual } = options
   const { min, max } = transactionCounts
   if (!Number.isInteger(transactions) || transactions < min || transactions > max)
@@ -100,7 +99,7 @@ export async function checkDatabase(target: string, options: DatabaseCheckOption
   const problems: string[] = []
   options.onProgress?.(url === undefined ? 'starting a private server' : 'connecting')
   const result = await open({ url, replica, name, defer: (cleanUp) => void cleanUps.unshift(cleanUp) })
-    .then((database) => testGuarantees(database, transactions, options))
+    .then((database) => testGuarantees(database, transactions, options, startedMs))
     .catch((error: unknown) => void problems.push(isUserError(error) ? error.message : `${redactUrl(target)}: ${thrownText(error)}`))
   for (const cleanUp of cleanUps)
     await cleanUp().catch((error: unknown) =>
@@ -109,7 +108,19 @@ export async function checkDatabase(target: string, options: DatabaseCheckOption
   // A failure to clean up must not hide a broken promise.
   if (result === undefined || (problems.length > 0 && result.verdict !== 'violated'))
     throw new UserError('bad-option', reword(problems.join('; ')))
-  return { ...result, warnings: [...result.warnings, ...problems].map(reword) }
+  const warnings = [...result.warnings, ...problems].map(reword)
+  if (result.verdict === 'holds') enforceFailOnWarning('checkDatabase', { warnings }, options)
+  return { ...result, ...summarize(describeGuarantees(result).map(reword), { warnings, untested: result.untested }) }
+}
+
+/** The result of the workloads, before the clean-up adds its warnings. */
+export type DatabaseOutcome = Omit<DatabaseCheckResult, 'summary'>
+
+function describeGuarantees({ database, verdict, guarantees }: DatabaseOutcome): string[] {
+  return [
+    `${database}: ${verdict}`,
+    ...guarantees.map(({ name, promised, verdict, note }) => `${name} (promises ${promised}): ${verdict}${note ? `; ${note}` : ''}`),
+  ]
 }
 
 interface GuaranteeTest {
@@ -119,12 +130,16 @@ interface GuaranteeTest {
   run(createContext: (workload: string) => WorkloadContext): AsyncIterable<DatabaseWorkload & Pick<DatabaseGuarantee, 'note'>>
 }
 
-/** After an error of the server, the remaining tests do not run, since each could wait for its timeout. */
+/**
+ * After an error of the server, the remaining tests do not run, since each could wait for its timeout.
+ * @param startedMs the time from which `timeMs` counts
+ */
 export async function testGuarantees(
   database: ScratchDatabase,
   count: number,
   options: DatabaseCheckOptions = {},
-): Promise<DatabaseCheckResult> {
+  startedMs: number = clock.now(),
+): Promise<DatabaseOutcome> {
   const guarantees: DatabaseGuarantee[] = []
   let hasFailed = false
   for (const { name, promised, run } of listTests(database)) {
@@ -132,7 +147,8 @@ export async function testGuarantees(
       database,
       count,
       onStart: (started) => {
-        options.signal?.throwIfAborted()
+        if (options.signal?.aborted) throw new Error('interrupted')
+        if (options.timeMs !== undefined && clock.now() - startedMs >= options.timeMs) throw new Error('the time limit ended the check')
         options.onProgress?.(`${name}, ${workload}: ${started} of ${count}`)
       },
     })

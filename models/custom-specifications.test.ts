@@ -28,6 +28,6 @@ describe.each([
   })
 
   it('does not list a built-in specification', () => {
-    expect(listUntested(register)).toBeUndefined()
+    expect(listUntested(register)).toEqual([])
   })
 })

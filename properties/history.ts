@@ -37,6 +37,20 @@ export interface HistoryEvent<V = unknown> {
 /** The invocations and completions that clients observed, in the order in which they happened. */
 export type History<V = unknown> = readonly HistoryEvent<V>[]
 
+/** A history whose events need no `index`. If none has one, they are numbered in order. */
+export type EventList<V = unknown> = readonly (Omit<HistoryEvent<V>, 'index'> & { readonly index?: number })[]
+
+/**
+ * Numbers the events if none has an index. A partly numbered list is returned as it is, for `operations` to reject.
+ * @throws HistoryError `history-events` if an event is not an object
+ */
+export function numberEvents<V>(events: EventList<V>): History<V> {
+  const invalid = events.findIndex((event) => typeof event !== 'object' || event === null)
+  if (invalid >= 0)
+    throw new HistoryError('history-events', `event ${invalid} is not an object; expected { process, type, f, value }`, invalid)
+  return events.some(({ index }) => index !== undefined) ? (events as History<V>) : events.map((event, index) => ({ ...event, index }))
+}
+
 /** An invocation and its completion, which is `null` if the history contains none. */
 export interface HistoryOperation<V = unknown> {
   readonly invocation: HistoryEvent<V>

@@ -108,7 +108,8 @@ describe('faults', () => {
   const fail = () => Promise.reject(new Error('typo'))
   it.each<[string, object, string]>([
     ['an unknown fault', { faults: { lostreply: true } }, 'did you mean "lostReply"'],
-    ['a list of faults', { faults: ['crash'] }, 'faults must be an object'],
+    ['a fault outside a list', { faults: 'crash' }, 'faults must be an object or a list'],
+    ['a misspelt fault in a list', { faults: ['crsh'] }, 'did you mean "crash"'],
     ['a pattern in a string', { faults: { crash: 'mail' } }, 'faults.crash must be true, false or a regular expression'],
     ['restart without crashes', { restart: () => {} }, 'add faults: { crash: true }'],
     ['a restart that throws', { faults: { crash: true }, restart: fail }, 'typo'],

@@ -241,8 +241,9 @@ describe('a pass that shows little', () => {
     }
     const options = { setup: createCounter, calls: { poll, add: ({ atomic }: Counter) => atomic() }, schedules: 3 }
     const observed = { ...options, observe: ({ store }: Counter) => store }
-    expect(await listWarnings(observed)).toEqual([expect.stringContaining('poll seems to wait for another call')])
-    expect(await listWarnings({ ...options, check: ({ store }) => store.count === 1 })).toEqual([])
+    const cutShort = expect.stringContaining('The search stopped after 3 schedules')
+    expect(await listWarnings(observed)).toEqual([cutShort, expect.stringContaining('poll seems to wait for another call')])
+    expect(await listWarnings({ ...options, check: ({ store }) => store.count === 1 })).toEqual([cutShort])
   })
 })
 

@@ -1,11 +1,12 @@
 /** Searches the schedules of concurrent calls for a race. */
 import { join } from 'node:path'
 import { badOption, thrownText } from '../core/errors.ts'
+import { withPrintedProgress } from '../core/progress.ts'
 import { formatCount, plural } from '../core/text/quantities.ts'
 import { elapsedMs } from '../runtime/real-time.ts'
 import { SearchCoverage } from './coverage.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from './executor.ts'
-import { type AnyRaceOptions, type RaceSearchResult, validateRaceOptions } from './options.ts'
+import { type AnyRaceOptions, type GivenRaceOptions, type RaceSearchResult, resolveRaceOptions } from './options.ts'
 import { chooseSerially, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
 import { RaceError, type RaceReport } from './report.ts'
 import { rawContext } from './scheduler/context.ts'
@@ -34,11 +35,11 @@ const lateReplySchedules = 200
  * @param saveHtml implements the option `html`
  */
 export async function searchForRaces(
-  options: AnyRaceOptions,
+  given: GivenRaceOptions,
   callerFiles: readonly string[],
   saveHtml: (path: string, report: RaceReport) => Promise<void>,
 ): Promise<RaceSearchResult> {
-  validateRaceOptions(options)
+  const options = withPrintedProgress('checkRaces', resolveRaceOptions(given))
   if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
@@ -106,8 +107,13 @@ class RaceSearch {
     }
     const settings = { isReduced: true, maxSchedules: maxOrders, shouldStop: () => this.#isOver() }
     const ordered = maxOrders > 0 ? await searchServerOrders(attempt, settings) : undefined
-    const shouldStop = (count: number, cost: number): boolean =>
-      this.#isOver() || (isBrief && cost > scheduleCosts.lateReply && Math.max(count + 1, size.schedules) > lateReplySchedules)
+    let hasTriedSingleDelays = false
+    const shouldStop = (count: number, cost: number): boolean => {
+      // Schedules run in the order of their cost.
+      const hasSeveralDelays = cost > scheduleCosts.lateReply
+      hasTriedSingleDelays ||= hasSeveralDelays
+      return this.#isOver() || (isBrief && hasSeveralDelays && Math.max(count + 1, size.schedules) > lateReplySchedules)
+    }
     const all = this.#isOver() ? undefined : await searchSchedules(attempt, { ...settings, maxSchedules: this.#maxSchedules, shouldStop })
     const diverged = (ordered?.diverged ?? 0) + (all?.diverged ?? 0)
     // A run that does not repeat its prefix loses all schedules below it, which can end the search after a few runs.
@@ -117,7 +123,7 @@ class RaceSearch {
     if (!separate && this.#found === undefined) await this.#try(new ReplayStrategy(''), { startsTogether: true })
     if (this.#found !== undefined) return this.#explain(await this.#simplify(this.#found), this.#found.schedules)
 
-    const { notes, assumptions } = this.#coverage
+    const { untested, assumptions } = this.#coverage
     const isExhausted = all?.isExhausted === true
     if (diverged > 0)
       assumptions.add(
@@ -126,7 +132,10 @@ class RaceSearch {
     else if (!isExhausted) {
       const timeOption = this.#options.seconds === undefined ? 'timeMs' : 'seconds'
       const limit = elapsedMs() > this.#deadlineMs && schedules < this.#maxSchedules ? timeOption : 'schedules'
-      notes.add(
+      // A search of servers normally ends before it has combined all delays, which is no reason to warn.
+      const hasEndedNormally = ordered?.isExhausted && hasTriedSingleDelays && limit === 'schedules'
+      const caveats = hasEndedNormally ? untested : assumptions
+      caveats.add(
         ordered?.isExhausted
           ? `The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more. If the calls share memory, raise ${limit} to cover the rest.`
           : `The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`,
@@ -171,12 +180,13 @@ class RaceSearch {
   }
 
   async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}, ignoresMinor = false): Promise<FailedExecution | null> {
+    this.#options.onProgress?.(`${plural(this.#schedules, 'schedule')}${this.#found === undefined ? '' : '; examining a race'}`)
     const meter = new CostMeter(strategy)
     const execution = await this.#executor.execute(meter, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
     const problem = await this.#oracle.findProblem(execution, ignoresMinor)
     this.#coverage.add(execution.run)
     this.#last = execution
-    return problem === null ? null : { execution, problem, cost: settings.startsTogether ? 0 : meter.cost }
+    return problem === null ? null : { execution: problem.followUp ?? execution, problem, cost: settings.startsTogether ? 0 : meter.cost }
   }
 
   /** Replays a failure to record its source locations, and builds the report. */

@@ -1,6 +1,9 @@
 /** Collects what the runs of a search have covered, and turns that into the result of a pass. */
 import { inspect, types } from 'node:util'
 import mapValues from 'lodash/mapValues.js'
+import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.ts'
+import { badOption } from '../core/errors.ts'
+import { plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isJsonObject } from './oracle/outcome.ts'
@@ -18,6 +21,8 @@ const missingOpportunities: Readonly<Record<RaceFaultKind, string>> = {
 
 export class SearchCoverage {
   readonly notes: Set<string> = new Set()
+  /** Sentences about the schedules that a search leaves out by design. */
+  readonly untested: Set<string> = new Set()
   /** See `Run.assumptions`. */
   readonly assumptions: Set<string> = new Set()
   readonly #options: AnyRaceOptions
@@ -65,11 +70,15 @@ export class SearchCoverage {
   }
 
   /**
-   * Returns the result, and prints one warning if the search has a blind spot, since few tests read the result.
+   * Returns the result, and prints a warning for each blind spot of the search, since few tests read the result.
    * @param searched how far the search got, as if it had no blind spots
-   * @throws Error if nothing was explored, or `requireExhaustive` is not met
+   * @throws UserError if nothing was explored
+   * @throws Error if `requireExhaustive` or `failOnWarning` is not met
    */
-  async conclude(searched: Omit<RaceSearchResult, 'uncontrolled' | 'notes'>, oracle: SerialOracle): Promise<RaceSearchResult> {
+  async conclude(
+    searched: Pick<RaceSearchResult, 'schedules' | 'exhausted' | 'serverOrders'>,
+    oracle: SerialOracle,
+  ): Promise<RaceSearchResult> {
     const { faults = {}, replay, check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.#uncontrolled]
     const unseen = [...this.#unseen, ...oracle.unseen]
@@ -85,7 +94,7 @@ export class SearchCoverage {
     // The fix for a race between plain awaits, such as a shared promise, leaves calls that do real work in one step.
     const areCallsAtomic = this.#reached.size === 0 && !this.#hasRequests && uncontrolled.length === 0 && (await this.#didRealWork(oracle))
     if ((this.#reached.size === 0 && !areCallsAtomic) || (hasOnlyHandlers && uncontrolled.length > 0))
-      throw new Error(
+      throw badOption(
         [
           'checkRaces: nothing was explored, because the calls and their handlers reached no scheduling point, such as a query, a successful request or a timer; check the routes, and wrap unknown clients in controlled().',
           ...(this.#refusedRequest === undefined ? this.#describeRefusals(oracle) : [this.#refusedRequest]),
@@ -99,14 +108,18 @@ export class SearchCoverage {
       ...this.assumptions,
       ...oracle.warnings,
     ]
-    const notes = [...new Set([...this.notes, ...warnings, ...oracle.notes])]
+    const notes = [...new Set([...this.notes, ...this.untested, ...warnings, ...oracle.notes])]
     const isComplete = gaps.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)
       throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
-    if (warnings.length > 0) console.warn(['checkRaces: warning: no race was found, but one may remain.', ...warnings].join(' '))
+    const verdict = `No race in ${plural(searched.schedules, 'schedule')}${exhausted ? ', and the search is exhaustive' : ', but one may remain'}.`
+    const skipped = this.#hasSkippedTimer ? ['No schedule fired a timeout that a call left pending.'] : []
+    const shared = summarize([verdict], { warnings, untested: [...this.untested, ...skipped] })
+    enforceFailOnWarning('checkRaces', shared, this.#options)
+    printCaveats('checkRaces', { warnings: shared.warnings })
     const serverOrders = searched.serverOrders && { ...searched.serverOrders, exhausted: searched.serverOrders.exhausted && isComplete }
-    return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes }
+    return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes, ...shared }
   }
 
   /** Whether the calls change something, or are accepted and await something or return an object. */

@@ -1,8 +1,11 @@
 /** The options and the result of `checkRaces`. */
 import { isRegExp } from 'node:util/types'
+import type { SharedCheckResult } from '../core/caveats.ts'
+import { rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
 import { badOption } from '../core/errors.ts'
-import { type OptionNames, requireLimit, requireOptions } from '../core/options.ts'
-import { faultKinds, type RaceFaults } from './scheduler/faults.ts'
+import { booleanRule, functionRule, type OptionRule, type OptionRules, validateOptions } from '../core/option-rules.ts'
+import { requireLimit } from '../core/options.ts'
+import type { RaceFaultKind, RaceFaults } from './scheduler/faults.ts'
 import { replayPattern } from './search/replay-string.ts'
 
 /** The calls that run concurrently, by name. Each receives what `setup` returned. */
@@ -12,7 +15,7 @@ export type RaceCalls<App> = Readonly<Record<string, (app: App) => unknown>>
 export type RaceResults<Calls extends RaceCalls<never>> = { readonly [Name in keyof Calls]: Awaited<ReturnType<Calls[Name]>> | Error }
 
 /** The options of `checkRaces`. */
-export interface RaceOptions<App, Calls extends RaceCalls<App>> {
+export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCheckOptions {
   /**
    * Resets all state and returns the application. It runs before every schedule, so keep it quick, and create pools outside it. `DELETE` is
    * several times as fast as `TRUNCATE`.
@@ -41,8 +44,11 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
     /** With `true`, the results of successful calls are not compared. Data, effects, refusals and errors still are. */
     readonly ignore?: boolean
   }
-  /** The faults to inject. After the retry and `recover`, the data and effects must equal those of a serial order without faults. */
-  readonly faults?: RaceFaults
+  /**
+   * The faults to inject, as an object or a list of names. After the retry and `recover`, the data and effects must equal those of a serial
+   * order without faults.
+   */
+  readonly faults?: RaceFaults | readonly RaceFaultKind[]
   /** With `false`, a call that a fault has broken is not retried, and must have happened entirely or not at all. */
   readonly retry?: boolean
   /** Runs after a crash, to discard the state in memory. If it returns an application, the retry and `recover` get that one. */
@@ -51,17 +57,13 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
   readonly recover?: (app: App) => unknown
   /** Releases what `setup` created. It runs after every schedule. */
   readonly teardown?: (app: App) => unknown
-  /**
-   * Stops the search, which then rejects with the signal's reason. Pass the test's signal, or a search that outlives the test's timeout
-   * goes on to overwrite the data of later tests.
-   */
-  readonly signal?: AbortSignal | undefined
   /** Runs only the schedule that this string, the `replay` of a `RaceError`, describes. The other options must be unchanged. */
   readonly replay?: string
-  /** The maximum number of schedules. By default 1,000, of which late replies from servers get about 200. */
+  /**
+   * The maximum number of schedules; 1,000 by default. Without this option, a search that has tried the orders at the servers and every
+   * single preemption and late reply goes on only while it can finish within 200.
+   */
   readonly schedules?: number
-  /** Also stops the search after this many milliseconds of real time. The result then depends on the machine's speed. */
-  readonly timeMs?: number
   /** An alias of `timeMs`, in seconds. */
   readonly seconds?: number
   /** Rejects unless every schedule was covered and all I/O was controlled. */
@@ -80,7 +82,7 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> {
 }
 
 /** The coverage of a search that found no race. */
-export interface RaceSearchResult {
+export interface RaceSearchResult extends SharedCheckResult {
   /** The number of concurrent schedules that were run. */
   readonly schedules: number
   /**
@@ -99,7 +101,12 @@ export interface RaceSearchResult {
   readonly notes: readonly string[]
 }
 
-export type AnyRaceOptions = RaceOptions<unknown, RaceCalls<unknown>>
+export type GivenRaceOptions = RaceOptions<unknown, RaceCalls<unknown>>
+
+/** The options after `resolveRaceOptions`. */
+export interface AnyRaceOptions extends GivenRaceOptions {
+  readonly faults?: RaceFaults
+}
 
 /** The name under which `recover` runs as a call. */
 export const recoveryName = 'recover'
@@ -107,42 +114,68 @@ export const recoveryName = 'recover'
 /** The serial oracle runs every order of the calls, and a replay string has one letter per call. */
 const maxCalls = { withoutCheck: 5, withCheck: 26 }
 
-const optionNames: OptionNames<AnyRaceOptions> = {
-  setup: true,
-  calls: true,
-  check: true,
-  observe: true,
-  harmless: true,
-  results: true,
-  faults: true,
-  retry: true,
-  restart: true,
-  recover: true,
-  teardown: true,
-  signal: true,
-  replay: true,
-  schedules: true,
-  timeMs: true,
-  seconds: true,
-  requireExhaustive: true,
-  latency: true,
-  maxPause: true,
-  separate: true,
-  html: true,
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null
+const durationRule: OptionRule = { expected: 'a number of at least 0', fits: (value) => typeof value === 'number' && value >= 0 }
+const faultRule: OptionRule = {
+  expected: 'true, false or a regular expression',
+  fits: (value) => booleanRule.fits(value) || isRegExp(value),
 }
 
-/** @throws UserError `bad-option` */
-export function validateRaceOptions(options: AnyRaceOptions): void {
+const rules: OptionRules<GivenRaceOptions> = {
+  setup: true,
+  calls: true,
+  check: functionRule,
+  observe: functionRule,
+  harmless: { expected: 'a regular expression, as in /^POST \\/search/', fits: isRegExp },
+  results: { expected: 'an object, as in { ignore: true }', fits: (value) => isObject(value) && !Array.isArray(value) },
+  faults: { expected: "an object or a list, as in { crash: true } or ['crash']", fits: isObject },
+  retry: booleanRule,
+  restart: functionRule,
+  recover: functionRule,
+  teardown: functionRule,
+  replay: true,
+  schedules: {
+    expected: 'a positive integer or Infinity',
+    fits: (value) => value === Number.POSITIVE_INFINITY || (Number.isInteger(value) && Number(value) > 0),
+  },
+  seconds: durationRule,
+  requireExhaustive: booleanRule,
+  latency: durationRule,
+  maxPause: durationRule,
+  separate: booleanRule,
+  html: { expected: "the path of a file, as in 'race.html'", fits: (value) => typeof value === 'string' && value !== '' },
+  ...sharedOptionRules,
+  signal: rejectingSignalRule,
+}
+const resultRules: OptionRules<NonNullable<GivenRaceOptions['results']>> = {
+  conflict: { ...functionRule, expected: "an error class or a function, as in (result) => result.code === 'BUSY'" },
+  ignore: booleanRule,
+}
+const faultRules: OptionRules<RaceFaults> = { crash: faultRule, lostReply: faultRule, duplicate: faultRule, replicaLag: faultRule }
+
+/**
+ * Validates the options, and converts a list of faults to an object.
+ * @throws UserError `bad-option`
+ */
+export function resolveRaceOptions(given: GivenRaceOptions): AnyRaceOptions {
+  validateOptions('checkRaces', given, rules)
+  const { faults } = given
+  const options = Array.isArray(faults)
+    ? { ...given, faults: Object.fromEntries(faults.map((kind) => [kind, true])) }
+    : (given as AnyRaceOptions)
+  validateOptions('checkRaces', options.results ?? {}, resultRules, badOption, 'results')
+  validateOptions('checkRaces', options.faults ?? {}, faultRules, badOption, 'faults')
+  validateCombination(options)
+  return options
+}
+
+/** Rejects options that are missing or contradict each other. */
+function validateCombination(options: AnyRaceOptions): void {
   const fail = (problem: string): never => {
     throw badOption(`checkRaces: ${problem}`)
   }
-  requireOptions('checkRaces', options ?? {}, optionNames, badOption)
-  const { setup, calls, check, observe, replay, schedules = 1 } = options ?? {}
+  const { setup, calls, check, observe, replay, faults = {}, restart, retry } = options
   if (typeof setup !== 'function') fail('setup must be a function that resets all state and returns the application')
-  for (const name of ['check', 'observe', 'restart', 'recover', 'teardown'] as const)
-    if (options[name] !== undefined && typeof options[name] !== 'function') fail(`${name} must be a function`)
-  if (options.signal !== undefined && typeof options.signal?.throwIfAborted !== 'function')
-    fail("signal must be an AbortSignal, as in test('name', ({ signal }) => checkRaces({ signal, ... }))")
   const entries = Object.entries(calls ?? {})
   if (entries.length === 0) fail('calls is empty; name the functions that run concurrently, as in { a: (app) => app.sell(), b: ... }')
   for (const [name, call] of entries) if (typeof call !== 'function') fail(`calls.${name} must be a function, as in (app) => app.sell()`)
@@ -151,47 +184,15 @@ export function validateRaceOptions(options: AnyRaceOptions): void {
     fail(
       `${entries.length} calls are more than the ${limit} that are supported ${check ? 'with' : 'without'} check; most races need two or three`,
     )
-  if (check !== undefined && observe !== undefined)
-    fail('observe is for the comparison with serial orders, which check replaces; remove one')
-  if (options.harmless !== undefined && (!isRegExp(options.harmless) || check !== undefined))
-    fail('harmless must be a regular expression, as in /^POST \\/search/, and is for the comparison that check replaces')
+  for (const [name, value] of Object.entries({ observe, harmless: options.harmless, 'results.ignore': options.results?.ignore }))
+    if (check !== undefined && value) fail(`${name} is for the comparison with serial orders, which check replaces; remove one`)
   if (options.recover !== undefined && Object.hasOwn(calls, recoveryName))
     fail(`calls.${recoveryName} has the name of an option; rename it`)
-  validateResults(options, fail)
-  validateFaults(options, fail)
   if (replay !== undefined && (typeof replay !== 'string' || replay === '' || !replayPattern.test(replay)))
     fail(`${JSON.stringify(replay)} is not a replay string; copy it from the report, as in replay: 'aabba'`)
   if (replay !== undefined && options.requireExhaustive)
     fail('replay runs one schedule, which cannot be exhaustive; remove requireExhaustive')
-  if (!(schedules >= 1) || (!Number.isInteger(schedules) && schedules !== Number.POSITIVE_INFINITY))
-    fail(`schedules must be a positive integer or Infinity, not ${schedules}`)
-  for (const name of ['seconds', 'latency', 'maxPause'] as const) {
-    const value = options[name]
-    if (value !== undefined && !(typeof value === 'number' && value >= 0)) fail(`${name} must be a number of at least 0, not ${value}`)
-  }
   requireLimit('timeMs', options.timeMs, { name: 'seconds', value: options.seconds, unit: 1000 }, fail)
-  if (options.html !== undefined && (typeof options.html !== 'string' || options.html === ''))
-    fail("html must be the path of a file, as in html: 'race.html'")
-  for (const name of ['requireExhaustive', 'separate', 'retry'] as const)
-    if (typeof (options[name] ?? false) !== 'boolean') fail(`${name} must be true or false`)
-}
-
-function validateResults({ results = {}, check }: AnyRaceOptions, fail: (problem: string) => never): void {
-  if (typeof results !== 'object' || results === null || Array.isArray(results)) fail('results must be an object, as in { ignore: true }')
-  requireOptions('checkRaces: results', results, { conflict: true, ignore: true }, badOption)
-  if (results.conflict !== undefined && typeof results.conflict !== 'function')
-    fail("results.conflict must be an error class or a function, as in (result) => result.code === 'BUSY'")
-  if (typeof (results.ignore ?? false) !== 'boolean') fail('results.ignore must be true or false')
-  if (results.ignore && check !== undefined)
-    fail('results.ignore is for the comparison with serial orders, which check replaces; remove one')
-}
-
-function validateFaults({ faults = {}, restart, retry }: AnyRaceOptions, fail: (problem: string) => never): void {
-  if (typeof faults !== 'object' || faults === null || Array.isArray(faults)) fail('faults must be an object, as in { crash: true }')
-  requireOptions('checkRaces: faults', faults, { crash: true, lostReply: true, duplicate: true, replicaLag: true }, badOption)
-  for (const kind of faultKinds)
-    if (typeof (faults[kind] ?? false) !== 'boolean' && !isRegExp(faults[kind]))
-      fail(`faults.${kind} must be true, false or a regular expression`)
   if (restart !== undefined && !faults.crash) fail('restart runs after a crash; add faults: { crash: true }')
   if (retry !== undefined && !faults.crash && !faults.lostReply) fail('retry applies after a crash or a lost reply; add one to faults')
 }

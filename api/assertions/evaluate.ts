@@ -6,10 +6,12 @@
  */
 
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../../checker/index.ts'
-import { checkOptionNames, listProbeFindings } from '../../checker/internal.ts'
-import { badOption } from '../../core/errors.ts'
-import { requireOptions } from '../../core/options.ts'
-import { plural } from '../../core/text/quantities.ts'
+import { describeVerdict, listProbeFindings } from '../../checker/internal.ts'
+import { type Caveats, describeWarningFailure, printCaveats } from '../../core/caveats.ts'
+import type { SharedCheckOptions } from '../../core/check-options.ts'
+import { badArgument } from '../../core/errors.ts'
+import { withPrintedProgress } from '../../core/progress.ts'
+import type { DatabaseCheckOptions } from '../../databases/check-database.ts'
 import { workloadLevel } from '../../histories/drawing/show-workload.ts'
 import {
   type ConsistencyLevel,
@@ -21,6 +23,8 @@ import { checkRecordedInvariant, type InvariantOptions } from '../../histories/v
 import { checkRecordedIsolation, type IsolationMatcherOptions } from '../../histories/verdicts/isolation.ts'
 import type { IsolationLevel, Spec, Value, WorkloadName } from '../../properties/index.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
+import type { FuzzOptions } from '../../traces/fuzz/fuzz.ts'
+import type { Target } from '../../traces/replay/target.ts'
 import type { LogEvent } from '../../traces/validation/log.ts'
 import { showValidation } from '../../traces/validation/show-validation.ts'
 import { type ValidateOptions, validate } from '../../traces/validation/validate.ts'
@@ -58,24 +62,35 @@ function evaluateCheck(
   isExpected: (result: CheckResult) => boolean,
 ): AssertionOutcome {
   const model = requireModel(subject)
-  requireOptions('check', given, [...checkOptionNames, 'failOnWarning'], badOption)
-  const { failOnWarning = false, ...options } = given
-  const result = check(model, options)
+  const result = check(model, toCheckOptions(model.name, given))
   const beyond = listProbeFindings(result.probes ?? [])
   const warnings = result.warnings.map((warning) => {
     const finding = beyond.find((candidate) => candidate.warning === warning)
     return finding === undefined ? warning : `${warning} To see the trace, add the options ${JSON.stringify(finding.options)}.`
   })
-  if (failOnWarning && warnings.length > 0) {
-    const lines = [`${plural(warnings.length, 'warning')}, and failOnWarning is set`, ...warnings.map((warning) => `warning: ${warning}`)]
-    return { pass: isNegated, message: () => [...lines, describeCheck(model, result)].join('\n') }
-  }
-  printCaveats(model.name, warnings, result.untested)
-  return { pass: isExpected(result), message: () => describeCheck(model, result) }
+  const outcome = { pass: isExpected(result), message: () => describeCheck(model, result) }
+  return applyCaveats(isNegated, model.name, outcome, { ...result, warnings }, given)
+}
+
+export async function evaluateConforms(model: Model, target: Target, options: FuzzOptions = {}): Promise<AssertionOutcome> {
+  const [{ fuzz }, { showFuzz }] = await Promise.all([import('../../traces/fuzz/fuzz.ts'), import('../../traces/fuzz/show-fuzz.ts')])
+  const result = await fuzz(model, target, toCheckOptions('fuzz', options))
+  const repeat = result.divergence === null ? '' : `To repeat the walk, add the options { seed: ${result.divergence.seed}, runs: 1 }.`
+  const outcome = { pass: result.verdict === 'conforms', message: () => `${showFuzz(result)}${repeat}` }
+  return applyCaveats(false, 'fuzz', outcome, result, options)
+}
+
+export async function evaluateDatabase(target: string, options: DatabaseCheckOptions = {}): Promise<AssertionOutcome> {
+  const { checkDatabase } = await import('../../databases/check-database.ts')
+  const result = await checkDatabase(target, toCheckOptions('checkDatabase', options))
+  const anomalies = result.guarantees.flatMap(({ workloads }) => workloads.flatMap((workload) => workload.anomalies))
+  const proofs = anomalies.filter(({ breaksPromise }) => breaksPromise).map(({ proof }) => proof)
+  const outcome = { pass: result.verdict === 'holds', message: () => [result.summary, ...proofs].join('\n\n') }
+  return applyCaveats(false, 'checkDatabase', outcome, result, options)
 }
 
 export function evaluateExplainedBy(isNegated: boolean, log: unknown, model: Model, options: ValidateOptions = {}): AssertionOutcome {
-  if (!Array.isArray(log)) throw new TypeError('expected a list of events, such as { action, args, state }')
+  if (!Array.isArray(log)) throw badArgument('expected a list of events, such as { action, args, state }')
   const validation = validate(requireModel(model), log as readonly LogEvent[], options)
   const pass = validation.verdict === 'explained' || (validation.verdict === 'inconclusive' && isNegated)
   return { pass, message: () => showValidation(validation, options.where === undefined ? {} : { where: options.where }) }
@@ -86,18 +101,18 @@ export function evaluateConsistency<S extends Value>(
   recorded: unknown,
   level: ConsistencyLevel,
   spec: Spec<S>,
-  options?: ConsistencyOptions,
+  options: ConsistencyOptions = {},
 ): AssertionOutcome {
-  return toOutcome(isNegated, level, checkRecordedConsistency(recorded, level, spec, options))
+  return toOutcome(isNegated, level, checkRecordedConsistency(recorded, level, spec, toCheckOptions(level, options)), options)
 }
 
 export function evaluateIsolation(
   isNegated: boolean,
   recorded: unknown,
   level: IsolationLevel,
-  options?: IsolationMatcherOptions,
+  options: IsolationMatcherOptions = {},
 ): AssertionOutcome {
-  return toOutcome(isNegated, level, checkRecordedIsolation(recorded, level, options))
+  return toOutcome(isNegated, level, checkRecordedIsolation(recorded, level, options), options)
 }
 
 export function evaluateInvariant<Name extends WorkloadName>(
@@ -106,7 +121,7 @@ export function evaluateInvariant<Name extends WorkloadName>(
   workload: Name,
   options: InvariantOptions<Name> = {} as InvariantOptions<Name>,
 ): AssertionOutcome {
-  return toOutcome(isNegated, workloadLevel(workload), checkRecordedInvariant(recorded, workload, options))
+  return toOutcome(isNegated, workloadLevel(workload), checkRecordedInvariant(recorded, workload, options), options)
 }
 
 function passes(isNegated: boolean, verdict: Verdict, wanted: Verdict): boolean {
@@ -114,25 +129,44 @@ function passes(isNegated: boolean, verdict: Verdict, wanted: Verdict): boolean 
 }
 
 /** An unknown, inapplicable or vacuous verdict fails both ways. */
-function toOutcome(isNegated: boolean, level: string, { verdict, text, save, warnings, vacuity }: RecordingVerdict): AssertionOutcome {
+function toOutcome(
+  isNegated: boolean,
+  level: string,
+  { verdict, text, save, warnings, vacuity }: RecordingVerdict,
+  options: ReportingOptions,
+): AssertionOutcome {
   const isVacuous = verdict === 'holds' && vacuity !== null
   const pass = isVacuous ? isNegated : verdict === 'holds' || (verdict !== 'violated' && isNegated)
-  const saved = pass === isNegated ? save() : ''
+  const saved = pass === isNegated || (options.failOnWarning && warnings.length > 0) ? save() : ''
   if (isVacuous) return { pass, message: () => `nothing was checked, because ${vacuity}; await the calls, or fix their errors\n${saved}` }
-  printCaveats(level, warnings)
-  const expected = verdict === 'holds' ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
-  return { pass, message: () => `${expected}${text()}${saved}` }
+  const expected = verdict === 'holds' && isNegated ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
+  return applyCaveats(isNegated, level, { pass, message: () => `${expected}${text()}${saved}` }, { warnings }, options)
 }
 
-/** A test that passes shows no message, so what qualifies its result goes to the console. */
-function printCaveats(subject: string, warnings: readonly string[], untested: readonly string[] = []): void {
-  for (const text of untested) console.warn(`${subject}: not tested: ${text}`)
-  for (const warning of warnings) console.warn(`${subject}: warning: ${warning}`)
+type ReportingOptions = Pick<SharedCheckOptions, 'failOnWarning' | 'onProgress'>
+
+/** Returns the options for the check behind an assertion, which prints progress and leaves `failOnWarning` to `applyCaveats`. */
+function toCheckOptions<Options extends ReportingOptions>(subject: string, options: Options): Options {
+  return withPrintedProgress(subject, { ...options, failOnWarning: false })
+}
+
+/** Fails the assertion both ways if `failOnWarning` applies, and otherwise prints the caveats. */
+function applyCaveats(
+  isNegated: boolean,
+  subject: string,
+  outcome: AssertionOutcome,
+  caveats: Caveats,
+  options: ReportingOptions,
+): AssertionOutcome {
+  const failure = describeWarningFailure(subject, caveats, options)
+  if (failure !== null) return { pass: isNegated, message: () => `${failure}\n${outcome.message()}` }
+  printCaveats(subject, caveats)
+  return outcome
 }
 
 function requireModel(model: unknown): Model {
   if (isModel(model)) return model
-  throw new TypeError('expected a model created by defineModel')
+  throw badArgument('expected a model created by defineModel')
 }
 
 function describeCheck(model: Model, result: CheckResult): string {
@@ -140,11 +174,5 @@ function describeCheck(model: Model, result: CheckResult): string {
     ([name, { verdict, message }]) => `${name}: ${verdict}${verdict === 'holds' || message === null ? '' : ` (${message})`}`,
   )
   const [violation] = result.violations
-  const why =
-    result.reason !== null ? `; ${result.reason}` : result.limit === null ? '' : `; the search stopped at the ${result.limit} limit`
-  return [
-    `${model.name}: ${result.verdict}, ${result.distinct} states${why}`,
-    ...verdicts,
-    ...(violation ? ['', showTrace(model, violation.trace)] : []),
-  ].join('\n')
+  return [describeVerdict(result), ...verdicts, ...(violation ? ['', showTrace(model, violation.trace)] : [])].join('\n')
 }

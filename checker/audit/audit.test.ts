@@ -155,7 +155,7 @@ it.each(differing)('warns of a difference and keeps the result: %s %j', (...exam
 
 it.each(agreeing)('is silent if order and identity change no result: %s %j', (...example) => {
   const result = check(compileExample(example as unknown as Example))
-  expect([listDifferences(result), result.untested]).toEqual([[], undefined])
+  expect([listDifferences(result), result.untested]).toEqual([[], []])
 })
 
 const shared: Example = [pair, ['s.x = s.l[0]', '{ each: [2], then(s, id) { s.l[0].id = id } }']]

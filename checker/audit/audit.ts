@@ -2,6 +2,8 @@
  * The audit: after a search, replays its traces and a sample of other paths on ordinary objects that are never copied, and reports where the
  * model then behaves differently. The sample is seeded and its size is counted, so it is the same on every machine.
  */
+
+import type { Caveats } from '../../core/caveats.ts'
 import { groupBy, sortBy, uniqBy } from '../../core/collections.ts'
 import { isUserError } from '../../core/errors.ts'
 import { recoverLimit, runHaltable, throwIfHalted } from '../../core/halt.ts'
@@ -10,7 +12,7 @@ import { Machine } from '../engine/machine.ts'
 import { hasValueSlots } from '../language/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
 import { needsRealObjects, setRealObjects } from '../language/real-objects.ts'
-import { type Caveats, claimsAbsence } from '../search/caveats.ts'
+import { claimsAbsence } from '../search/caveats.ts'
 import type { CheckResult } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type AuditFinding, formatWarning } from './difference.ts'

@@ -46,7 +46,8 @@ export function blameModel(error: unknown, where: string, missing: () => string 
 /** Converts an error into a `UserError` that names the function `where`. */
 export function blame(error: unknown, where: string): Error {
   throwIfHalted()
-  if (isUserError(error)) {
+  // The other user errors come from functions that the model calls, such as `verify`, and count as its own exceptions.
+  if (isUserError(error) && error.name === 'UserError') {
     const hasContext =
       error.code === 'model-threw' ||
       error.code === 'bad-driver' ||

@@ -26,4 +26,6 @@ export const checkOptionNames = [
   'journal',
   'walked',
   'signal',
+  'onProgress',
+  'failOnWarning',
 ] as const

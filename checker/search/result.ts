@@ -1,4 +1,6 @@
 /** The progress reports and the result of a check. */
+
+import type { SharedCheckResult } from '../../core/caveats.ts'
 import type { ConstantValue } from '../language/constants.ts'
 import type { PropertyKind, Strategy, Trace } from '../language/trace.ts'
 
@@ -81,7 +83,7 @@ export interface BoundProbe {
 }
 
 /** The verdict of a check, with its counterexamples, warnings and statistics. */
-export interface CheckResult {
+export interface CheckResult extends SharedCheckResult {
   readonly model: string
   /** The values of all constants, defaults included. */
   readonly constants: Readonly<Record<string, ConstantValue>>
@@ -166,13 +168,6 @@ export interface CheckResult {
   readonly guarantee: Guarantee | null
   /** The searches of the option `probeBounds`, with the findings first and the easiest of them leading. Absent if there were none. */
   readonly probes?: readonly BoundProbe[]
-  /**
-   * If the model or one of its properties holds in all states: complete sentences about the cases that the checks of the model's own code did not cover. Unlike `warnings`,
-   * they are no sign of a mistake. Absent if there are none.
-   */
-  readonly untested?: readonly string[]
-  /** Complete sentences about anything that may make the verdict mean less than it seems, such as an option that had no effect. */
-  readonly warnings: readonly string[]
 }
 
 /** Returns the number of states covered, counting every member of each orbit. */

@@ -1,13 +1,15 @@
 /** Options accepted by `check` and `explore`. */
 
-import type { checkOptionNames, programOptionNames } from '../language/options.ts'
+import { type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
+import type { OptionRules } from '../../core/option-rules.ts'
+import { checkOptionNames, type programOptionNames } from '../language/options.ts'
 import type { ProgramOptions } from '../language/program.ts'
 import type { Strategy } from '../language/trace.ts'
 import type { Journal } from '../search/checkpoint.ts'
 import type { ParallelWalks } from './walks.ts'
 
 /** The options of `check` and `explore`: what to check, how to search, and when to stop. */
-export interface CheckOptions extends ProgramOptions {
+export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, 'signal'> {
   /**
    * `bfs` (the default) and `dfs` explore every state, and `bfs` finds shortest counterexamples. The others take random walks: `random`
    * uniformly, `pct` by random priorities, and `simulate` without storing states or evaluating other steps, which suits large models.
@@ -25,8 +27,6 @@ export interface CheckOptions extends ProgramOptions {
   readonly maxStates?: number
   /** The maximum number of steps from an initial state; 100 by default for walks, and unlimited for BFS and DFS. */
   readonly maxDepth?: number
-  /** The maximum running time in milliseconds; unlimited by default. */
-  readonly timeMs?: number
   /** The maximum memory of the whole process in bytes. The default and upper limit is 90% of the memory of the machine or container. */
   readonly memoryBytes?: number
   /** How many distinct counterexamples to collect before stopping; 1 by default. */
@@ -64,7 +64,15 @@ export interface CheckOptions extends ProgramOptions {
    */
   readonly walked?: ParallelWalks
   /** Ends the check at the next progress report, as a limit does. */
-  readonly signal?: Pick<AbortSignal, 'aborted'>
+  readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
+}
+
+/** The other options are validated where the program, the plan and the limits are built. */
+export const checkOptionRules: OptionRules<CheckOptions> = {
+  ...(Object.fromEntries(checkOptionNames.map((name) => [name, true])) as OptionRules<CheckOptions>),
+  ...sharedOptionRules,
+  // Released versions accept a numeric string.
+  timeMs: { ...sharedOptionRules.timeMs, fits: (value) => Number(value) > 0 },
 }
 
 // These lines fail to compile if a list of names and its type disagree.

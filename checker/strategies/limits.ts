@@ -64,6 +64,6 @@ function wholeLimit(name: string, value: number | undefined, least: number): num
 
 function positiveLimit(name: string, value: number | undefined): number {
   if (value === undefined) return Number.POSITIVE_INFINITY
-  if (value > 0) return value
+  if (value > 0) return Number(value)
   throw new UserError('bad-option', `${name} must be greater than 0, not ${value}`)
 }

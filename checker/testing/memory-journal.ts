@@ -76,7 +76,7 @@ export function checkWithResumes(model: Model, options: CheckOptions, ends: read
   return check(model, saving)
 }
 
-/** Omits the fields that may differ between equivalent searches: time, memory and warnings. */
+/** Omits the fields that may differ between equivalent searches: time, memory, and the warnings with their summary. */
 export function comparableResult(result: CheckResult): object {
   return omit(
     result,
@@ -89,5 +89,6 @@ export function comparableResult(result: CheckResult): object {
     'modelRuns',
     'misspelt',
     'warnings',
+    'summary',
   )
 }

@@ -1,7 +1,8 @@
 /** `counterpoint check --table`: checks a model's tables and prints them. */
 import { join } from 'node:path'
 import type { CellCheck, Model, Table, TableResult, Verdict } from '../../checker/index.ts'
-import { mergeCaveats, requireTables } from '../../checker/internal.ts'
+import { requireTables } from '../../checker/internal.ts'
+import { mergeCaveats } from '../../core/caveats.ts'
 import { countBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'

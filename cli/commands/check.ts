@@ -9,6 +9,7 @@ import {
   prepareWithinLimits,
   programForCheck,
   reportedFindings,
+  summarizeCheck,
   upgradeConstants,
   walkDefaults,
 } from '../../checker/internal.ts'
@@ -29,7 +30,7 @@ import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
 import { type CheckRequest, type DriverFlags, reproduceCommand } from '../output/reproduce.ts'
 import { headerText, strategyNames, verdictText } from '../output/summary.ts'
-import { concludeCheck, warningsText } from '../output/warnings.ts'
+import { concludeCheck, failOnWarningOption, warningsText } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
@@ -72,7 +73,7 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--fail-fast', 'cancel the remaining checks after the first violation')
     .optionsGroup('Output:')
     .option('--verbose', 'also print statistics by step, action and slot, and the speed and memory use')
-    .option('--fail-on-warning', 'exit with status 1 if a check holds with a warning')
+    .option(...failOnWarningOption)
     .option('--json', 'print the result as a single JSON document')
     .option('--markdown', 'with --table, print the tables as Markdown')
     .option('--out <file>', 'save the counterexample or witness for `show` and `replay`; with --table, a directory for all traces')
@@ -321,7 +322,7 @@ async function runCheck(request: CheckRequest, flags: CheckFlags, baseIo: Io, se
     values: set,
     deprecated: deprecatedConstantsOf(request.model),
   })
-  const result = { ...confirmed, warnings: [...confirmed.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
+  const result = summarizeCheck({ ...confirmed, warnings: [...confirmed.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] })
   const { written, failure }: SavedTraces = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (!json) io.stdout.write(reportText(result, instance, { request, written, minimal, verbose, printing }))
   const exported = await graphs?.saveGraph(graph as string, { instance, result, request, json, protectInputs }, io)

@@ -15,13 +15,13 @@ import { createCommandProgress } from '../output/progress.ts'
 import { modelOptions } from '../output/reproduce.ts'
 import { applyDisplayLabels, findCellDefinitions, headingLabel } from '../output/table-labels.ts'
 import { formatGrid } from '../output/table-text.ts'
-import { caveatsText } from '../output/warnings.ts'
+import { caveatsText, concludeCheck, failOnWarningOption, type WarningFlags } from '../output/warnings.ts'
 import type { Command } from './command.ts'
 import { runTables } from './run-tables.ts'
 
 const tableName = 'comparison'
 
-interface Flags {
+interface Flags extends WarningFlags {
   readonly json?: boolean
   readonly html?: string
 }
@@ -29,6 +29,7 @@ interface Flags {
 export const defineCompare: Command = (command, io, end) => {
   command
     .option('--json', 'print the result as a single JSON document')
+    .option(...failOnWarningOption)
     .option('--html <file>', 'write an HTML table whose cells link to their counterexamples and witnesses')
     .addHelpText(
       'after',
@@ -37,7 +38,8 @@ export const defineCompare: Command = (command, io, end) => {
     .action(async (names: readonly string[], flags: Flags) => end(await compare(names, flags, io)))
 }
 
-async function compare(names: readonly string[], { json = false, html }: Flags, baseIo: Io): Promise<number> {
+async function compare(names: readonly string[], flags: Flags, baseIo: Io): Promise<number> {
+  const { json = false, html } = flags
   const writes: readonly OutputFile[] = [['--html', html]]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [], io.cwd)
@@ -55,7 +57,7 @@ async function compare(names: readonly string[], { json = false, html }: Flags, 
     if (!json && html !== '-') io.stdout.write(`\nopen ${shellQuote(html)} in a browser\n`)
   }
   if (result.cells.some(({ checks }) => checks.some(({ limit }) => limit === 'interrupted'))) return exitStatus.interrupted
-  return exitStatus[result.verdict]
+  return concludeCheck(result, flags, io)
 }
 
 /** With more systems than this, the title gives only their number and the text omits the commands. */

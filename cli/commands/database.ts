@@ -19,12 +19,12 @@ import { reportHtml } from '../../reports/html/report.ts'
 import { verdictReport } from '../../reports/html/verdict-report.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { requireNewFolder, saveText } from '../output/files.ts'
-import { caveatsText } from '../output/warnings.ts'
+import { applyFailOnWarning, caveatsText, failOnWarningOption, type WarningFlags } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 
-interface Flags {
+interface Flags extends WarningFlags {
   readonly replica?: string
   readonly transactions?: number
   readonly out?: string
@@ -40,6 +40,7 @@ export const defineDatabase: Command = (command, io, end) => {
       "save proofs, histories and reports of anomalies in a new folder inside this one (default: the system's temporary folder)",
     )
     .option('--json', 'print the result as a single JSON document')
+    .option(...failOnWarningOption)
     .addHelpText('after', help)
     .action(async (target: string, flags: Flags) => end(await runCheck(target, flags, io)))
 }
@@ -55,7 +56,8 @@ Exit status: 0 no broken promise was observed, 1 a promise was broken,
 
 const statuses = { holds: exitStatus.holds, violated: exitStatus.violated, unknown: exitStatus.inconclusive } as const
 
-async function runCheck(target: string, { out, json = false, ...options }: Flags, io: Io): Promise<number> {
+async function runCheck(target: string, flags: Flags, io: Io): Promise<number> {
+  const { out, json = false, failOnWarning: _, ...options } = flags
   if (out !== undefined) requireNewFolder(out, io.cwd, '--out')
   const [result, isInterrupted] = await withProgress(io, json, async ({ signal, showProgress }) => {
     return [await checkDatabase(target, { ...options, signal, onProgress: showProgress }), signal.aborted] as const
@@ -63,7 +65,7 @@ async function runCheck(target: string, { out, json = false, ...options }: Flags
   const folder = saveEvidence(result, resolve(io.cwd, out ?? tmpdir()), io)
   const guarantees = result.guarantees.map((one) => ({ ...one, workloads: one.workloads.map(({ history: _, ...rest }) => rest) }))
   io.stdout.write(json ? jsonText({ ...result, guarantees, folder }) : formatResult(result, folder, io))
-  return isInterrupted ? exitStatus.interrupted : statuses[result.verdict]
+  return isInterrupted ? exitStatus.interrupted : applyFailOnWarning(statuses[result.verdict], result, flags, io)
 }
 
 /** Saves the proofs, the history and a report of each workload with an anomaly in a new folder, and returns it. */

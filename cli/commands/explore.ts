@@ -18,14 +18,14 @@ import { loadModel } from '../loading/load-model.ts'
 import { commandText } from '../output/command-text.ts'
 import { requireWritableFolder, saveText } from '../output/files.ts'
 import { type DriverFlags, driverOptions, modelOptions } from '../output/reproduce.ts'
-import { warningsText } from '../output/warnings.ts'
+import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, isTraceFile, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
 import { findUnusedName, loadModelOfTrace, readDocument, saveTrace } from './trace-file.ts'
 
-interface Flags extends DriverFlags {
+interface Flags extends DriverFlags, WarningFlags {
   readonly model?: string
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
@@ -49,10 +49,15 @@ export const defineExplore: Command = (command, io, end) => {
     .option('--out <folder>', 'directory for saved traces (default: the current directory)')
     .option('--port <n>', 'port on 127.0.0.1 (default: any free port)', parsePort)
     .option('--open', 'open the explorer in the default browser')
+    .option(...failOnWarningOption)
   addSpecificationOptions(command, 'argument')
     .addHelpText('after', help)
     .action(async (name: string, flags: Flags) => {
       const request = parseRequest(name, flags, command, io)
+      const warnings = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
+      io.stderr.write(warningsText(warnings, { ...textOptionsFor(io), colour: false }))
+      const status = applyFailOnWarning(exitStatus.holds, { warnings }, flags, io)
+      if (status !== exitStatus.holds) return end(status)
       if (flags.driver === undefined) return end(await exploreModel(request, io))
       end(await withDriver(flags, io, (process) => exploreNodes(request, process, io)))
     })
@@ -163,8 +168,6 @@ function explorerOptionsOf(
 
 /** Prints the explorer's URL, waits for Ctrl-C, and closes the explorer. */
 async function serveUntilInterrupt(explorer: RunningExplorer, title: string, { hash, flags }: ExploreRequest, io: Io): Promise<void> {
-  const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
-  io.stderr.write(warningsText(replaced, { ...textOptionsFor(io), colour: false }))
   const url = hash === null ? explorer.url : `${explorer.url.replace(/#.*/, '')}${hash}`
   const lines = [...explorer.notes, `exploring ${title}; press Ctrl-C to stop`, url]
   io.stdout.write(lines.map((line) => `${visible(line)}\n`).join(''))

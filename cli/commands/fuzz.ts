@@ -1,9 +1,8 @@
 /** `counterpoint fuzz`: runs random walks of a model on an implementation, and compares the outcome of every step with the model. */
 
 import { UserError } from '../../core/errors.ts'
-import { formatCount, plural } from '../../core/text/quantities.ts'
 import { fuzzProcess } from '../../traces/drivers/implementation/run-implementation.ts'
-import { type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../../traces/fuzz/fuzz.ts'
+import { describeFuzzProgress, type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../../traces/fuzz/fuzz.ts'
 import { showFuzz } from '../../traces/fuzz/show-fuzz.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
@@ -12,7 +11,7 @@ import { addOptions } from '../options.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
 import { type OutputFile, redirectForOutputs, validateOutputs } from '../output/files.ts'
 import type { DriverFlags } from '../output/reproduce.ts'
-import { warningsText } from '../output/warnings.ts'
+import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
@@ -22,7 +21,7 @@ import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './
 import { targetOptions } from './replay-on.ts'
 import { saveTrace } from './trace-file.ts'
 
-interface Flags extends TargetChoice, DriverFlags {
+interface Flags extends TargetChoice, DriverFlags, WarningFlags {
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
   readonly runs?: number
@@ -46,6 +45,7 @@ export const defineFuzz: Command = (command, io, end) => {
     .optionsGroup('Output:')
     .option('--out <file>', 'save the minimized diverging walk for `replay`')
     .option('--json', 'print the result as a single JSON document')
+    .option(...failOnWarningOption)
   addSpecificationOptions(command, 'argument')
     .addHelpText('after', help)
     .action(async (name: string, flags: Flags) => {
@@ -103,15 +103,16 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
     const shown = showFuzz(result, { width: printing.width, colours: printing.colour })
     io.stdout.write(`${shown}${warningsText(result.warnings, printing)}\n${followUpCommands(name, flags, result)}`)
   }
-  return result.interrupted ? exitStatus.interrupted : statuses[result.verdict]
+  return result.interrupted ? exitStatus.interrupted : applyFailOnWarning(statuses[result.verdict], result, flags, io)
 }
 
 const barWidth = 20
 
-function progressText({ phase, walks, steps }: FuzzProgress, runs: number): string {
-  if (phase === 'shrink') return `diverged; minimizing the walk: ${plural(walks, 'attempt')}, now ${plural(steps, 'step')}`
-  const done = Math.floor((barWidth * walks) / runs)
-  return `${'█'.repeat(done)}${'░'.repeat(barWidth - done)} ${formatCount(walks)} of ${plural(runs, 'walk')}, ${plural(steps, 'step')}`
+function progressText(progress: FuzzProgress, runs: number): string {
+  const text = describeFuzzProgress(progress, runs)
+  if (progress.phase === 'shrink') return text
+  const done = Math.floor((barWidth * progress.walks) / runs)
+  return `${'█'.repeat(done)}${'░'.repeat(barWidth - done)} ${text}`
 }
 
 /** Returns the `replay` and `reproduce` lines. After a divergence, the latter runs only the diverging walk. */

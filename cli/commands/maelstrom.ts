@@ -17,12 +17,12 @@ import { clocks as maelstromClocks } from '../../maelstrom/program.ts'
 import { showMaelstrom } from '../../maelstrom/show-maelstrom.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type InputFile, type OutputFile, readText, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
-import { warningsText } from '../output/warnings.ts'
+import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast, parseDuration } from '../quantities.ts'
 import type { Command } from './command.ts'
 
-interface Flags {
+interface Flags extends WarningFlags {
   readonly bin?: string
   readonly workload?: string
   readonly nodes?: number
@@ -71,6 +71,7 @@ export const defineMaelstrom: Command = (command, io, end) => {
     .option('--out <file>', 'save the minimized failing schedule')
     .option('--replay <file>', 'replay a schedule saved with --out')
     .option('--json', 'print the result as a single JSON document')
+    .option(...failOnWarningOption)
     .addHelpText('after', help)
     .action(async (args: readonly string[], flags: Flags) => end(await maelstrom(args, flags, io)))
 }
@@ -98,7 +99,7 @@ async function maelstrom(args: readonly string[], flags: Flags, baseIo: Io): Pro
   const { document } = result
   const isSaved = out !== undefined && document !== null && saveSchedule(writeSchedule(document), out, io)
   io.stdout.write(json ? jsonText(toJsonDocument(result)) : formatResult(result, flags, isSaved, io))
-  return result.interrupted ? exitStatus.interrupted : statuses[result.verdict]
+  return result.interrupted ? exitStatus.interrupted : applyFailOnWarning(statuses[result.verdict], result, flags, io)
 }
 
 function progressText(kind: 'schedule' | 'shrink', count: number): string {
@@ -111,7 +112,7 @@ function runOrReplay(
   { cwd: folder }: Io,
   callbacks: Pick<MaelstromOptions, 'signal' | 'onRun'>,
 ): Promise<MaelstromResult> {
-  const { bin, workload, replay, timeLimit, out, json: _, ...rest } = flags
+  const { bin, workload, replay, timeLimit, out, json: _, failOnWarning: __, ...rest } = flags
   const common = { folder, ...callbacks, ...(timeLimit === undefined ? {} : { timeLimitMs: timeLimit }) }
   if (replay !== undefined) {
     const conflictingFlag = workload !== undefined ? 'workload' : Object.keys(rest)[0]

@@ -18,12 +18,12 @@ import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '
 import { commandLines } from '../output/next-commands.ts'
 import { type DriverFlags, driverOptions, modelOptions } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { warningsText } from '../output/warnings.ts'
+import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { parseBytes, parseDuration } from '../quantities.ts'
 import { parseAssignments } from './command.ts'
 import { createSimulationRunner, search } from './search.ts'
 
-export interface NodeReplayFlags extends DriverFlags {
+export interface NodeReplayFlags extends DriverFlags, WarningFlags {
   readonly set?: readonly string[]
   readonly property?: readonly string[]
   readonly maxStates?: number
@@ -88,7 +88,9 @@ export async function replayOnNodes(
     if (html !== undefined && html !== '-') io.stdout.write(`open ${shellQuote(html)} in a browser\n`)
   }
   if (!json && drawing === null && result.divergence !== null) io.stdout.write(commandLines([explore]))
-  return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[checkVerdicts[result.verdict]]
+  return result.limit === 'interrupted'
+    ? exitStatus.interrupted
+    : applyFailOnWarning(exitStatus[checkVerdicts[result.verdict]], result, flags, io)
 }
 
 /** Returns a function that runs a search with a progress line, and stops it on Ctrl-C. */

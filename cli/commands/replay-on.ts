@@ -31,12 +31,12 @@ import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '
 import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
-import { warningsText } from '../output/warnings.ts'
+import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
 
-export interface TargetFlags extends TargetChoice, DriverFlags {
+export interface TargetFlags extends TargetChoice, DriverFlags, WarningFlags {
   readonly model?: string
   readonly keep?: boolean
   readonly out?: string
@@ -92,7 +92,7 @@ export async function replayOnTarget(request: TargetReplayRequest, printing: Tex
   const { signal } = interrupted
   const finish = (outcome: ReplayOutcome): number => {
     const status = reportRuns(request, outcome, printing, io)
-    return signal.aborted ? exitStatus.interrupted : status
+    return signal.aborted ? exitStatus.interrupted : applyFailOnWarning(status, outcome, flags, io)
   }
   if (isSystem(target)) return finish(await replayOnSystem(target, request, signal).finally(() => interrupted.end()))
   const supervise = (adapter: Adapter): Adapter => (looksLikeFile(on) ? superviseSteps(adapter, signal, io) : adapter)

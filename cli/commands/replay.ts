@@ -14,6 +14,7 @@ import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { addOptions } from '../options.ts'
 import { verdictMarks } from '../output/summary.ts'
+import { failOnWarningOption } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { type Command, collect } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
@@ -35,6 +36,7 @@ export const defineReplay: Command = (command, io, end) => {
   command
     .option('--model <model>', 'model name or file (default: the model named in the trace)')
     .option('--json', 'print the result as a single JSON document')
+    .option(...failOnWarningOption)
   addOptions(command, targetChoiceOptions)
     .optionsGroup('On a real system:')
     .option('--runs <n>', 'number of runs, each from the initial state (default: 1)', integerAtLeast(1))
@@ -61,7 +63,7 @@ export const defineReplay: Command = (command, io, end) => {
     .addHelpText('after', help)
     .action(async (file: string | undefined, flags: Flags) => {
       if (file === undefined) {
-        const others = Object.keys(flags).filter((name) => ![...catalogueOptions, 'on', 'level', 'json'].includes(name))
+        const others = Object.keys(flags).filter((name) => ![...catalogueOptions, 'on', 'level', 'json', 'failOnWarning'].includes(name))
         rejectOptions(command, others, 'requires a trace')
         const { replayCatalogue } = await import('./replay-catalogue.ts')
         return end(await replayCatalogue(flags, io))

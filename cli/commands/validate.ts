@@ -16,13 +16,13 @@ import { chooseRecordedModel, type LoadedModel, loadModel } from '../loading/loa
 import { parseBareOptions } from '../loading/specification-name.ts'
 import { type OutputFile, readText, redirectForOutputs, resolveRelativeTo, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
-import { warningsText } from '../output/warnings.ts'
+import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { formatSeconds, integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions } from './configuration.ts'
 import { saveTrace } from './trace-file.ts'
 
-interface Flags {
+interface Flags extends WarningFlags {
   readonly model?: string
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
@@ -49,6 +49,7 @@ export const defineValidate: Command = (command, io, end) => {
     .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', parseBytes)
     .optionsGroup('Output:')
     .option('--json', 'print the result as a single JSON document')
+    .option(...failOnWarningOption)
     .option('--out <file>', 'save the trace that matches the log, or its longest valid prefix, for `show`')
   addSpecificationOptions(command, 'option')
     .addHelpText('after', help)
@@ -105,7 +106,9 @@ async function runValidate(file: string, flags: Flags, baseIo: Io): Promise<numb
     const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndiagram: counterpoint show ${shellQuote(flags.out)}\n`
     io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${showHint}`)
   }
-  return validation.limit === 'interrupted' ? exitStatus.interrupted : statuses[validation.verdict]
+  return validation.limit === 'interrupted'
+    ? exitStatus.interrupted
+    : applyFailOnWarning(statuses[validation.verdict], { warnings }, flags, io)
 }
 
 const statuses: Readonly<Record<Validation['verdict'], number>> = {

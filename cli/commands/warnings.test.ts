@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check } from '../../checker/index.ts'
 import type { ReportDocument } from '../../reports/html/document.ts'
 import { loadTla } from '../../tla/index.ts'
@@ -107,5 +107,27 @@ describe('options without effect', () => {
 
   it.each(['check rpc --table --workers 1', 'compare memcached'])('%s has an empty list of warnings', { tags: 'slow' }, async (command) => {
     expect(await runBoth(...split(command))).toMatchObject({ status: 0, warnings: [] })
+  })
+})
+
+describe('--fail-on-warning', { tags: 'slow' }, () => {
+  beforeAll(() => {
+    writeFileSync(join(cwd, 'next.jsonl'), '{"action": "Next"}\n')
+    const events = ['write', 'read'].flatMap((f) => ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, f, value: 1 })))
+    writeFileSync(join(cwd, 'history.jsonl'), events.join('\n'))
+  })
+
+  it.each([
+    [`validate next.jsonl --model ${writeDial('')}`, ['--max-hidden', '2']],
+    ['verify history.jsonl --model register --level linearizable', ['--merge']],
+    ['fuzz last-writer-wins-register --on yjs --runs 1 --steps 2', ['--level', 'one entry']],
+  ])('fails %s only with %j', async (command, ineffective) => {
+    const run = async (...flags: string[]): Promise<number> => (await runCli([...command.split(' '), ...flags], { cwd })).status
+    expect([await run('--fail-on-warning'), await run(...ineffective), await run(...ineffective, '--fail-on-warning')]).toEqual([0, 0, 1])
+  })
+
+  it('keeps the explorer from starting', async () => {
+    const ran = await runCli('explore raft --set servers=2 --set servers=3 --fail-on-warning'.split(' '), { cwd })
+    expect(ran).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('--fail-on-warning is set') })
   })
 })

@@ -1,8 +1,8 @@
 /** The text report of a sweep: one row per check with the worst verdicts first, then the shortest counterexample and its command. */
 
 import type { Model, Verdict, Violation } from '../../checker/index.ts'
-import type { Caveats } from '../../checker/internal.ts'
 import { reportedFindings } from '../../checker/internal.ts'
+import type { Caveats } from '../../core/caveats.ts'
 import { countBy, sortBy } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'

@@ -1,7 +1,8 @@
 /** `counterpoint check --sweep`: runs many checks of one model, on local threads or a queue, and prints one summary. */
 
 import type { Verdict } from '../../checker/index.ts'
-import { checkOptionNames, mergeCaveats, programForCheck } from '../../checker/internal.ts'
+import { checkOptionNames, programForCheck } from '../../checker/internal.ts'
+import { mergeCaveats } from '../../core/caveats.ts'
 import { pick } from '../../core/collections.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'

@@ -1,5 +1,6 @@
 /** Throttled progress output: one line that is redrawn on a terminal, and otherwise a new line every ten seconds. */
 import type { Progress } from '../../checker/index.ts'
+import { progressIntervalMs } from '../../core/progress.ts'
 import { formatCount, formatSteps } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { clock, type Io, type Output } from '../io.ts'
@@ -15,14 +16,13 @@ export interface ProgressLine {
 }
 
 const redrawMs = 100
-const plainMs = 10_000
 
 /**
  * @param now a monotonic clock in milliseconds
  * @param isWalking whether the search takes random walks
  */
 export function progressLine(output: Output, now: () => number, isWalking = false): ProgressLine {
-  const intervalMs = output.isTTY ? redrawMs : plainMs
+  const intervalMs = output.isTTY ? redrawMs : progressIntervalMs
   // Start with a full interval, so that a short search prints no progress.
   let last = now()
   let drawn = false

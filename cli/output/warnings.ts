@@ -1,7 +1,7 @@
 import type { CheckResult } from '../../checker/index.ts'
-import type { Caveats } from '../../checker/internal.ts'
+import { type Caveats, labelCaveats } from '../../core/caveats.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
+import { renderLines, span, wrap } from '../../core/text/text.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 
 /** Formats the `warnings` of a result, one `warning: ...` paragraph each. Returns an empty string if there are none. */
@@ -10,21 +10,28 @@ export function warningsText(warnings: readonly string[], printing: TextOutputOp
 }
 
 /** Like `warningsText`, but starts with a `not tested: ...` paragraph for each entry of `untested`. */
-export function caveatsText({ untested = [], warnings }: Caveats, { width, colour }: TextOutputOptions): string {
-  const lines = [
-    ...untested.map((text) => [span('not tested:', 'bold'), span(` ${visible(text)}`)]),
-    ...warnings.map((text) => [span('warning:', ['bold', 'yellow']), span(` ${visible(text)}`)]),
-  ].flatMap((line) => wrap(line, { width, indent: 2 }))
+export function caveatsText(caveats: Caveats, { width, colour }: TextOutputOptions): string {
+  const lines = labelCaveats(caveats).flatMap(({ label, text }) =>
+    wrap([span(`${label}:`, label === 'warning' ? ['bold', 'yellow'] : 'bold'), span(` ${text}`)], { width, indent: 2 }),
+  )
   return lines.length === 0 ? '' : renderLines(lines, colour)
 }
 
-/** Returns the exit status of a check. If `--fail-on-warning` fails one that holds, prints the reason. */
-export function concludeCheck(
-  { verdict, warnings }: Pick<CheckResult, 'verdict' | 'warnings'>,
-  { failOnWarning = false }: { readonly failOnWarning?: boolean },
-  io: Io,
-): number {
-  if (!failOnWarning || verdict !== 'holds' || warnings.length === 0) return exitStatus[verdict]
+/** The flag of every command that can warn, and its help. */
+export const failOnWarningOption = ['--fail-on-warning', 'exit with status 1 instead of 0 if there is a warning'] as const
+
+export interface WarningFlags {
+  readonly failOnWarning?: boolean
+}
+
+/** Returns the exit status of a check of a model. */
+export function concludeCheck(result: Pick<CheckResult, 'verdict' | 'warnings'>, flags: WarningFlags, io: Io): number {
+  return applyFailOnWarning(exitStatus[result.verdict], result, flags, io)
+}
+
+/** Returns `status`, unless `--fail-on-warning` turns a success into a failure. It then prints the reason. */
+export function applyFailOnWarning(status: number, { warnings }: Caveats, { failOnWarning }: WarningFlags, io: Io): number {
+  if (!failOnWarning || status !== exitStatus.holds || warnings.length === 0) return status
   io.stderr.write(`error: the check has ${plural(warnings.length, 'warning')}, and --fail-on-warning is set\n`)
   return exitStatus.violated
 }

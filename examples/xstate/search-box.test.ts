@@ -1,12 +1,11 @@
-import { check } from 'counterpoint'
+import { assertHolds } from 'counterpoint/assert'
 import { expect, it } from 'vitest'
 import model from './model.ts'
 
 it('shows stale results if it accepts any answer', () => {
-  const [violation] = check(model, { bugs: ['any-answer'] }).violations
-  expect(violation?.trace.steps.map(({ action, args }) => `${action} ${args}`)).toEqual(['type cat', 'type car', 'answer cat'])
+  expect(() => assertHolds(model, { bugs: ['any-answer'] })).toThrow(/type\W+cat.*type\W+car.*answer\W+cat/s)
 })
 
 it('shows only current results after the fix', () => {
-  expect(check(model)).toMatchObject({ verdict: 'holds', warnings: [] })
+  assertHolds(model, { failOnWarning: true })
 })

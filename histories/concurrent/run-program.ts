@@ -2,6 +2,8 @@
  * Runs a program of concurrent clients against an asynchronous system, and records its history. The steps are the start of each operation,
  * the request and the reply of each call to a scheduled dependency, and timers.
  */
+
+import { badArgument } from '../../core/errors.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { equal } from '../../core/value.ts'
 import { type History, isHistoryError, operations, type Value } from '../../properties/index.ts'
@@ -115,8 +117,9 @@ export async function attemptProgram(
   { errors, latency = defaultLatencyMs, teardown, mayBlock = false }: RunOptions & { readonly mayBlock?: boolean },
   precondition?: Precondition,
 ): Promise<ProgramAttempt> {
-  if (!(typeof latency === 'number' && latency >= 0)) throw new RangeError(`latency must be a number of at least 0, not ${latency}`)
-  if (teardown !== undefined && typeof teardown !== 'function') throw new TypeError('teardown must be a function')
+  if (!(typeof latency === 'number' && latency >= 0))
+    throw badArgument(`latency must be a number of at least 0, not ${latency}`, RangeError)
+  if (teardown !== undefined && typeof teardown !== 'function') throw badArgument('teardown must be a function')
   const { idleTimeoutMs, maxIdleTimers } = blockingLimits[mayBlock ? 'allowed' : 'forbidden']
   const steps: RunStep[] = []
   const failures: unknown[] = []
@@ -185,7 +188,7 @@ export async function attemptProgram(
   async function perform(call: ClientCall, operation: RunCall, recording: RecordingClient): Promise<void> {
     const { f, input, key } = call
     const command = system[f]
-    if (typeof command !== 'function') throw new TypeError(`the system has no function "${f}"`)
+    if (typeof command !== 'function') throw badArgument(`the system has no function "${f}"`)
     const text = formatCall(call)
     await new Promise<void>((fire) => run.addStep(operation, { kind: 'start', label: () => text, footprint: () => everything, fire }))
     run.record(operation, text)

@@ -2,6 +2,8 @@
  * Records the calls of concurrent clients as a history. Each call gets an invocation and a completion event with timestamps. A call with an
  * unknown outcome, such as a timeout, completes with `info`: it may have taken effect, may do so later, or never.
  */
+
+import { badArgument } from '../../core/errors.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
@@ -96,7 +98,7 @@ export function recorder(options: RecorderOptions = {}): Recorder {
   const names = new ProcessNames()
   return {
     client: (process) => {
-      if (process !== undefined && names.has(process)) throw new RangeError(`process ${process} already exists`)
+      if (process !== undefined && names.has(process)) throw badArgument(`process ${process} already exists`, RangeError)
       return clientOf(process === undefined ? names.allocate(undefined) : names.claim(process))
     },
     get history() {

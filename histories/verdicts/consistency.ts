@@ -1,11 +1,14 @@
 /** Checks a recorded history at a consistency level, for the test matchers. */
-import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+
+import { badArgument } from '../../core/errors.ts'
+import { type OptionNames, pickOptions, requireOptions } from '../../core/history-options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { equal } from '../../core/value.ts'
+import { numberEvents } from '../../properties/history.ts'
 import type { ConsistencyResult, History, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
 import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
-import { verifyAndSurvey, verifyOptionNames } from '../../properties/verify.ts'
+import { verifyAndSurvey, verifyOperationsOptionNames, verifyOptionNames } from '../../properties/verify.ts'
 import { showConsistency } from '../drawing/show-history.ts'
 import type { Recorder } from '../recording/recorder.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
@@ -74,7 +77,8 @@ export function checkRecordedConsistency<S extends Value>(
         operations,
         hint: 'raise timeMs or memoryBytes, or check a shorter history',
       })
-      const { reading, ...checking } = verifying
+      const { reading } = verifying
+      const checking = pickOptions({ ...verifying, level }, verifyOperationsOptionNames)
       if (result.verdict !== 'violated' || reading?.initial !== undefined || isStartKnown(spec as unknown as Spec, checking)) return report
       const { decision } = reconsiderInitialValue(result, operations, spec as unknown as Spec, checking, history)
       return decision.verdict === 'unknown' && decision.limit === 'initial' ? report + seedHint : report
@@ -107,12 +111,12 @@ function summarizeUpdates(
 export function historyOf(recorded: unknown): History {
   const history = isRecorder(recorded) ? recorded.history : recorded
   if (isRecorder(recorded) && Array.isArray(history)) {
-    if (history.length === 0) throw new TypeError('the recorder is empty; run the tested operations through it')
+    if (history.length === 0) throw badArgument('the recorder is empty; run the tested operations through it')
     if (!history.some(({ type }) => type === 'ok'))
-      throw new TypeError('no recorded call succeeded, so there is nothing to check; await the calls, or fix their errors')
+      throw badArgument('no recorded call succeeded, so there is nothing to check; await the calls, or fix their errors')
   }
-  if (Array.isArray(history) && history.every(isEvent)) return history
-  throw new TypeError('expected a history or a recorder')
+  if (Array.isArray(history) && history.every(isEvent)) return numberEvents(history)
+  throw badArgument('expected a history or a recorder')
 }
 
 /** The warning for a recorder whose calls have not all returned, which usually means that an `await` is missing. */

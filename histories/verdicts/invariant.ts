@@ -1,5 +1,8 @@
 /** Checks a recorded history against a workload's invariant, for the test matchers. */
+
+import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
+import { badArgument } from '../../core/errors.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
 import type { History, Value } from '../../properties/index.ts'
@@ -10,10 +13,11 @@ import { saveAndDescribe } from '../recording/save-history.ts'
 import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
 
 /** The options of the assertion about a workload's invariant. */
-export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] & {
-  /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
-  readonly save?: string
-}
+export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] &
+  Pick<SharedCheckOptions, 'failOnWarning'> & {
+    /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
+    readonly save?: string
+  }
 
 /**
  * Checks a history or a recorder against the invariant of a workload.
@@ -26,9 +30,9 @@ export function checkRecordedInvariant<Name extends WorkloadName>(
   options: InvariantOptions<Name>,
 ): RecordingVerdict {
   const history = historyOf(recorded) as History<Value>
-  if (!Object.hasOwn(workloads, model)) throw new TypeError(`unknown workload "${model}"${suggest(model, Object.keys(workloads))}`)
-  const { save, ...checkOptions } = options
-  requireOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true })
+  if (!Object.hasOwn(workloads, model)) throw badArgument(`unknown workload "${model}"${suggest(model, Object.keys(workloads))}`)
+  const { save, failOnWarning: _, ...checkOptions } = options
+  requireOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true, failOnWarning: true })
   const started = clock.now()
   const result = workloads[model](history, checkOptions as WorkloadOptions[Name])
   // Without a read, the invariant holds only vacuously.

@@ -1,4 +1,6 @@
 /** Checks recorded transactions at an isolation level, for the test matchers. */
+
+import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import type { History, IsolationLevel, IsolationOptions, Transaction, Value } from '../../properties/index.ts'
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
@@ -10,7 +12,7 @@ import { describePendingCalls, historyOf, type RecordingVerdict } from './consis
 import { verifyWithExistingRows, warnOfReordering } from './review-isolation.ts'
 
 /** The options of the assertions about isolation levels. */
-export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'> {
+export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'>, Pick<SharedCheckOptions, 'failOnWarning'> {
   /** The initial value of registers, in addition to null. */
   readonly initial?: Value
   /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
@@ -18,7 +20,7 @@ export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels'
 }
 
 const { levels: _, anomalies: __, ...verifyOptions } = isolationOptionNames
-const optionNames: OptionNames<IsolationMatcherOptions> = { ...verifyOptions, initial: true, save: true }
+const optionNames: OptionNames<IsolationMatcherOptions> = { ...verifyOptions, initial: true, save: true, failOnWarning: true }
 
 /**
  * Checks a history or a transaction recorder at one isolation level.
@@ -28,7 +30,7 @@ const optionNames: OptionNames<IsolationMatcherOptions> = { ...verifyOptions, in
 export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel, options: IsolationMatcherOptions = {}): RecordingVerdict {
   requireOptions('matcher', options, optionNames)
   const history = historyOf(recorded)
-  const { save, initial, ...verifyOptions } = options
+  const { save, initial, failOnWarning: _, ...verifyOptions } = options
   const transactions = [...transactionsOf(history as History<Value>)]
   const table = tableOf(transactions, initial === undefined ? {} : { initial })
   const result = verifyWithExistingRows(table, { ...verifyOptions, levels: [level] }, initial)

@@ -1,4 +1,4 @@
-import { badOption } from '../../core/errors.ts'
+import { badArgument, badOption } from '../../core/errors.ts'
 import { requireOptions } from '../../core/options.ts'
 import { formatValue } from '../format-value.ts'
 import { copyValue } from '../oracle/outcome.ts'
@@ -25,7 +25,7 @@ export function controlled<This, Args extends unknown[], Result>(
   } = {},
 ): (this: This, ...args: Args) => Promise<Awaited<Result>> {
   requireOptions('controlled', options, { effect: true, idempotencyKey: true }, badOption)
-  if (typeof operation !== 'function') throw new TypeError('controlled: expected a function; wrap each method of an object separately')
+  if (typeof operation !== 'function') throw badArgument('controlled: expected a function; wrap each method of an object separately')
   if (options.idempotencyKey !== undefined && (typeof options.idempotencyKey !== 'function' || !options.effect))
     throw badOption('controlled: idempotencyKey must be a function of the arguments, and needs effect: true')
   return function (this: This, ...args: Args): Promise<Awaited<Result>> {

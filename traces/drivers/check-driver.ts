@@ -3,11 +3,13 @@ import { type CheckOptions, check } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/internal.ts'
 import { badOption } from '../../core/errors.ts'
 import { requireOptions } from '../../core/options.ts'
+import { plural } from '../../core/text/quantities.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import type { PropertySelection } from './property-selection.ts'
 import { type DriverCheckResult, DriverSession } from './session.ts'
 
-const unsupported = ['bugs', 'journal', 'walked', 'symmetry'] as const
+/** `failOnWarning` would fail every pass, since each warns of its bounds. */
+const unsupported = ['bugs', 'journal', 'walked', 'symmetry', 'failOnWarning'] as const
 const optionNames = [
   'driver',
   'cwd',
@@ -20,7 +22,7 @@ const optionNames = [
 export interface DriverCheckOptions
   extends DriverCommand,
     Pick<PropertySelection, 'skipProperties'>,
-    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry'> {}
+    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'symmetry' | 'failOnWarning'> {}
 
 /**
  * Explores every execution of a cluster of real nodes within the budgets in `constants`. Without a strategy or budgets, it first simulates
@@ -36,6 +38,11 @@ export function checkDriver(model: string, options: DriverCheckOptions): Promise
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...checkOptions } = options
   return withDriverProcess(options, (process) => {
     const session = new DriverSession(process, model)
-    return session.check(checkOptions, (bounded) => check(session.model, bounded))
+    const onRun = (done: number, runs: number): void => options.onProgress?.(`simulating: ${done} of ${plural(runs, 'run')}`)
+    return session.check(
+      checkOptions,
+      (bounded) => check(session.model, bounded),
+      (simulated) => session.simulate({ ...simulated, onRun }),
+    )
   })
 }

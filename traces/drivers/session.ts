@@ -8,7 +8,7 @@ import {
   program,
   type Trace,
 } from '../../checker/index.ts'
-import { selectConstants } from '../../checker/internal.ts'
+import { selectConstants, summarizeCheck } from '../../checker/internal.ts'
 import { describeSample, type RunSample } from '../../cluster/engine/sample.ts'
 import { clock } from '../../core/clock.ts'
 import { memoize, pick } from '../../core/collections.ts'
@@ -189,7 +189,7 @@ export class DriverSession {
       if (property.trace !== null) properties[name] = { ...property, trace: await confirm(property.trace, property.part) }
     const isClean = result.verdict !== 'violated'
     const untested = [
-      ...(result.untested ?? []),
+      ...result.untested,
       ...(isClean ? [...describeSkipped(selection), ...this.describeSparedEvents(result.constants), ...describeCutShort(outcomes)] : []),
     ]
     const warnings = [
@@ -198,12 +198,12 @@ export class DriverSession {
       ...(simulated !== null && isClean ? [[...describeSample(simulated.sample), ...describeExhausted(outcomes)].join(' ')] : []),
       ...(simulated?.limit === 'time' ? ['The simulation stopped early, at half of the time limit.'] : []),
     ]
-    return {
+    return summarizeCheck({
       ...result,
       violations,
       properties,
       warnings,
-      ...(untested.length > 0 && { untested }),
+      untested,
       driver: {
         name: greeting.name,
         calls,
@@ -211,7 +211,7 @@ export class DriverSession {
         ...(simulated && { simulation: simulated.sample }),
         ...(outcomes.length > 0 && { searches: outcomes.map(summarizeFaultSearch) }),
       },
-    }
+    })
   }
 
   /** Lists a property as unchecked, not as holding, if the driver does not report the state that it needs. */

@@ -53,7 +53,7 @@ export async function verifyQueued(
   printing: TextOutputOptions,
   io: Io,
 ): Promise<number> {
-  const { queue, json = false, out: _, graph: __, html: ___, ...jobOptions } = flags
+  const { queue, json = false, out: _, graph: __, html: ___, failOnWarning: ____, ...jobOptions } = flags
   const { model = '', ...withoutModel } = jobOptions
   const spec = looksLikeFile(model) ? await loadSpec(model, io.cwd) : null
   const snapshot = takeSnapshot(spec === null ? [] : sourceFilesOf(resolve(io.cwd, model)))
@@ -126,6 +126,9 @@ export async function verifyQueued(
   const status = exitStatusOf(
     checked.map(({ summary }) => summary),
     errors,
+    // A warning must not hide an outage.
+    { ...flags, ...(outage !== null && { failOnWarning: false }) },
+    io,
   )
   if (outage !== null && status !== exitStatus.violated) throw outage
   return status

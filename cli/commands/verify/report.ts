@@ -7,6 +7,7 @@ import { jsonText, worstVerdict } from '../../../histories/verdicts/verdict-docu
 import type { OracleVerdict } from '../../../properties/index.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../../io.ts'
 import { saveText } from '../../output/files.ts'
+import { applyFailOnWarning } from '../../output/warnings.ts'
 import { formatBytes } from '../../quantities.ts'
 import type { VerifyFlags } from './options.ts'
 import { verifyCommand } from './options.ts'
@@ -101,11 +102,12 @@ export function formatFullReport(found: AnyVerdict, flags: VerifyFlags, printing
 }
 
 /** Returns the exit status. A violation outranks an unreadable file, which outranks an unknown verdict. */
-export function exitStatusOf(summaries: readonly FileSummary[], errors: readonly string[]): number {
+export function exitStatusOf(summaries: readonly FileSummary[], errors: readonly string[], flags: VerifyFlags, io: Io): number {
   const verdict = worstOf(summaries)
   if (verdict === 'violated') return exitStatus.violated
   if (errors.length > 0) return exitStatus.badInput
-  return verdict === 'unknown' ? exitStatus.inconclusive : exitStatus.holds
+  if (verdict === 'unknown') return exitStatus.inconclusive
+  return applyFailOnWarning(exitStatus.holds, { warnings: summaries.flatMap(({ warnings = [] }) => warnings) }, flags, io)
 }
 
 /** Returns the worst verdict. A file to which no level applies counts as unknown. */

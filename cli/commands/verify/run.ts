@@ -53,7 +53,7 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, ba
     }
   }
   await reportResults({ files, found, stopped, errors }, flags, printing, io)
-  return exitStatusOf([...found.map(summaryOf), ...stopped.map(({ summary }) => summary)], errors)
+  return exitStatusOf([...found.map(summaryOf), ...stopped.map(({ summary }) => summary)], errors, flags, io)
 }
 
 /** Validates the output options, and that no output overwrites an input. Returns the `Io` to print with. */

@@ -5,6 +5,7 @@ import { levelNames } from '../../../properties/levels/names.ts'
 import { specs } from '../../../properties/specs/index.ts'
 import { describeLevel } from '../../../properties/verify.ts'
 import { addOptions } from '../../options.ts'
+import { failOnWarningOption } from '../../output/warnings.ts'
 import type { Command } from '../command.ts'
 import { transactionModels, workloadNames } from './check-history.ts'
 import { historyOptions, parseGraphPath, type VerifyFlags } from './options.ts'
@@ -16,6 +17,7 @@ export const defineVerify: Command = (command, io, end) => {
     .option('--queue <url>', 'submit the histories to a Redis or Valkey queue, for `counterpoint worker --histories` to check')
     .optionsGroup('Output:')
     .option('--json', 'print the result as a single JSON document')
+    .option(...failOnWarningOption)
     .option('--out <file>', 'save the result and its evidence in the format of --json')
     .option('--graph <file>', 'transactions: write the violating cycle as .dot (Graphviz) or .mmd (Mermaid)', parseGraphPath)
     .option('--html <file>', 'write a self-contained HTML report of the history and the result')

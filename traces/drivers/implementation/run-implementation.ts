@@ -1,10 +1,11 @@
 /** Fuzzing and replay on an implementation in any language, through a driver. */
 import type { Model } from '../../../checker/index.ts'
 import { badOption } from '../../../core/errors.ts'
+import { validateOptions } from '../../../core/option-rules.ts'
 import { requireOptions } from '../../../core/options.ts'
 import type { TraceDocument } from '../../document/format.ts'
 import { replay } from '../../document/replay.ts'
-import { type FuzzOptions, type FuzzResult, fuzz } from '../../fuzz/fuzz.ts'
+import { concludeFuzz, type FuzzOptions, type FuzzResult, runWalks, walkOptionRules } from '../../fuzz/fuzz.ts'
 import { replayWalk, withMappingNote } from '../../fuzz/walked-target.ts'
 import type { RealRun } from '../../replay/replayer.ts'
 import { scenarioOf } from '../../replay/target.ts'
@@ -41,7 +42,7 @@ const commandOptions = ['driver', 'cwd', 'driverTimeoutMs'] as const
  * expect(result.verdict, showFuzz(result)).toBe('conforms')
  */
 export async function fuzzDriver(model: Model, options: DriverFuzzOptions): Promise<DriverFuzzResult> {
-  requireOptions('fuzzDriver', options, [...commandOptions, 'constants', 'bugs', 'runs', 'steps', 'seed', 'signal', 'onWalk'], badOption)
+  validateOptions('fuzzDriver', options, { driver: true, cwd: true, driverTimeoutMs: true, ...walkOptionRules })
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...walkOptions } = options
   return withDriverProcess(options, (process) => fuzzProcess(model, process, walkOptions))
 }
@@ -49,9 +50,9 @@ export async function fuzzDriver(model: Model, options: DriverFuzzOptions): Prom
 /** @param process remains the caller's to close */
 export async function fuzzProcess(model: Model, process: DriverProcess, options: WalkOptions): Promise<DriverFuzzResult> {
   const target = new DriverTarget(process, model)
-  const result = await fuzz(model, target, options)
+  const result = await runWalks(model, target, options)
   const { variables, warnings } = target.conclude()
-  return { ...result, variables, warnings: [...result.warnings, ...warnings] }
+  return { ...concludeFuzz({ ...result, warnings: [...result.warnings, ...warnings] }, options), variables }
 }
 
 /**

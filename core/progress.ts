@@ -1,0 +1,23 @@
+/** The progress that a check prints when it runs as a test. */
+import type { SharedCheckOptions } from './check-options.ts'
+import { clock } from './clock.ts'
+import { visible } from './text/text.ts'
+
+/** The time between two lines of progress in a log, and before the first. */
+export const progressIntervalMs = 10_000
+
+/**
+ * Returns the options with an `onProgress` that prints to stderr, unless they have their own or `COUNTERPOINT_PROGRESS` is 0. It bypasses
+ * the console, whose output some test runners hold back until the test ends.
+ */
+export function withPrintedProgress<Options extends Pick<SharedCheckOptions, 'onProgress'>>(subject: string, options: Options): Options {
+  if (options.onProgress !== undefined || process.env['COUNTERPOINT_PROGRESS'] === '0') return options
+  let printedAt = clock.wall()
+  const onProgress = (text: string): void => {
+    const now = clock.wall()
+    if (now - printedAt < progressIntervalMs) return
+    printedAt = now
+    process.stderr.write(`${visible(`${subject}: ${text}`)}\n`)
+  }
+  return { ...options, onProgress }
+}
