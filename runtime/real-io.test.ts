@@ -36,11 +36,14 @@ it('names a datagram that is sent at once', async () => {
   expect(await searchWith(() => socket.send('hello', socket.address().port, '127.0.0.1'))).toMatchObject({ uncontrolled: ['a UDP socket'] })
 })
 
-it.each([
+it('names the work of a native addon in a cluster', async () => {
   // The parser is a native addon.
-  ['an unnamed asynchronous resource of a native addon', () => void parseAstAsync('0')],
-  ['a message port', () => new MessageChannel().port1.close()],
-])('names %s in a race search and in a cluster', async (what, start) => {
+  await expect(observeRuns({ start: () => void parseAstAsync('0') })).rejects.toThrow('an unnamed asynchronous resource of a native addon')
+})
+
+it('names a message port in a race search and in a cluster', async () => {
+  const what = 'a message port'
+  const start = () => new MessageChannel().port1.close()
   expect(await searchWith(start)).toMatchObject({ exhausted: false, uncontrolled: [what] })
   await expect(observeRuns({ start })).rejects.toThrow(what)
 })

@@ -2,14 +2,24 @@
  * Notices the real timers and I/O that code under test starts. Observers hear of each when it starts and when it ends, so what they learn
  * does not depend on how soon it completes.
  */
-import { createHook, executionAsyncResource } from 'node:async_hooks'
+import { AsyncLocalStorage, createHook, executionAsyncResource } from 'node:async_hooks'
 import { webcrypto } from 'node:crypto'
 import dgram from 'node:dgram'
+import { type AddonListener, followAddonResource, noticePromise } from './addons.ts'
 import { listCallerFiles } from './caller-files.ts'
-import { isCompressing, watchCompression } from './compression.ts'
+import { gateCompression, isCompressing, watchCompression } from './compression.ts'
+import { type Computation, describeComputation, gateCallback, type ResultGate } from './computations.ts'
 import { type AnyFunction, type Patches, SharedPatches } from './patches.ts'
 import { realTimers } from './real-time.ts'
-import { classifyResource, cryptoCall, describeUnknown, type ResourceKind, udpSocket } from './resource-types.ts'
+import {
+  classifyResource,
+  cryptoCall,
+  describeUnknown,
+  mayBeAddonComputation,
+  type ResourceKind,
+  udpSocket,
+  zlibCall,
+} from './resource-types.ts'
 import { isForwardingTimer } from './timers.ts'
 
 /** Node's object for a timeout, an interval or an immediate. No public member tells its state or delay. */
@@ -17,6 +27,7 @@ export interface TimerResource {
   readonly _destroyed: boolean
   readonly _idleTimeout?: number
   readonly _repeat?: number | null
+  _onImmediate?: AnyFunction
   close(): void
 }
 
@@ -31,6 +42,8 @@ export interface RealTimer {
   readonly findCreator: () => string
   /** Works once the function that started the timer has returned. */
   readonly cancel: () => void
+  /** Passes the callback of an immediate through a gate. */
+  readonly gateImmediate: (gate: ResultGate | undefined) => void
 }
 
 /** Work that Node does on another thread, and that ends with one callback. */
@@ -50,6 +63,10 @@ export interface RealRequest {
 export interface RealIoObserver {
   onTimer?(timer: RealTimer): void
   onRequest(request: RealRequest): void
+  /** Called for crypto and compression, besides `onRequest`. Returns a gate if the result should pass through one. */
+  onComputation?(computation: Computation): ResultGate | undefined
+  /** Called for a resource of a native addon. Without a listener, the resource counts as unknown. */
+  onAddonResource?(computation: Computation): AddonListener | undefined
   /** Called after the callback of a timer or a request. */
   onCallback?(): void
   /** Called with a noun phrase for I/O whose end cannot be observed. */
@@ -66,17 +83,18 @@ const callbackListeners = new WeakMap<object, () => void>()
 /** Runs after every promise too, so it is enabled only once a resource needs it. */
 const afterHook = createHook({ after: () => callbackListeners.get(executionAsyncResource())?.() })
 const initHook = createHook({ init: noticeResource })
-/** The number of unsettled WebCrypto calls of code under test. */
-let webCryptoCalls = 0
+/** The WebCrypto call that Node is executing. Some, such as `importKey`, make no request, and settle without a turn of the event loop. */
+const webCryptoCall = new AsyncLocalStorage<{ hasRequest: boolean }>()
 
 const ioPatches = new SharedPatches<ObserverFinder>((patches) => {
   initHook.enable()
   patches.onRestore(() => initHook.disable())
   patches.onRestore(() => afterHook.disable())
+  patches.onRestore(() => webCryptoCall.disable())
   watchWebCrypto(patches)
   watchDatagrams(patches)
   watchCompression(patches, (stream) => {
-    findObserver()?.onRequest({ what: 'an asynchronous zlib call', resource: stream, isPending: () => isCompressing(stream) })
+    findObserver()?.onRequest({ what: zlibCall, resource: stream, isPending: () => isCompressing(stream) })
   })
 })
 
@@ -90,15 +108,30 @@ function findObserver(): RealIoObserver | undefined {
 }
 
 function noticeResource(_id: number, type: string, _triggerId: number, resource: object): void {
+  if (type === 'PROMISE') noticePromise(resource as Promise<unknown>)
   // Nearly all resources are of these types.
   if (type === 'PROMISE' || type === 'TickObject') return
+  if (type === 'ZLIB') noticeCompression(resource)
   const kind = classifyResource(type, resource)
   const observer = kind.behaviour === 'inert' ? undefined : findObserver()
   if (observer === undefined) return
   if (kind.behaviour === 'timer') noticeTimer(observer, type, resource as TimerResource)
   else if (kind.behaviour === 'unobservable') observer.onUnobservable?.(kind.what)
-  else if (kind.behaviour === 'unknown') observer.onUnknown(kind.what)
+  else if (kind.behaviour === 'unknown') noticeUnknown(observer, type, kind, resource)
   else noticeRequest(observer, type, kind, resource)
+}
+
+function noticeCompression(resource: object): void {
+  const observer = findObserver()
+  if (observer?.onComputation === undefined) return
+  const computation = describeComputation(zlibCall)
+  gateCompression(resource, () => observer.onComputation?.(computation))
+}
+
+function noticeUnknown(observer: RealIoObserver, type: string, { what }: ResourceKind, resource: object): void {
+  const listener = mayBeAddonComputation(type) ? observer.onAddonResource?.(describeComputation(what)) : undefined
+  if (listener === undefined) observer.onUnknown(what)
+  else followAddonResource(resource, listener)
 }
 
 function noticeTimer(observer: RealIoObserver, type: string, timer: TimerResource): void {
@@ -114,6 +147,9 @@ function noticeTimer(observer: RealIoObserver, type: string, timer: TimerResourc
     isPending: () => !hasFired && !timer._destroyed,
     findCreator: findTimerCreator,
     cancel: () => (type === 'Immediate' ? realTimers.clearImmediate(timer as never) : timer.close()),
+    gateImmediate: (gate) => {
+      if (timer._onImmediate !== undefined) timer._onImmediate = gateCallback(timer._onImmediate, gate)
+    },
   })
 }
 
@@ -123,20 +159,34 @@ function findTimerCreator(): string {
 }
 
 function noticeRequest(observer: RealIoObserver, type: string, { behaviour, what }: ResourceKind, resource: object): void {
-  const mayBelongToWebCrypto = what === cryptoCall && webCryptoCalls > 0
+  const owner = webCryptoCall.getStore()
+  if (owner !== undefined) {
+    owner.hasRequest = true
+    return
+  }
+  if (what === cryptoCall && observer.onComputation !== undefined) gateCryptoRequest(observer, resource)
   const isAsynchronous = (): boolean => behaviour === 'request' || hasCallback(resource)
   let hasEnded = false
   listenForCallback(resource, () => {
     hasEnded = true
     // The request was taken for synchronous, so this version of Node keeps its callback elsewhere, and nobody has waited for it.
-    if (!isAsynchronous() && !mayBelongToWebCrypto) observer.onUnknown(describeUnknown(type))
+    if (!isAsynchronous()) observer.onUnknown(describeUnknown(type))
     observer.onCallback?.()
   })
   observer.onRequest({ what, resource, isPending: () => !hasEnded && isAsynchronous() })
 }
 
+/** Node assigns the callback of an asynchronous request just after it has created the request. */
+function gateCryptoRequest(observer: RealIoObserver, request: object): void {
+  const set = (callback: AnyFunction): void => {
+    const gate = observer.onComputation?.(describeComputation(cryptoCall))
+    Object.defineProperty(request, 'ondone', { value: gateCallback(callback, gate), writable: true })
+  }
+  Object.defineProperty(request, 'ondone', { set, configurable: true })
+}
+
 function hasCallback(request: object): boolean {
-  return 'ondone' in request || 'oncomplete' in request || 'promise' in request
+  return Reflect.get(request, 'ondone') !== undefined || 'oncomplete' in request || 'promise' in request
 }
 
 function listenForCallback(resource: object, listener: () => void): void {
@@ -151,14 +201,17 @@ function watchWebCrypto(patches: Patches): void {
     patches.replace(prototype, name, (original) => {
       return function callWebCrypto(this: unknown, ...args: never[]): unknown {
         const observer = findObserver()
-        if (observer === undefined) return original.apply(this, args)
+        if (observer === undefined || webCryptoCall.getStore() !== undefined) return original.apply(this, args)
         let isPending = true
-        webCryptoCalls++
-        const result = (original.apply(this, args) as Promise<unknown>).finally(() => {
-          isPending = false
-          webCryptoCalls--
-          observer.onCallback?.()
-        })
+        const call = { hasRequest: false }
+        const gate = observer.onComputation?.(describeComputation(cryptoCall))
+        const result = webCryptoCall
+          .run(call, () => original.apply(this, args) as Promise<unknown>)
+          .finally(() => {
+            isPending = false
+            observer.onCallback?.()
+            return call.hasRequest && gate !== undefined ? new Promise<void>(gate) : undefined
+          })
         observer.onRequest({ what: cryptoCall, resource: result, isPending: () => isPending })
         return result
       }

@@ -2,7 +2,7 @@
  * What each type of Node's asynchronous resources means for code under test. The table lists the known types one by one, so that a type of
  * a later version of Node or of a native addon is reported instead of ignored.
  */
-import { AsyncResource } from 'node:async_hooks'
+import asyncHooks, { AsyncResource } from 'node:async_hooks'
 
 export interface ResourceKind {
   /**
@@ -20,6 +20,7 @@ export interface ResourceKind {
 
 export const fileCall = 'a file system call'
 export const udpSocket = 'a UDP socket'
+export const zlibCall = 'an asynchronous zlib call'
 export const cryptoCall = 'an asynchronous crypto call'
 
 const inert: ResourceKind = { behaviour: 'inert', what: '' }
@@ -59,6 +60,12 @@ export function classifyResource(type: string, resource: object): ResourceKind {
   if (resource instanceof AsyncResource) return inert
   if (type.startsWith('sqlite3.')) return { behaviour: 'request', what: 'a SQLite call' }
   return kindsByType.get(type) ?? { behaviour: 'unknown', what: describeUnknown(type) }
+}
+
+/** Returns whether a resource of an unknown type may stand for a computation of a native addon. */
+export function mayBeAddonComputation(type: string): boolean {
+  // NAPI-RS gives this type to asynchronous Rust functions, which exist to do I/O, such as the queries of Prisma's engine.
+  return type !== 'napi_resolve_deferred' && !(type in Reflect.get(asyncHooks, 'asyncWrapProviders'))
 }
 
 export function describeUnknown(type: string): string {

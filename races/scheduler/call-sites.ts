@@ -1,7 +1,7 @@
 /** Finds the code that called a patched function. */
 
 import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_hooks'
-import { relative, sep } from 'node:path'
+import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { locateFrameFolders } from '../../core/package-folders.ts'
 import { rawContext } from './context.ts'
@@ -17,6 +17,11 @@ export function isInfrastructure(file: string): boolean {
 /** Returns whether a file's sleeps are random delays before a retry. The search varies the moment of the retry anyway. */
 export function isRetryBackoff(file: string): boolean {
   return /node_modules[\\/]mongodb[\\/]lib[\\/]sessions\.js$/.test(file)
+}
+
+/** Returns whether a file computes a hash in JavaScript, in slices between which it yields with `setImmediate`. */
+export function isSlicedComputation(file: string): boolean {
+  return /node_modules[\\/](bcryptjs|bcrypt-ts|scrypt-js)[\\/]/.test(file)
 }
 
 /** The folders whose frames are not the application's. With source maps, the frames of the build point to the sources. */
@@ -56,8 +61,17 @@ export class SourceLocator {
   }
 }
 
-function isApplicationFile(file: string): boolean {
-  if (file.includes(`${sep}node_modules${sep}`)) return false
-  const isOwn = ownFolders.some((folder) => file.startsWith(folder))
-  return !isOwn || /\.test\.|[\\/]testing[\\/]/.test(file)
+/** Returns the innermost of a stack's files that belongs to the application or a library. Node's `fetch` counts as a library. */
+export function findCreator(callerFiles: readonly string[]): string | undefined {
+  return callerFiles.find((file) => (file.startsWith('node:') ? file.includes('undici') : !isOwnFile(file)))
+}
+
+/** @param file a path, or the URL of a module */
+export function isApplicationFile(file: string): boolean {
+  return !/^node:|[\\/]node_modules[\\/]/.test(file) && !isOwnFile(file)
+}
+
+function isOwnFile(file: string): boolean {
+  const path = file.startsWith('file:') ? fileURLToPath(file) : file
+  return ownFolders.some((folder) => path.startsWith(folder) && !/\.test\.|\btesting[\\/]/.test(path.slice(folder.length)))
 }

@@ -1,14 +1,17 @@
 /**
  * Handles the real I/O of a call that no adapter schedules. The run waits for it where its end can be observed, so that it cannot disturb
- * a schedule, and names it in the result, because its order was not varied.
+ * a schedule, and names it in the result, because its order was not varied. The results of computations become steps; see computations.ts.
  */
 import { Socket } from 'node:net'
+import { patchAddons } from '../../runtime/addons.ts'
+import { describeComputation } from '../../runtime/computations.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { type RealIoObserver, type RealRequest, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
-import { isInfrastructure } from './call-sites.ts'
+import { findCreator, isInfrastructure, isSlicedComputation } from './call-sites.ts'
+import { scheduleAddonResult, scheduleResult } from './computations.ts'
 import { type CallContext, currentContext } from './context.ts'
-import type { Run } from './run.ts'
+import type { Run, RunCall } from './run.ts'
 
 /** A real timer that is longer than this is assumed to be a timeout that will be cancelled, and is not waited for. */
 const maxAwaitedTimerMs = 1000
@@ -19,12 +22,17 @@ export const controlledSockets: WeakSet<Socket> = new WeakSet()
 /** The requests that an adapter completes itself, and the contexts of those that continue one of its steps. */
 export const controlledRequests: WeakSet<object> = new WeakSet()
 
+/** The requests with which loggers write to files that were opened before `setup`. */
+export const logWrites: WeakSet<object> = new WeakSet()
+
 /** A call that uses `setImmediate` more often than this within one step is assumed to poll for the effect of another step. */
 const maxImmediatesPerStep = 100
 const immediateCounts = new WeakMap<Run, { readonly step: number; readonly count: number }>()
 
 export function watchUncontrolledIo(patches: Patches): void {
-  watchRealIo(patches, findObserver)
+  const silentAddons = new Set<string>()
+  watchRealIo(patches, () => findObserver(silentAddons))
+  patchAddons(patches, () => currentContext() !== undefined)
   // A write to an open socket usually completes at once, and creates no asynchronous resource.
   patches.replace(Socket.prototype, 'write', (original) => {
     return function write(this: Socket, ...args: unknown[]): boolean {
@@ -36,12 +44,20 @@ export function watchUncontrolledIo(patches: Patches): void {
   })
 }
 
-function findObserver(): RealIoObserver | undefined {
+function findObserver(silentAddons: Set<string>): RealIoObserver | undefined {
   const context = currentContext()
   if (context === undefined) return undefined
-  const { run } = context.call
+  const { call } = context
+  const { run } = call
+  // A function that the user has marked is one operation.
+  const schedulesResults = context.onRealIo === undefined && run.settings.extendedSteps !== undefined
   return {
+    ...(schedulesResults && {
+      onComputation: (computation) => scheduleResult(call, computation),
+      onAddonResource: (computation) => scheduleAddonResult(call, computation, silentAddons),
+    }),
     onTimer: (timer) => {
+      if (timer.delayMs === 0 && schedulesResults) scheduleIfSlice(call, timer)
       if (timer.delayMs === 0) holdForImmediate(run, timer)
       else if (!isInfrastructure(timer.findCreator())) holdForTimer(context, timer)
     },
@@ -50,6 +66,11 @@ function findObserver(): RealIoObserver | undefined {
     onUnobservable: (what) => reportUnobservable(context, what),
     onUnknown: (what) => reportUnobservable(context, what),
   }
+}
+
+function scheduleIfSlice(call: RunCall, immediate: RealTimer): void {
+  const computation = describeComputation('a hash')
+  if (isSlicedComputation(findCreator(computation.callerFiles) ?? '')) immediate.gateImmediate(scheduleResult(call, computation))
 }
 
 function holdForImmediate(run: Run, immediate: RealTimer): void {
@@ -77,7 +98,9 @@ function holdForRequest(context: CallContext, { what, resource, isPending }: Rea
   void Promise.resolve().then(() => {
     // The requests of one `readFile` share a context.
     const owner = (resource as { readonly context?: object }).context ?? resource
-    if (isUncontrolled() && !controlledRequests.has(owner)) report(context, 'file system calls')
+    if (logWrites.has(resource))
+      context.call.run.notes.add('A file stream that was opened before setup was taken for a log, and not compared.')
+    else if (isUncontrolled() && !controlledRequests.has(owner)) report(context, 'file system calls')
   })
 }
 

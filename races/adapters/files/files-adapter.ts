@@ -10,12 +10,13 @@ import { currentContext, rawContext, runOutside } from '../../scheduler/context.
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { scheduleOperation } from '../../scheduler/operation.ts'
-import { controlledRequests } from '../../scheduler/real-io.ts'
+import { controlledRequests, logWrites } from '../../scheduler/real-io.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { ChangedFiles, isLog } from './changed-files.ts'
 import { type JobClasses, splitFileJobs } from './file-jobs.ts'
 import { FileTimes } from './file-times.ts'
+import { isCalledByStream, reportAwaitedWrites } from './log-streams.ts'
 
 type SystemCall = (...args: unknown[]) => unknown
 
@@ -76,6 +77,8 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
   const descriptors = new Map<number, OpenFile>()
   const changes = new ChangedFiles()
   const times = new FileTimes()
+  /** A descriptor that was opened before `setup`, such as a logger's, has an unknown path. */
+  const isUnknownDescriptor = (file: unknown): boolean => typeof file === 'number' && !descriptors.has(file)
 
   /** @param perform makes the call, with a promise for its result if it is asynchronous */
   function intercept(name: string, effect: FileEffect, args: readonly unknown[], isAsync: boolean, perform: () => unknown): unknown {
@@ -140,10 +143,12 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
       if (binding?.[name] === undefined) continue
       const { FSReqCallback, kUsePromises } = binding
       patches.replace(binding, name, (original) => (...args) => {
-        // A descriptor that was opened before `setup`, such as a logger's, has an unknown path.
-        const isUnknown = typeof args[0] === 'number' && !descriptors.has(args[0])
-        if (rawContext() === undefined || isUnknown) return original?.apply(binding, args)
+        if (rawContext() === undefined) return original?.apply(binding, args)
         const request = args.find((arg) => arg instanceof FSReqCallback)
+        if (isUnknownDescriptor(args[0])) {
+          if (request !== undefined && /^(write|fsync)/.test(name) && isCalledByStream()) logWrites.add(request)
+          return original?.apply(binding, args)
+        }
         const perform = (): unknown =>
           original?.apply(binding, request === undefined ? args : args.with(args.indexOf(request), kUsePromises))
         const result = intercept(name, effect, args, request !== undefined || args.includes(kUsePromises), perform)
@@ -154,6 +159,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
       })
     }
   if (binding !== undefined) splitFileJobs(patches, binding)
+  reportAwaitedWrites(patches, isUnknownDescriptor)
 
   return {
     restore: async () => {
