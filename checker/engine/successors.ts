@@ -178,7 +178,9 @@ export class Successors {
 
   #lookUpGroup(group: TransitionGroup, state: Int32Array): number {
     const list = group.cache.find(state)
-    return list >= 0 ? list : this.#cacheList(group, state)
+    if (list < 0) return this.#cacheList(group, state)
+    if (this.lists.isEmpty(list)) group.tier.countEmptyHit()
+    return list
   }
 
   #cacheList(group: TransitionGroup, state: Int32Array): number {

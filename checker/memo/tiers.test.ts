@@ -16,16 +16,17 @@ afterEach(() => {
 
 describe('a tier', () => {
   /** Returns a function that makes calls, of which one in `missEvery` would miss the cache, and returns the share of direct ones. */
-  function simulate(subject: TierSubject, release: () => void = () => {}): (calls: number, missEvery: number) => number {
+  function simulate(subject: TierSubject, release: () => void = () => {}) {
     const host = { settings: defaultSettings, memo: { runs: 1e6 }, successors: { hasDirectGroup: false } }
     const tier = new Tier(new Tiers(true, host), subject)
     tier.register({ release })
     const ignore = (): void => {}
-    return (calls, missEvery) => {
+    return (calls: number, missEvery: number, areHitsEmpty = false) => {
       let directCalls = 0
       for (let call = 0; call < calls; call++) {
         const lookUp = (): void => {
           if (call % missEvery === 0) tier.countMiss()
+          else if (areHitsEmpty) tier.countEmptyHit()
         }
         if (tier.isDirect) {
           tier.countDirect()
@@ -52,6 +53,13 @@ describe('a tier', () => {
     expect(simulate('function', release)(100_000, 2)).toBeGreaterThan(0.9)
     expect(release).not.toHaveBeenCalled()
     expect(simulate('actions')(100_000, 2)).toBe(0)
+  })
+
+  it('does not return to a cache that hits only while its action is disabled', () => {
+    const run = simulate('actions')
+    run(10_000, 1)
+    run(200_000, 8, true)
+    expect(run(100_000, 8, true)).toBeGreaterThan(0.9)
   })
 
   it('returns to a cache that starts to hit', () => {

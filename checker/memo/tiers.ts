@@ -45,6 +45,8 @@ const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRa
 const inPlaceCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.03, investedRuns: 1000 }
 /** The cost of adding an entry to a cache, without running the model. */
 const entryCost = 3
+/** The worth of a hit that finds no step, and so saves only guards, as a share of a hit that saves effects too. */
+const emptyHitShare = 1 / 32
 const samplesPerReview = 16
 /** The first review of a tier comes after only `samples` if the model has plain fields, or once all tiers together have taken `total`. */
 const earlyReview = { samples: 4, total: 64 }
@@ -141,6 +143,7 @@ export class Tier {
   #lookupsBefore: number
   /** The counts since then. */
   #misses = 0
+  #emptyHits = 0
   #samples = 0
 
   /** @param countLookups returns the number of lookups so far, including those that `isSampleDue` does not see */
@@ -171,6 +174,11 @@ export class Tier {
     this.#misses++
     this.#tiers.work += entryCost
     this.#untilSample -= missWeight
+  }
+
+  /** Counts a hit that has found no step. Only a cache that has been left before is judged by these, since the others may be warming up. */
+  countEmptyHit(): void {
+    if (this.#untilTrial <= 0) this.#emptyHits++
   }
 
   /** Counts a direct evaluation, and returns to the cache if a trial is due. */
@@ -218,7 +226,7 @@ export class Tier {
     const { missCost, missRateMax } = this.#tiers.costs
     const calls = this.#calls - this.#callsBefore
     const lookups = Math.max(calls, this.#countLookups() - this.#lookupsBefore)
-    const missRate = this.#misses / lookups
+    const missRate = this.#misses / (lookups - (1 - emptyHitShare) * this.#emptyHits)
     const trialCost = (missCost * this.#misses * samplesPerReview) / this.#samples
     this.#backoff = missRate * missCost < 1 ? Math.min(4 * this.#backoff, backoffMax) : 1
     this.#untilSample = this.#interval * this.#backoff
@@ -251,6 +259,7 @@ export class Tier {
     this.#callsBefore = this.#calls
     this.#lookupsBefore = this.#countLookups()
     this.#misses = 0
+    this.#emptyHits = 0
     this.#samples = 0
   }
 }
