@@ -13,6 +13,11 @@ export interface AttemptPlan {
   readonly retries: boolean
   /** The virtual time after which a failed retry is repeated once, so that the locks of the first attempt have expired. */
   readonly backoffMs: number
+  /** The further virtual time after which a call that still fails gets a last retry. By default it gets none. */
+  readonly lastRetryMs: number | undefined
+  readonly isConflict: (result: unknown) => boolean
+  /** Called if every retry has failed. */
+  readonly onExhausted: () => void
   /** Does what the servers do when the process of an attempt dies. */
   readonly endAttempt: (call: RunCall) => Promise<void>
   /** Starts the process again. */
@@ -21,9 +26,12 @@ export interface AttemptPlan {
 
 /** Each attempt numbers its steps from a multiple of this, so that their IDs do not depend on how the attempts interleave. */
 const stepsPerAttempt = 1_000_000
+/** The clock leaps to the last retry if an interval could otherwise fire more often than this, and use up the steps of the run. */
+const maxTicksBeforeLastRetry = 200
 
 /** Resolves to the result of the last attempt. Call it in the context of a call, when that starts. */
-export function runAttempts({ body, retries, backoffMs, endAttempt, restart }: AttemptPlan): Promise<unknown> {
+export function runAttempts(plan: AttemptPlan): Promise<unknown> {
+  const { body, retries, backoffMs, lastRetryMs, isConflict, endAttempt, restart } = plan
   const { call } = rawContext() as { readonly call: RunCall }
   const { run } = call
   let attempts = 0
@@ -44,16 +52,26 @@ export function runAttempts({ body, retries, backoffMs, endAttempt, restart }: A
       run.addStep(attempt, { kind: 'start', footprint: () => everything, fire, ...spec })
     })
   }
+  const isRetryable = (result: unknown): boolean => isUnsuccessful(result) || isConflict(result)
   const retry = async (start: () => unknown, spec?: Partial<StepSpec>): Promise<unknown> => {
-    const result = addAttempt('retry', start, spec)
-    const hasFailed = await result.then(isUnsuccessful, () => true)
-    return hasFailed && retries ? addAttempt('later retry', body, { kind: 'timer', dueMs: run.nowMs + backoffMs }) : result
+    let result = addAttempt('retry', start, spec)
+    const needsRetry = async (): Promise<boolean> => retries && result.then(isRetryable, () => true)
+    if (await needsRetry()) result = addAttempt('later retry', body, { kind: 'timer', dueMs: run.nowMs + backoffMs })
+    if (lastRetryMs !== undefined && (await needsRetry())) {
+      const dueMs = run.nowMs + lastRetryMs
+      const nearMs = run.nowMs + lastRetryMs / maxTicksBeforeLastRetry
+      if (run.hasPendingSteps((step) => (step.dueMs ?? dueMs) < nearMs)) run.suspendFor(Math.max(0, lastRetryMs - backoffMs))
+      result = addAttempt(`retry after ${lastRetryMs / 60_000} min`, body, { kind: 'timer', dueMs })
+    }
+    if (await needsRetry()) plan.onExhausted()
+    return result
   }
 
   if (run.injectFault(call, 'duplicate', call.name))
     return Promise.allSettled([(async () => body())(), addAttempt('duplicate', body)]).then(([first, second]) => {
-      // The client sees one result, but must not miss a failure of either delivery.
-      const shown = first.status === 'rejected' || hasStatus(first.value, 500) ? first : second
+      // The client sees one result, but must not miss a failure of either delivery. The call is a conflict only if both are.
+      const served = [first, second].filter((one) => !isConflict(one.status === 'rejected' ? one.reason : one.value))
+      const shown = served.find((one) => one.status === 'rejected' || hasStatus(one.value, 500)) ?? served.at(-1) ?? second
       return shown.status === 'rejected' ? Promise.reject(shown.reason) : shown.value
     })
 
@@ -66,7 +84,7 @@ export function runAttempts({ body, retries, backoffMs, endAttempt, restart }: A
       resolve(hasFailed && retries && run.fault?.kind === 'lostReply' && run.fault.call === call ? retry(body) : first)
     }
     first.then(
-      (value) => settle(isUnsuccessful(value)),
+      (value) => settle(isRetryable(value)),
       () => settle(true),
     )
     // The crashed attempt runs on, without reaching a server, so that it returns its connections and mutexes. It may never settle.
@@ -87,7 +105,8 @@ export function runAttempts({ body, retries, backoffMs, endAttempt, restart }: A
   })
 }
 
-function isUnsuccessful(result: unknown): boolean {
+/** Whether a client would take a return value for a failure. */
+export function isUnsuccessful(result: unknown): boolean {
   return hasStatus(result, 400) || isRejection(result as Json)
 }
 

@@ -9,6 +9,7 @@ import { ignoreRejectionsAfterFaults, runAttempts } from './attempts.ts'
 import { type AnyRaceOptions, recoveryName } from './options.ts'
 import { groupEffects } from './oracle/effects.ts'
 import { captureOutcome, type RaceOutcome } from './oracle/outcome.ts'
+import { isConflict } from './oracle/refusal.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
 import { SearchCancellation, settlesWithin } from './scheduler/cancellation.ts'
 import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
@@ -31,6 +32,12 @@ export interface ExecutionSettings {
   readonly locates?: boolean
   /** Keys with this time to live or more never expire early. */
   readonly expiryLimitMs?: number
+  /** The name of a call that runs twice in a row, and has the second result. */
+  readonly repeated?: string
+  /** See `AttemptPlan`. */
+  readonly lastRetryMs?: number
+  /** Receives the run before it starts. */
+  readonly onRun?: (run: Run) => void
 }
 
 /** A completed run with everything that the oracle and the report need. */
@@ -45,6 +52,10 @@ export interface RaceExecution {
   readonly checkFailure: { readonly message: string; readonly cause: unknown } | null
   /** The names of the calls whose results `check` has read. */
   readonly inspected: ReadonlySet<string>
+  /** The names of the calls that were refused as a conflict. */
+  readonly conflicts: readonly string[]
+  /** Whether a call that a fault has broken has failed in every retry. */
+  readonly hasExhaustedRetries: boolean
 }
 
 export const raceDefaults = { schedules: 1000, latency: 1000, maxPause: 30_000 } as const
@@ -67,6 +78,8 @@ export class RaceExecutor {
   readonly #knownWaits: Set<string> = new Set()
   /** The errors of `restart`, which must fail the search, and not the call that is retried. */
   readonly #restartErrors: unknown[] = []
+  /** The runs in which every retry has failed. */
+  readonly #exhaustedRuns: WeakSet<Run> = new WeakSet()
   /** The latest execution and its calls. */
   #userCode: Promise<unknown>[] = []
   /** The latest call of a method of the sessions. */
@@ -161,6 +174,7 @@ export class RaceExecutor {
     const epilogue = new Run(run.settings)
     epilogue.end()
     runs.push(run, epilogue)
+    settings.onRun?.(run)
     const runAfterCalls = <T>(body: () => Promise<T>): Promise<T> =>
       run.continueClock(epilogue, () => runInContext({ call: epilogue.background }, body))
     const tokens = startsTogether ? ['+'] : []
@@ -180,7 +194,7 @@ export class RaceExecutor {
           await this.#forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
           signal.throwIfAborted()
           setAdoptingRun(run)
-          await executeRun(run, this.#prepareCalls(run, app, settings.omitted), limited, startsTogether)
+          await executeRun(run, this.#prepareCalls(run, app, settings), limited, startsTogether)
         } finally {
           setAdoptingRun(null)
           run.end()
@@ -201,7 +215,11 @@ export class RaceExecutor {
   }
 
   /** Returns the bodies of the calls, and gives the run `recover` as its final call. */
-  #prepareCalls(run: Run, initialApp: unknown, omitted: readonly string[] = []): (readonly [string, () => unknown])[] {
+  #prepareCalls(
+    run: Run,
+    initialApp: unknown,
+    { omitted = [], repeated, lastRetryMs }: ExecutionSettings,
+  ): (readonly [string, () => unknown])[] {
     const { calls, restart, recover, retry: retries = true, maxPause } = this.#options
     let app = initialApp
     if (recover !== undefined)
@@ -209,6 +227,9 @@ export class RaceExecutor {
     const plan = {
       retries,
       backoffMs: (maxPause || raceDefaults.maxPause) + 1,
+      lastRetryMs,
+      isConflict: (result: unknown) => isConflict(result, this.#options),
+      onExhausted: () => this.#exhaustedRuns.add(run),
       endAttempt: (call: RunCall) => this.#forEachSession((session) => session.endAttempt?.(call)),
       restart: async (): Promise<void> => {
         app = (await (async () => restart?.(app))().catch((error: unknown) => void this.#restartErrors.push(error))) ?? app
@@ -216,6 +237,7 @@ export class RaceExecutor {
     }
     return Object.entries(calls).map(([name, call]) => {
       const body = (): unknown => (omitted.includes(name) ? undefined : this.#watch(call(app)))
+      if (name === repeated) return [name, () => Promise.resolve(body()).then(body)]
       return [name, run.settings.faults === undefined ? body : () => runAttempts({ ...plan, body })]
     })
   }
@@ -232,7 +254,8 @@ export class RaceExecutor {
     const stuck = run.calls.flatMap(({ name, outcome }) => (outcome === undefined ? [name] : []))
     const inspected = new Set<string>()
     const captureErrors = (): Promise<RaceOutcome> => captureOutcome(run, null, firstMs)
-    const unchecked = { stuck, inspected, checkFailure: null }
+    const conflicts = Object.keys(this.#options.calls).filter((_, i) => isConflict(run.calls[i]?.outcome?.value, this.#options))
+    const unchecked = { stuck, inspected, conflicts, hasExhaustedRetries: this.#exhaustedRuns.has(run), checkFailure: null }
     if (stuck.length > 0) return { ...unchecked, outcome: await captureErrors() }
     if (check === undefined) {
       const state: Record<string, unknown> = observe === undefined ? {} : { observed: await observe(app) }
@@ -251,8 +274,7 @@ export class RaceExecutor {
     // These results only appear in a report. They are copied after `check`, because copying may consume the body of a response.
     const isReported = checkFailure !== null || run.settings.isSerial === true || run.settings.locate !== undefined
     return {
-      stuck,
-      inspected,
+      ...unchecked,
       checkFailure,
       outcome: await (isReported ? captureOutcome(run, {}, firstMs).catch(captureErrors) : captureErrors()),
     }

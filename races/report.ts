@@ -69,17 +69,20 @@ export function summarizeRace(report: RaceReport): RaceSummary {
       // ORMs wrap the server's error, which says what went wrong, in one that quotes the query.
       const reason = cause instanceof Error && cause.cause instanceof Error ? cause.cause.message : ''
       const text = message.includes(reason) ? `"${message}"` : `"${message}" (${reason})`
-      return `${call} throws ${text.replace(/\s*\n\s*/g, ' ')}, which no call does in a serial order`
+      return `${call} throws ${text.replace(/\s*\n\s*/g, ' ')}, which no call does in a serial order${problem.hasRightData ? '; the data and effects are right' : ''}`
     })
     .with({ kind: 'check' }, ({ message }) => `check failed: ${message}`)
+    .with({ kind: 'outcome', hasRightData: true }, () => 'the data and effects are right, but no serial order has these results')
     .with({ kind: 'outcome' }, () => 'no serial order has this outcome')
     .exhaustive()
   const outcomes = problem.kind === 'stuck' ? [] : formatOutcomes(report)
+  const { remedies: specific = [] } = problem
   const remedies = [
     ...(victim === undefined
       ? []
       : ['To avoid the deadlock, take locks in the same order in every call, or retry the aborted transaction.']),
-    ...(problem.kind !== 'outcome'
+    ...specific,
+    ...(problem.kind !== 'outcome' || (problem.hasRightData && specific.length > 0)
       ? []
       : outcomes.some((line) => /[:,] effect /.test(line))
         ? ['If an effect may be repeated, give it an idempotency key, match it with the option harmless, or give check.']

@@ -1,26 +1,64 @@
 /** Tells a call that the application turns down on purpose from one that fails. */
 import { inspect } from 'node:util'
+import { isPromise } from 'node:util/types'
+import { badOption } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
+import type { AnyRaceOptions } from '../options.ts'
 import { InjectedFault } from '../scheduler/faults.ts'
 import { errorOf, isJsonObject } from './outcome.ts'
 
-/** The errors of the language, and those that MongoDB's driver makes from replies that are not errors of the protocol. */
-const failureName = /^(Type|Reference|Syntax|Mongo\w*)Error$/
 /** A shorter start of a server's message could occur in any text. */
 const minMessageLength = 8
+/** Conflict, Locked and Too Many Requests. */
+const conflictStatuses: readonly unknown[] = [409, 423, 429]
 
 /** Whether the copy of a result says that the call was turned down: an error, a 4xx response, or an object such as `{ ok: false }`. */
 export function isRejection(result: Json | undefined): boolean {
   if (!isJsonObject(result)) return false
-  const { status, body, ok, success, error, errorCode } = result
+  const { statusCode, status = statusCode, body, ok, success, error, errorCode } = result
   if (typeof status === 'number' && status >= 400) return status < 500
   return errorOf(result) !== undefined || ok === false || success === false || Boolean(error ?? errorCode) || isRejection(body)
 }
 
 /** Whether a result or an error is an HTTP response with at least this status, or holds one. */
 export function hasStatus(value: unknown, minStatus: number): boolean {
-  const { status, statusCode, response } = Object(value) as { status?: unknown; statusCode?: unknown; response?: { status?: unknown } }
-  return [status, statusCode, response?.status].some((code) => typeof code === 'number' && code >= minStatus && code < 600)
+  return listStatuses(value).some((code) => code >= minStatus)
+}
+
+/** Lists the HTTP statuses of a value, its own first. The errors of HTTP clients have one in `response`, and those of Boom in `output`. */
+function listStatuses(value: unknown): number[] {
+  const { response, output } = Object(value)
+  return [value, response, output]
+    .map(Object)
+    .flatMap(({ status, statusCode, httpStatus }) => [status, statusCode, httpStatus])
+    .filter((code) => typeof code === 'number' && code >= 100 && code < 600)
+}
+
+/**
+ * Whether a return value or an error means "busy, try again", by its status or by the user's mark.
+ * @throws UserError `bad-option` if the mark is asynchronous
+ */
+export function isConflict(value: unknown, { results }: AnyRaceOptions): boolean {
+  if (value instanceof InjectedFault) return false
+  if (conflictStatuses.includes(listStatuses(value)[0] ?? value)) return true
+  const mark = results?.conflict
+  if (mark === undefined) return false
+  if (Object.is(mark, Error) || mark.prototype instanceof Error || /^class\b/.test(String(mark))) return value instanceof mark
+  try {
+    const verdict = (mark as (result: unknown) => unknown)(value)
+    if (!isPromise(verdict)) return Boolean(verdict)
+    verdict.catch(() => {})
+  } catch (error) {
+    // A predicate that was written for errors also gets results such as `undefined`.
+    if (Object(error).name === 'TypeError') return false
+    throw error
+  }
+  throw badOption('checkRaces: results.conflict must be synchronous; read the body of a response in the call, and return it')
+}
+
+/** Whether a result is a 5xx response or an error of the language, which no application means as a refusal. */
+export function isDefect(value: unknown): boolean {
+  return hasStatus(value, 500) || value instanceof InjectedFault || /^(Type|Reference|Syntax)Error$/.test(String(Object(value).name))
 }
 
 /**
@@ -29,9 +67,10 @@ export function hasStatus(value: unknown, minStatus: number): boolean {
  * @param copy the value as the outcome has it
  */
 export function isFailure(value: unknown, copy: Json | undefined, serverErrors: readonly string[]): boolean {
-  if (hasStatus(value, 500) || value instanceof InjectedFault) return true
+  if (isDefect(value)) return true
   if (!isRejection(copy)) return false
-  if (errorOf(copy) !== undefined && failureName.test(String(Object(value).name))) return true
+  // MongoDB's driver also makes errors from replies that are not errors of the protocol.
+  if (errorOf(copy) !== undefined && /^Mongo\w*Error$/.test(String(Object(value).name))) return true
   // Libraries wrap the error of a server, and quote its message in different ways.
   const text = errorOf(copy) === undefined ? JSON.stringify(copy) : inspect(value, { depth: 6 })
   const starts = serverErrors.map((message) => message.split(/["'`\n]/)[0] as string)

@@ -3,20 +3,28 @@
  *
  * A key that can expire may do so between two calls without any race, so those serial runs count for a schedule in which a key
  * expires. If `check` rejects one of them, the test evidently assumes that the key lives on, and the search does not let it expire.
+ *
+ * A call that is refused as a conflict is like an aborted transaction: the orders without it count too. They run only when needed.
  */
 import { sortBy } from '../../core/collections.ts'
+import { badOption } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { realDateNow, realTimers } from '../../runtime/real-time.ts'
-import type { RaceExecution, RaceExecutor } from '../executor.ts'
+import { isUnsuccessful } from '../attempts.ts'
+import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { CallSleeps } from '../scheduler/call-sleeps.ts'
+import { leasesOf } from '../scheduler/leases.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
 import { formatDifference } from './format-outcome.ts'
+import { LateRetryProbe } from './late-retry.ts'
+import { describeLateUnlock, LateUnlockProbe } from './late-unlock.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
-import { isFailure, isRejection } from './refusal.ts'
+import { hasStatus, isDefect, isFailure, isRejection } from './refusal.ts'
+import { explainRetries, suggestConflict, suggestIgnoringResults } from './remedies.ts'
 import { containsWholeSeconds, listIntegers } from './text-pattern.ts'
 
 export interface SerialOutcome {
@@ -27,7 +35,7 @@ export interface SerialOutcome {
 
 /** The runs of one serial order with the same expiries. */
 interface SerialSamples {
-  /** The order lacks a call if a fault may leave that call undone. */
+  /** The order lacks the calls that a conflict has aborted, or that a fault has left undone. */
   readonly order: readonly string[]
   /** Whether no key expires and no job is postponed. */
   readonly isPlain: boolean
@@ -59,6 +67,10 @@ export type RaceProblem = {
   readonly isMinor?: boolean
   /** The run to report, if the problem shows in a follow-up of the schedule. It has the schedule's replay string. */
   readonly followUp?: RaceExecution
+  /** Whether the data and effects are known to be right, also for the calls that were refused. */
+  readonly hasRightData?: boolean
+  /** Sentences that name the cause, or the option that accepts the outcome. */
+  readonly remedies?: readonly string[]
 } & (
   | { readonly kind: 'stuck'; readonly calls: readonly string[] }
   | { readonly kind: 'threw'; readonly call: string; readonly cause: unknown }
@@ -95,18 +107,30 @@ export class SerialOracle {
   readonly #overlaps: Set<string> = new Set()
   /** For each order without variants, the operations of its calls and their results. */
   readonly #operations: Map<string, string> = new Map()
+  /** The sets of calls, as JSON, without which the orders have run since the last `runSerialOrders`. */
+  readonly #omissions: Set<string> = new Set()
+  /** The calls that some schedule has passed without. */
+  readonly #aborted: Set<string> = new Set()
+  /** By call, the result of `#isRepeatable`. */
+  readonly #repeatable: Map<string, boolean> = new Map()
+  readonly #lateRetries: LateRetryProbe
+  readonly #lateUnlocks: LateUnlockProbe
+  /** The warning for the first late unlock that did no visible damage. */
+  #lateUnlockWarning: string | undefined
   #hasWrittenAtServer = false
   #hasWaitedForSecond = false
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor) {
     this.#options = options
     this.#executor = executor
+    this.#lateRetries = new LateRetryProbe(executor)
+    this.#lateUnlocks = new LateUnlockProbe(executor)
   }
 
   /** The latest outcome of each order in which no key expires. */
   get serialOutcomes(): SerialOutcome[] {
     return [...this.#samples.values()].flatMap(({ order, isPlain, patterns }) =>
-      !isPlain || this.#findOmitted(order) !== undefined ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
+      !isPlain || this.#listOmitted(order).length > 0 ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
     )
   }
 
@@ -121,6 +145,9 @@ export class SerialOracle {
     return [
       ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
       ...[...this.#reworded].map((name) => `Some schedules refuse ${name} in other words than the serial orders do.`),
+      ...(this.#aborted.size > 0
+        ? [`These calls counted as aborted when they were refused as a conflict: ${[...this.#aborted].sort().join(', ')}.`]
+        : []),
       ...(patterns.some(({ hasGivenUp }) => hasGivenUp) ? ['Too many rows are alike to compare the references between them.'] : []),
       ...this.#caveats,
       ...this.#overlaps,
@@ -131,6 +158,7 @@ export class SerialOracle {
   get warnings(): string[] {
     return [
       ...(this.#options.check === undefined ? this.#overlaps : []),
+      ...(this.#lateUnlockWarning === undefined ? [] : [this.#lateUnlockWarning]),
       ...(Number.isFinite(this.expiryLimitMs)
         ? [`Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because ${this.#expiryLimitReason}.`]
         : []),
@@ -157,7 +185,7 @@ export class SerialOracle {
    * @throws Error if the test fails without concurrency, or checks nothing
    */
   async runSerialOrders(): Promise<void> {
-    const { calls, check, faults, retry } = this.#options
+    const { calls, check, faults } = this.#options
     const names = Object.keys(calls)
     const countedBefore = this.#counted.size
     let [count, haveAllThrown] = [0, true]
@@ -178,9 +206,7 @@ export class SerialOracle {
       await this.#learn(order, [], plain.execution.outcome)
       await this.#runVariants(order, plain.ttls)
     }
-    for (const omitted of retry === false && check === undefined ? names : [])
-      for (const order of permutations(names.filter((name) => name !== omitted)))
-        await this.#learn(order, [], (await this.#runInOrder(order, [])).execution.outcome)
+    this.#omissions.clear()
     if (this.#counted.size > countedBefore) {
       this.#samples.clear()
       return this.runSerialOrders()
@@ -190,18 +216,98 @@ export class SerialOracle {
     if (haveAllThrown)
       throw new Error(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
     if (check !== undefined || outcomes.some(hasState)) return
+    if (this.#options.results?.ignore)
+      throw badOption(
+        'checkRaces: nothing was checked, because results.ignore is set and the calls have no stored data or effects; give observe',
+      )
     if (outcomes.every(({ results }) => Object.values(results).every((value) => value === null)))
       throw new Error('checkRaces: nothing was checked, because the calls return and store nothing; give check or observe')
     if (faults?.crash || faults?.lostReply || faults?.duplicate)
       throw new Error('checkRaces: the faults were not checked, because the calls have no stored data or effects; give check or observe')
   }
 
+  /** Returns why a schedule or one of its follow-ups is a race, or `null`. */
+  async findProblem(schedule: RaceExecution, ignoresMinor = false): Promise<RaceProblem | null> {
+    for await (const execution of this.#followUp(schedule)) {
+      const problem = await this.#confirmProblem(execution, ignoresMinor)
+      if (problem !== null)
+        return { ...problem, ...(await this.#diagnose(execution, problem)), ...(execution !== schedule && { followUp: execution }) }
+    }
+    return null
+  }
+
+  /** Yields the runs by which a schedule is judged: itself or its repetition with a last retry, and then those that probe a late unlock. */
+  async *#followUp(schedule: RaceExecution): AsyncGenerator<RaceExecution> {
+    yield schedule.hasExhaustedRetries ? await this.#retryLate(schedule) : schedule
+    const { lateUnlock } = leasesOf(schedule.run)
+    if (lateUnlock === undefined) return
+    this.#lateUnlockWarning ??= describeLateUnlock(lateUnlock)
+    const { maxPause = raceDefaults.maxPause } = this.#options
+    if (lateUnlock.ttlMs <= maxPause && lateUnlock.ttlMs < this.expiryLimitMs) yield* this.#lateUnlocks.runFollowUps(schedule, lateUnlock)
+  }
+
+  async #retryLate(schedule: RaceExecution): Promise<RaceExecution> {
+    const isTemporary = await this.#isRepeatable(schedule.run.fault?.call.name as string)
+    const passes = async (execution: RaceExecution): Promise<boolean> =>
+      !(isTemporary && execution.hasExhaustedRetries) && (await this.#compareWithOmissions(execution)) === null
+    if (await passes(schedule)) return schedule
+    const followUp = await this.#lateRetries.runFollowUp(schedule, this.expiryLimitMs, passes)
+    if (isTemporary || (await passes(followUp))) return followUp
+    // The schedule may have failed only because the serial runs were stale.
+    return (await this.#confirmProblem(schedule, false)) === null ? schedule : followUp
+  }
+
+  /** Returns whether a call succeeds twice in a row after all other calls. A refusal of its retry then cannot mean "already done". */
+  async #isRepeatable(name: string): Promise<boolean> {
+    if (!this.#repeatable.has(name)) {
+      const order = sortBy(Object.keys(this.#options.calls), (other) => other === name)
+      const { run, conflicts } = (await this.#runInOrder(order, [], { repeated: name })).execution
+      const outcome = run.calls.find((call) => call.name === name)?.outcome
+      this.#repeatable.set(name, outcome?.isError === false && !isUnsuccessful(outcome.value) && !conflicts.includes(name))
+    }
+    return this.#repeatable.get(name) === true
+  }
+
+  /** Finds out which option would accept a failed run, by comparing it again as if that option were set. */
+  async #diagnose(execution: RaceExecution, problem: RaceProblem): Promise<Pick<RaceProblem, 'hasRightData' | 'remedies'>> {
+    const { run, conflicts, outcome } = execution
+    const isNew = (name: string): boolean =>
+      !this.#listPatterns().some((pattern) => pattern.hasResult(outcome.results[name] ?? null, outcome.clock))
+    const { lateUnlock } = leasesOf(run)
+    const remedies = lateUnlock === undefined ? [] : [describeLateUnlock(lateUnlock)]
+    if (problem.kind === 'stuck') return { remedies }
+    if (run.fault !== undefined && this.#options.retry !== false) remedies.push(...explainRetries(execution, isNew(run.fault.call.name)))
+    if (problem.kind === 'check') return { remedies }
+    const hasRightData = problem.isMinor === true && this.#options.check === undefined
+    if (hasRightData && this.#compare(execution, true) === null)
+      return { hasRightData, remedies: [...remedies, suggestIgnoringResults(this.#options)] }
+
+    const refused = run.calls.filter(({ name, outcome: result }) => {
+      const isRefused =
+        isRejection(outcome.results[name]) || (this.#options.check === undefined && isNew(name) && !hasStatus(result?.value, 200))
+      return isRefused && name in this.#options.calls && !conflicts.includes(name) && !isDefect(result?.value)
+    })
+    const example = refused.find(({ name }) => isNew(name)) ?? refused[0]
+    const marked = { ...execution, conflicts: [...conflicts, ...refused.map(({ name }) => name)] }
+    if (example !== undefined && (await this.#compareWithOmissions(marked, { limitsObserve: true })) === null)
+      return { hasRightData, remedies: [...remedies, suggestConflict(example.name, example.outcome?.value)] }
+
+    const unexplained = run.fault === undefined ? conflicts.find(isNew) : undefined
+    if (unexplained !== undefined && this.#listOmittable(execution).length === 0)
+      remedies.push('Every call is refused, but one must win a conflict.')
+    else if (unexplained !== undefined && problem.kind === 'outcome')
+      remedies.push(`${unexplained} is refused as a conflict and so must change nothing, but no order without it has this outcome either.`)
+    return { hasRightData: hasRightData && conflicts.length === 0 && example === undefined, remedies }
+  }
+
   /**
-   * Returns why a schedule is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
+   * Returns why a run is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
    * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
    */
-  async findProblem(execution: RaceExecution, ignoresMinor = false): Promise<RaceProblem | null> {
-    const problem = this.#compare(execution)
+  async #confirmProblem(execution: RaceExecution, ignoresMinor: boolean): Promise<RaceProblem | null> {
+    const problem = await this.#compareWithOmissions(execution)
+    if (problem === null && execution.conflicts.length > 0 && this.#compare({ ...execution, conflicts: [] }) !== null)
+      for (const name of execution.conflicts) this.#aborted.add(name)
     if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
     const mayBeVariant = execution.run.hasExpiredKey || execution.run.hasStartedJob
@@ -212,7 +318,7 @@ export class SerialOracle {
       await waitForNext(1000)
     }
     await this.runSerialOrders()
-    const confirmed = this.#compare(execution)
+    const confirmed = await this.#compareWithOmissions(execution)
     if (confirmed !== null && mayBeVariant && this.#deferred.size > 0)
       this.#caveats.add(
         'Keys can expire and jobs can run between the calls in more ways than were tried; one of those may have this outcome.',
@@ -236,8 +342,38 @@ export class SerialOracle {
     return false
   }
 
-  #compare(execution: RaceExecution): RaceProblem | null {
-    const { run, stuck, checkFailure, inspected } = execution
+  /** Like `#compare`, but first runs as many of the orders without the omittable calls as it takes to explain the outcome. */
+  async #compareWithOmissions(execution: RaceExecution, settings: ExecutionSettings = {}): Promise<RaceProblem | null> {
+    let problem = this.#compare(execution)
+    if (this.#options.check !== undefined || problem?.kind === 'stuck') return problem
+    for (const omitted of listSubsets(this.#listOmittable(execution))) {
+      if (problem === null || omitted.length === 0 || this.#omissions.has(JSON.stringify(omitted))) continue
+      this.#omissions.add(JSON.stringify(omitted))
+      for (const order of permutations(this.#listOmitted(omitted))) {
+        // The other calls or `observe` may fail without the omitted calls. Such an order explains nothing.
+        const plain = await this.#runInOrder(order, [], settings).catch(() => this.#options.signal?.throwIfAborted())
+        if (plain === undefined || plain.execution.stuck.length > 0) continue
+        await this.#learn(order, [], plain.execution.outcome)
+        for (const variant of extendVariant(order, [], plain.ttls)) this.#defer(variant)
+      }
+      problem = this.#compare(execution)
+    }
+    return problem
+  }
+
+  /** Lists the calls that may count as not having run. A call that is retried after a fault must get through in the end. */
+  #listOmittable({ run, conflicts, outcome, hasExhaustedRetries }: RaceExecution): string[] {
+    const names = Object.keys(this.#options.calls)
+    const broken = run.fault?.kind === 'crash' || run.fault?.kind === 'lostReply' ? run.fault.call.name : undefined
+    const undone = this.#options.retry === false ? broken : undefined
+    const isRefused = (name: string): boolean => conflicts.includes(name) || isRejection(outcome.results[name])
+    // The broken attempt may have won the conflict, even if its retry is refused.
+    if (broken === undefined && names.every(isRefused)) return []
+    return names.filter((name) => name === undone || (conflicts.includes(name) && !(name === broken && hasExhaustedRetries)))
+  }
+
+  #compare(execution: RaceExecution, ignoresResults: boolean = this.#options.results?.ignore === true): RaceProblem | null {
+    const { run, stuck, checkFailure, inspected, conflicts } = execution
     if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
     const outcome = this.restrict(execution.outcome)
     const { results, clock } = outcome
@@ -245,17 +381,24 @@ export class SerialOracle {
     // These faults perform part of a call twice, so no order of single calls need explain the results.
     const broken = run.fault?.kind === 'replicaLag' ? undefined : run.fault?.call.name
     const undone = this.#options.retry === false && run.fault?.kind !== 'duplicate' ? broken : undefined
+    const omittable = this.#listOmittable(execution)
     // Otherwise a lost update of a counter would pass for the expiry of its key.
-    const patterns = this.#listPatterns(run.hasExpiredKey, undone)
+    const patterns = this.#listPatterns(run.hasExpiredKey, omittable)
     const failed = run.calls.flatMap(({ name, index, outcome: result }) =>
-      isFailure(result?.value, results[name], run.serverErrors) || (result?.isError && index === Object.keys(this.#options.calls).length)
+      (!conflicts.includes(name) && isFailure(result?.value, results[name], run.serverErrors)) ||
+      (result?.isError && index === Object.keys(this.#options.calls).length)
         ? [name]
         : [],
     )
-    const mayDiffer = (name: string, { outcome: serial }: RaceOutcomePattern): boolean =>
-      name === undone ||
-      (!failed.includes(name) && (broken !== undefined || (isRejection(results[name]) && isRejection(serial.results[name]))))
+    const mayDiffer = (name: string, { outcome: serial }: RaceOutcomePattern): boolean => {
+      // With `check`, no order omits a call, and `check` decides whether the call has changed anything.
+      if (name === undone || !(name in serial.results) || (hasCheck && omittable.includes(name))) return true
+      if (failed.includes(name)) return false
+      if (broken !== undefined) return true
+      return conflicts.includes(name) || isRejection(results[name]) ? isRejection(serial.results[name]) : ignoresResults
+    }
     const noteWording = (name: string): void => {
+      if (omittable.includes(name) && !patterns.some((pattern) => isRejection(pattern.outcome.results[name]))) return
       if (broken === undefined && !patterns.some((pattern) => pattern.hasResult(results[name] ?? null, clock))) this.#reworded.add(name)
     }
     if (!hasCheck && patterns.some((pattern) => pattern.matches(outcome, (name) => mayDiffer(name, pattern)))) {
@@ -279,10 +422,10 @@ export class SerialOracle {
     return null
   }
 
-  /** @param undone a call that may also be missing from the order */
-  #listPatterns(includesExpiries = true, undone?: string): RaceOutcomePattern[] {
+  /** @param omittable the calls that may also be missing from the order */
+  #listPatterns(includesExpiries = true, omittable: readonly string[] = []): RaceOutcomePattern[] {
     return [...this.#samples.values()].flatMap(({ order, patterns, hasExpiry }) =>
-      (hasExpiry && !includesExpiries) || (this.#findOmitted(order) ?? undone) !== undone ? [] : patterns,
+      (hasExpiry && !includesExpiries) || this.#listOmitted(order).some((name) => !omittable.includes(name)) ? [] : patterns,
     )
   }
 
@@ -312,10 +455,10 @@ export class SerialOracle {
     for (let repetition = 1, previous = outcome; ; repetition++) {
       await waitForNext(1)
       const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
-      const repeated = (await this.#runInOrder(order, answers, avoidedIds)).execution.outcome
+      const repeated = (await this.#runInOrder(order, answers, { avoidedIds })).execution.outcome
       samples.varied.push(repeated)
       const pattern = addSample(repeated)
-      if (hasCheck || pattern.matches(previous)) return
+      if (hasCheck || pattern.matches(previous, () => this.#options.results?.ignore === true)) return
       // A run that skips no IDs shows which numbers are computed from them.
       if (repeated.clock.idRanges?.size && addSample((await this.#runInOrder(order, answers)).execution.outcome).matches(previous)) return
       if (repetition === maxRepetitions) {
@@ -370,11 +513,11 @@ export class SerialOracle {
   }
 
   /** @param answers whether each key expires that could have expired since the previous call, or each job is postponed; no by default */
-  async #runInOrder(order: readonly string[], answers: readonly boolean[], avoidedIds?: readonly number[]): Promise<SerialRun> {
+  async #runInOrder(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
     const ttls: number[] = []
     const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))
     const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
-    const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers]), () => new CallSleeps())
+    const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers, settings.repeated]), () => new CallSleeps())
     let startedCall = -1
     const strategy: SchedulingStrategy = {
       choose: (steps) => {
@@ -388,19 +531,20 @@ export class SerialOracle {
       },
       decide: (question) => question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
     }
-    const omitted = Object.keys(this.#options.calls).filter((name) => !order.includes(name))
-    const execution = await this.#executor.execute(strategy, { avoidedIds, isSerial: true, omitted })
+    const omitted = this.#listOmitted(order)
+    const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
     const { trace, calls, overlappedCalls } = execution.run
-    if (sleeps.endRun(trace)) return this.#runInOrder(order, answers, avoidedIds)
+    if (sleeps.endRun(trace)) return this.#runInOrder(order, answers, settings)
     const noteOverlap = (name: string | undefined, awaited: string): unknown =>
       this.#overlaps.add(`${name} seems to wait for ${awaited}, so the two overlap even in the serial orders; give check.`)
     for (const call of sleeps.waitingCalls) noteOverlap(calls[call]?.name, 'a job')
     for (const name of overlappedCalls) noteOverlap(name, 'another call')
-    return { execution: { ...execution, outcome: this.restrict(execution.outcome) }, ttls }
+    const results = Object.fromEntries(Object.entries(execution.outcome.results).filter(([name]) => !omitted.includes(name)))
+    return { execution: { ...execution, outcome: this.restrict({ ...execution.outcome, results }) }, ttls }
   }
 
-  #findOmitted(order: readonly string[]): string | undefined {
-    return Object.keys(this.#options.calls).find((name) => !order.includes(name))
+  #listOmitted(order: readonly string[]): string[] {
+    return Object.keys(this.#options.calls).filter((name) => !order.includes(name))
   }
 }
 
@@ -432,6 +576,11 @@ function hasState({ state }: RaceOutcome): boolean {
 async function waitForNext(unitMs: number): Promise<void> {
   const untilMs = (Math.floor(realDateNow() / unitMs) + 1) * unitMs
   while (realDateNow() < untilMs) await new Promise((resolve) => realTimers.setTimeout(resolve, untilMs - realDateNow()))
+}
+
+/** Lists all subsets, from the whole set to the empty one. */
+function listSubsets<T>(items: readonly T[]): T[][] {
+  return items.reduce<T[][]>((subsets, item) => subsets.flatMap((subset) => [[...subset, item], subset]), [[]])
 }
 
 function* permutations<T>(items: readonly T[]): Generator<T[]> {

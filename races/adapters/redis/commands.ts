@@ -115,6 +115,13 @@ export function decodeReply(reply: unknown): unknown {
   return Buffer.isBuffer(reply) ? decodeBytes(reply) : reply
 }
 
+/** Whether a command or a script sets a key only if it is absent, which is how a lock is taken. */
+export function isConditionalCreate(request: RedisRequest): boolean {
+  const { name, args } = request
+  if (isScript(request)) return /["'](set)?nx["']/i.test(String(args[0]))
+  return name === 'setnx' || (name === 'set' && args.slice(2).some((arg) => /^nx$/i.test(String(arg))))
+}
+
 function decodeBytes(data: RedisArgument): string {
   const isText = typeof data === 'string' || (isUtf8(data) && !data.includes(0))
   return isText ? String(data) : `<${data.length} bytes>`

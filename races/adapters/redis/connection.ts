@@ -12,6 +12,7 @@ import {
   encodeKey,
   findTimeout,
   formatRequest,
+  isConditionalCreate,
   isPublish,
   isReadOnlyCommand,
   isRelease,
@@ -234,7 +235,10 @@ export class ScheduledRedisConnection {
     const isOnQueue = requests.some((request) => this.#isOnQueue(request))
     const send = async (): Promise<unknown[]> => (isOnQueue ? (await queues.observe(database, sendAll))[0] : sendAll())
     const opaque = isOnQueue ? undefined : requests.find(usesRealClock)
-    const replies = await (opaque === undefined ? send() : keyspace.withRealTtls([...keys.keys()], send))
+    const written = [...keys].flatMap(([key, isWritten]) => (isWritten ? [key] : []))
+    const replies = await keyspace.watchLeases(call, written, requests.some(isConditionalCreate), () =>
+      opaque === undefined ? send() : keyspace.withRealTtls([...keys.keys()], send),
+    )
     if (!requests.every(isReadOnlyCommand)) await blocked.retry()
 
     if (opaque !== undefined && !String(replies.at(-1)).includes('NOSCRIPT')) {

@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { realDateNow } from '../../../runtime/real-time.ts'
+import { createEndedError } from '../../scheduler/fence.ts'
+import { leasesOf } from '../../scheduler/leases.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
 import { keyBytes } from './commands.ts'
@@ -155,7 +157,29 @@ export class RunKeyspace {
     this.#keepsClock ??= this.run.settings.isSerial === true && this.#isCompared && hasLaterCall && this.run.decide(question)
     if (this.#keepsClock) await this.#expire(key)
     else await this.#advancePast(deadlineMs)
-    return `key ${keyBytes(key.name)}${key.database.suffix} expires early (its time to live is ${formatTtl(key.ttl.ms)})`
+    return `${formatKey(key)} expires early (its time to live is ${formatTtl(key.ttl.ms)})`
+  }
+
+  /**
+   * Calls `send`, and records the locks that it takes or deletes.
+   * @param keys the keys that the commands may write
+   * @param mayAcquire whether a command creates its key only if that is absent
+   */
+  async watchLeases<T>(call: RunCall, keys: readonly TrackedKey[], mayAcquire: boolean, send: () => Promise<T>): Promise<T> {
+    const leases = leasesOf(this.run)
+    const watched = keys.filter((key) => mayAcquire || (key.ttl !== undefined && leases.hasAcquired(formatKey(key), call.index)))
+    if (watched.length === 0) return send()
+    const readExistence = (): Promise<boolean[]> =>
+      Promise.all(watched.map(async ({ database, name }) => Number(await database.send('exists', keyBytes(name))) === 1))
+    const before = await readExistence()
+    if (this.run.isFenced) throw createEndedError()
+    const result = await send()
+    const after = await readExistence()
+    for (const [i, key] of watched.entries()) {
+      if (mayAcquire && !before[i] && after[i]) leases.acquire(formatKey(key), call)
+      if (before[i] && !after[i] && key.ttl !== undefined) leases.release(formatKey(key), call, key.ttl.ms)
+    }
+    return result
   }
 
   /** Calls `send` while the keys have real times to live. Then parks those that were parked before, or whose time to live has changed. */
@@ -244,12 +268,17 @@ export class RunKeyspace {
     if (this.run.isFenced) return
     await key.database.send('del', keyBytes(key.name))
     key.hasExpired = true
+    leasesOf(this.run).expire(formatKey(key))
     this.run.hasExpiredKey = true
   }
 
   #listKeys(): TrackedKey[] {
     return [...this.#keys.values()].flatMap((keys) => [...keys.values()])
   }
+}
+
+function formatKey({ database, name }: TrackedKey): string {
+  return `key ${keyBytes(name)}${database.suffix}`
 }
 
 function formatTtl(ms: number): string {

@@ -1,0 +1,48 @@
+/** The sentences of a report that explain a refused call, or show the option that accepts an outcome. */
+import { inspect } from 'node:util'
+import type { RaceExecution } from '../executor.ts'
+import type { AnyRaceOptions } from '../options.ts'
+import { hasStatus } from './refusal.ts'
+
+/** The fields by which a refusal can be recognized, the most specific first. */
+const markerPaths = 'code cause.code original.code errorCode status statusCode response.status reason error message ok success'.split(' ')
+
+export function suggestIgnoringResults({ results }: AnyRaceOptions): string {
+  const line = results === undefined ? 'results: { ignore: true }' : 'ignore: true to the option results'
+  return `To accept any successful results and still compare the data and effects, add ${line}`
+}
+
+export function suggestConflict(name: string, result: unknown): string {
+  return `If this result of ${name} means "busy, try again", mark it as a conflict: results: { conflict: ${formatPredicate(result)} }`
+}
+
+/** Returns the likely reasons why the retries after a fault did not complete the work. */
+export function explainRetries({ run, hasExhaustedRetries }: RaceExecution, isResultNew: boolean): string[] {
+  const { fault, log } = run
+  if (fault?.kind !== 'crash' && fault?.kind !== 'lostReply') return []
+  const result = fault.call.outcome?.value
+  const usesServerClock = log.some(({ text }) => /\b(now\(|current_timestamp|clock_timestamp|utc_timestamp)/i.test(text))
+  const hasInterval = log.some(({ text }) => /interval\b/i.test(text))
+  const notes: string[] = []
+  if (hasExhaustedRetries) notes.push(`${fault.call.name} still fails after 59 minutes. If it waits for a longer lease, raise maxPause.`)
+  else if (isResultNew && !hasStatus(result, 200)) notes.push(suggestConflict(fault.call.name, result))
+  if (usesServerClock && (hasExhaustedRetries || hasInterval))
+    notes.push(
+      'now() in SQL is the real time, so a lease that is compared with it never expires here. Pass new Date() to the query, or expire the lease in restart.',
+    )
+  return notes
+}
+
+/** Returns source code for `results.conflict` that recognizes a result. */
+function formatPredicate(result: unknown): string {
+  if (typeof result !== 'object' || result === null) return `(result) => result === ${inspect(result)}`
+  const className = result instanceof Error ? result.constructor.name : 'Error'
+  const flags = Object.entries(result).flatMap(([key, value]) => (/^[a-z]\w*$/i.test(key) && typeof value === 'boolean' ? [key] : []))
+  for (const path of [...markerPaths, ...flags]) {
+    if (path === 'message' && className !== 'Error') return className
+    const value = path.split('.').reduce<unknown>((parent, key) => Object(parent)[key], result)
+    if (value != null && typeof value !== 'object')
+      return `(result) => result?.${path.replaceAll('.', '?.')} === ${inspect(value, { breakLength: Number.POSITIVE_INFINITY })}`
+  }
+  return '(result) => ...'
+}
