@@ -64,6 +64,37 @@ describe('faults', () => {
     expect((await checkRaces({ ...shop(pay), faults: { crash: true } })).exhausted).toBe(true)
   })
 
+  const withLease = (minutes: number, work: (app: Shop) => unknown) => ({
+    ...shop(async (app) => {
+      const lock = () => app.data.lockedUntil < Date.now() && Object.assign(app.data, { lockedUntil: Date.now() + minutes * 60_000 })
+      if (!(await app.store('lock', lock))) return { status: 409 }
+      await work(app)
+      await app.store('unlock', () => (app.data.lockedUntil = 0))
+      return { status: 200 }
+    }),
+    faults: { crash: true },
+  })
+
+  it('retries after a lease of minutes, but not after one of a day', async () => {
+    expect((await checkRaces(withLease(30, payToOutbox))).exhausted).toBe(true)
+    expect((await raceOf(checkRaces(withLease(1440, payToOutbox)))).message).toContain('pay still fails after 59 minutes')
+  })
+
+  it('finds an effect that the retry after a lease repeats, and replays it', async () => {
+    const options = withLease(10, ({ mail }) => mail('paid'))
+    const { message, replay } = await raceOf(checkRaces(options))
+    expect(message).toMatch(/mail sent 2 times.*retry after 15 min/s)
+    expect((await raceOf(checkRaces({ ...options, replay }))).message).toBe(message)
+  })
+
+  it('does not retry finished work until its idempotency key expires', async () => {
+    const pay = async ({ store, data }: Shop) => {
+      const addOnce = () => data.lockedUntil < Date.now() && Object.assign(data, { lockedUntil: Date.now() + 60_000 }).outbox.push('paid')
+      return { status: (await store('add once', addOnce)) ? 200 : 409 }
+    }
+    expect((await checkRaces({ ...shop(pay), faults: { lostReply: true } })).exhausted).toBe(true)
+  })
+
   it('finds work that a crash loses after the call has returned, without an unhandled rejection', async () => {
     const pay = async ({ claim, mail }: Shop) => void ((await claim()) && mail('paid').then(() => {}))
     expect((await raceOf(checkRaces({ ...shop(pay), faults: { crash: /mail/ } }))).message).toContain('mail sent 0 times')

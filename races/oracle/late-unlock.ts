@@ -12,6 +12,8 @@ import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
 /** The number of random schedules for one holder of a lock. */
 const maxSchedules = { twoCalls: 8, moreCalls: 60 }
+/** The number of points before the unlock at which the holder may pause. */
+const maxPausePoints = 4
 
 export class LateUnlockProbe {
   readonly #executor: RaceExecutor
@@ -61,10 +63,10 @@ class HandoverStrategy implements SchedulingStrategy {
     this.#unlock = unlock
     this.#random = seeded(seed)
     this.#delaysOthers = seed % 2 === 0
-    // The holder needs two steps to start and take the lock, and two to delete it. Pauses shortly before those last two are likeliest.
-    const window = Math.max(1, holderSteps - 3)
-    this.#stepsUntilPause = window - 1 - Math.min(this.#random(window), this.#random(window))
-    this.#stepsUntilResume = this.#random(4)
+    // The holder needs two steps to start and take the lock, and two to delete it. The seeds cycle through the points in between, from the last.
+    const points = Math.min(Math.max(1, holderSteps - 3), maxPausePoints)
+    this.#stepsUntilPause = Math.max(0, holderSteps - 4 - (Math.floor(seed / 2) % points))
+    this.#stepsUntilResume = Math.floor(seed / 2 / points) % 4
   }
 
   attach(run: Run): void {

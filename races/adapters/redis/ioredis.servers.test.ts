@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis, type RedisOptions } from 'ioredis'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
+import { raceOf } from '../../testing/outcomes.ts'
 import { redisSkipNote, startTestRedis } from '../../testing/redis.ts'
 
 describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => {
@@ -78,6 +79,29 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     const script = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end -- compare first"
     const result = await search((token) => redis.eval(script, 1, 'lock:1', token))
     expect(result).toMatchObject({ exhausted: true, notes: [] })
+  })
+
+  it('finds that a late unlock admits a third call, and warns of it with two calls', async () => {
+    async function work(world: { deadlines: Set<{ ms: number }>; most: number }): Promise<void> {
+      const deadline = { ms: Date.now() + 2000 }
+      if ((await redis.set('lock:1', 1, 'PX', 2000, 'NX')) === null) return
+      world.most = Math.max(world.most, [...world.deadlines.add(deadline)].filter(({ ms }) => ms > Date.now()).length)
+      await sleep(50)
+      world.deadlines.delete(deadline)
+      await redis.del('lock:1')
+    }
+    const options = {
+      setup: () => flush().then(() => ({ deadlines: new Set<{ ms: number }>(), most: 0 })),
+      calls: { a: work, b: work, c: work },
+      check: ({ most }: { most: number }) => most <= 1,
+    }
+    const { message, replay } = await raceOf(checkRaces(options))
+    expect(message).toMatch(/pauses, and key lock:1 expires early.*compare and delete/s)
+    await expect(checkRaces({ ...options, replay })).rejects.toThrow('pauses, and key lock:1 expires early')
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+    onTestFinished(() => warn.mockRestore())
+    await checkRaces({ ...options, calls: { a: work, b: work } })
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('A call deletes key lock:1 after it has expired'))
   })
 
   it('expires a key from setup between EXISTS and GET, unless maxPause is 0', async () => {
