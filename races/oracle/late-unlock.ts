@@ -19,6 +19,8 @@ export class LateUnlockProbe {
   readonly #executor: RaceExecutor
   /** By holder, the first seed that has not passed. */
   readonly #seeds: Map<number, number> = new Map()
+  /** By replay string, the seed of the schedule's latest follow-up, so that a replay repeats a failure. */
+  readonly #latestSeeds: Map<string, number> = new Map()
 
   constructor(executor: RaceExecutor) {
     this.#executor = executor
@@ -29,7 +31,8 @@ export class LateUnlockProbe {
     const { index } = unlock.holder
     const limit = run.calls.length > 2 ? maxSchedules.moreCalls : maxSchedules.twoCalls
     const holderSteps = run.trace.filter(({ call }) => call === index).length
-    for (let seed = this.#seeds.get(index) ?? 0; seed < limit; seed++) {
+    for (let seed = this.#latestSeeds.get(replay) ?? this.#seeds.get(index) ?? 0; seed < limit; seed++) {
+      this.#latestSeeds.set(replay, seed)
       const strategy = new HandoverStrategy(unlock, holderSteps, seed)
       const settings = { locates: run.settings.locate !== undefined, onRun: (started: Run) => strategy.attach(started) }
       yield { ...(await this.#executor.execute(strategy, settings)), replay }
@@ -71,6 +74,7 @@ class HandoverStrategy implements SchedulingStrategy {
 
   attach(run: Run): void {
     this.#run = run
+    run.mayStartLate = true
   }
 
   choose(steps: readonly StepChoice[]): number {

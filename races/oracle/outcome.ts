@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
-import { thrownText } from '../../core/errors.ts'
+import { badOption, thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { realDateNow, realTimers } from '../../runtime/real-time.ts'
 import type { Run } from '../scheduler/run.ts'
@@ -101,7 +101,7 @@ class ValueCopier {
     if (typeof value !== 'object') return String(value)
     if (this.#ancestors.has(value)) return '<circular>'
     if (++this.#objects > maxObjects)
-      throw new Error('checkRaces: the outcome is too large to compare; return plain data from the calls, or give check or observe')
+      throw badOption('checkRaces: the outcome is too large to compare; return plain data from the calls, or give check or observe')
     this.#ancestors.add(value)
     const copy = this.#copyObject(value)
     this.#ancestors.delete(value)
@@ -156,7 +156,7 @@ class ValueCopier {
   #copyResponse(status: number, body: Promise<string> | undefined): Json {
     const copy: Record<string, Json> = { status }
     const read = async (text: Promise<string>): Promise<void> => {
-      const error = new Error('checkRaces: the body of a returned response does not end; return its status instead')
+      const error = badOption('checkRaces: the body of a returned response does not end; return its status instead')
       let timer: NodeJS.Timeout | undefined
       const timeout = new Promise<never>((_, reject) => {
         timer = realTimers.setTimeout(reject, bodyTimeoutMs, error)

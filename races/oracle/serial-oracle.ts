@@ -188,6 +188,7 @@ export class SerialOracle {
     const { calls, check, faults } = this.#options
     const names = Object.keys(calls)
     const countedBefore = this.#counted.size
+    const hidden = new Set<string>()
     let [count, haveAllThrown] = [0, true]
     for (const order of permutations(names)) {
       if (check !== undefined && count++ === maxOrdersWithCheck) break
@@ -200,6 +201,7 @@ export class SerialOracle {
         throw new Error(`checkRaces: the test fails without concurrency (${order.join(', then ')}): ${failure}`, {
           cause: checkFailure?.cause,
         })
+      for (const io of [...run.uncontrolled, ...run.unseen]) hidden.add(io)
       haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
       this.#hasWrittenAtServer ||= run.log.some(({ footprint }) => footprint?.writes.length)
       this.#operations.set(String(order), JSON.stringify(sortBy(run.log, ({ call }) => call).map(({ text, result }) => [text, result])))
@@ -214,16 +216,19 @@ export class SerialOracle {
     const outcomes = this.#listPatterns().map(({ outcome }) => outcome)
     const [first = ''] = names
     if (haveAllThrown)
-      throw new Error(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
+      throw badOption(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
     if (check !== undefined || outcomes.some(hasState)) return
+    const cause = hidden.size === 0 ? '' : `. The search cannot see ${[...hidden].join(', ')}`
     if (this.#options.results?.ignore)
       throw badOption(
-        'checkRaces: nothing was checked, because results.ignore is set and the calls have no stored data or effects; give observe',
+        `checkRaces: nothing was checked, because results.ignore is set and the calls have no stored data or effects; give observe${cause}`,
       )
     if (outcomes.every(({ results }) => Object.values(results).every((value) => value === null)))
-      throw new Error('checkRaces: nothing was checked, because the calls return and store nothing; give check or observe')
+      throw badOption(`checkRaces: nothing was checked, because the calls return and store nothing; give check or observe${cause}`)
     if (faults?.crash || faults?.lostReply || faults?.duplicate)
-      throw new Error('checkRaces: the faults were not checked, because the calls have no stored data or effects; give check or observe')
+      throw badOption(
+        `checkRaces: the faults were not checked, because the calls have no stored data or effects; give check or observe${cause}`,
+      )
   }
 
   /** Returns why a schedule or one of its follow-ups is a race, or `null`. */
@@ -469,7 +474,7 @@ export class SerialOracle {
         for (const name of varying) this.#counted.add(name)
         if (varying.length > 0) return
         const { actual, expected } = formatDifference(previous, [pattern])
-        throw new Error(
+        throw badOption(
           `checkRaces: two runs of one serial order differ (first ${actual.join(', ')}; then ${expected[0]?.join(', ')}); make setup reset all state, or give check or observe`,
         )
       }

@@ -1,5 +1,5 @@
 /** The adapter's own connection to one database of a Redis server. */
-import { thrownText } from '../../../core/errors.ts'
+import { badOption, thrownText } from '../../../core/errors.ts'
 import { encodeKey, keyBytes, type RedisArgument, type RedisRequest } from './commands.ts'
 import { readKeyScript } from './scripts.ts'
 
@@ -37,7 +37,9 @@ export class RedisDatabase {
     const remedy = reply.message.startsWith('NOAUTH')
       ? 'connect the client in setup, so that the search can log in like it'
       : 'use Redis 7 or newer, with a user that may run scripts'
-    throw new Error(`checkRaces: Redis failed to run ${name.toUpperCase()} (${thrownText(reply)}); ${remedy}`, { cause: reply })
+    throw Object.assign(badOption(`checkRaces: Redis failed to run ${name.toUpperCase()} (${thrownText(reply)}); ${remedy}`), {
+      cause: reply,
+    })
   }
 
   /** Starts to connect, so that a later command is written within its tick. */
