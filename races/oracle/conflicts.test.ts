@@ -52,7 +52,8 @@ describe('a call that is refused as a conflict', () => {
 
   const increment = incrementOr(rejectWith({ status: 409 }))
   it('counts as aborted along with another one', async () => {
-    expect((await checkRaces({ setup, observe, calls: { a: increment, b: increment, c: increment } })).exhausted).toBe(true)
+    const { notes } = await checkRaces({ setup, observe, calls: { a: increment, b: increment, c: increment }, replay: 'abcaabbcc' })
+    expect(notes).toContainEqual(expect.stringContaining('refused as a conflict: b, c.'))
   })
 
   it('is judged by check alone', async () => {
