@@ -155,6 +155,8 @@ export class Run {
   hasSkippedTimer = false
   /** Whether a key has expired, early or when it was due. */
   hasExpiredKey = false
+  /** Whether timers may overtake the start of a call by more than `latencyMs`, as if its request arrived later. */
+  mayStartLate = false
   /** Whether the run has scheduled I/O that the first version of replay strings has no steps for; see replay-string.ts. */
   hasLowLevelSteps = false
   /** The call whose step ran last. Only one step runs at a time, so work that has lost its context belongs to that call. */
@@ -475,7 +477,8 @@ export class Run {
     // The steps of separate calls commute, so the order in which they set timers for one moment must not decide which fires first.
     const tied = timers.filter(({ dueMs }) => dueMs === timer.dueMs)
     const earliest = areCallsSeparate ? sortSteps(uniqBy(tied, ({ call }) => call)) : [timer]
-    if (ready.every(({ sinceMs }) => (timer.dueMs as number) - sinceMs <= latencyMs)) return [...ready, ...earliest]
+    if (ready.every(({ kind, sinceMs }) => (kind === 'start' && this.mayStartLate) || (timer.dueMs as number) - sinceMs <= latencyMs))
+      return [...ready, ...earliest]
     this.notes.add(`No step was delayed by more than ${latencyMs} ms, so longer timers never fired first; raise latency to try that.`)
     return ready
   }
