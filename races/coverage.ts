@@ -1,6 +1,5 @@
 /** Collects what the runs of a search have covered, and turns that into the result of a pass. */
 import { inspect, types } from 'node:util'
-import mapValues from 'lodash/mapValues.js'
 import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.ts'
 import { badOption } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
@@ -44,12 +43,13 @@ export class SearchCoverage {
 
   /** Returns the calls, wrapped to record whether they await anything. */
   watchCalls(): AnyRaceOptions['calls'] {
-    return mapValues(this.#options.calls, (call) => (app: unknown) => {
+    const watch = (call: (app: unknown) => unknown) => (app: unknown) => {
       const result = call(app)
       // Calling `then` instead would start a lazy query.
       this.#hasAwaited ||= types.isPromise(result) && inspect(result, { depth: 0 }).includes('<pending>')
       return result
-    })
+    }
+    return Object.fromEntries(Object.entries(this.#options.calls).map(([name, call]) => [name, watch(call)]))
   }
 
   add(run: Run): void {
