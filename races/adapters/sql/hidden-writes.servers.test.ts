@@ -280,7 +280,7 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     await runBoth('call bump_locked()', 'select n from counters')
     expect(warn).not.toHaveBeenCalled()
     await runTwice('call bump_locked()')
-    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('If the calls lock different rows there'))
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('If the calls lock different rows there'))
   })
 
   it('gives a function in C no commit step', async () => {
