@@ -44,6 +44,8 @@ export interface RealTimer {
   readonly cancel: () => void
   /** Passes the callback of an immediate through a gate. */
   readonly gateImmediate: (gate: ResultGate | undefined) => void
+  /** Returns whether this is an immediate that only resolves a promise. */
+  readonly isYield: () => boolean
 }
 
 /** Work that Node does on another thread, and that ends with one callback. */
@@ -147,6 +149,7 @@ function noticeTimer(observer: RealIoObserver, type: string, timer: TimerResourc
     isPending: () => !hasFired && !timer._destroyed,
     findCreator: findTimerCreator,
     cancel: () => (type === 'Immediate' ? realTimers.clearImmediate(timer as never) : timer.close()),
+    isYield: () => timer._onImmediate?.name === '' && String(timer._onImmediate).includes('[native code]'),
     gateImmediate: (gate) => {
       if (timer._onImmediate !== undefined) timer._onImmediate = gateCallback(timer._onImmediate, gate)
     },

@@ -5,6 +5,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { setImmediate as yieldTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { createGzip, gunzip, gzip } from 'node:zlib'
 import { parseAstAsync } from 'rolldown/parseAst'
@@ -54,6 +55,8 @@ it.each<[string, () => unknown]>([
   ['a promisified crypto function', hash],
   ['a crypto function with a callback', () => new Promise((resolve) => randomBytes(8, resolve))],
   ['WebCrypto', () => webcrypto.subtle.digest('SHA-256', Buffer.alloc(8))],
+  ['an immediate that resolves a promise', () => new Promise((resolve) => setImmediate(resolve))],
+  ['the promise of an immediate', () => yieldTurn()],
   ['compression', () => promisify(gzip)('text')],
   ['failed decompression', () => promisify(gunzip)('text').catch(() => {})],
   ['a compression stream', () => buffer(createGzip().end('text'))],
@@ -129,4 +132,17 @@ describe('an addon with callbacks', () => {
     const addon = loadAddon(0)
     expect(await searchSignUps(() => addon.work(() => {}))).toMatchObject(uncontrolled)
   })
+})
+
+it('passes a lock that polls with immediates, and keeps their order', async () => {
+  const call = async (state: { isLocked: boolean; order: number[] }) => {
+    while (state.isLocked) await yieldTurn()
+    state.isLocked = true
+    await query()
+    await Promise.all([1, 2].map(async (number) => state.order.push(await yieldTurn(number))))
+    state.isLocked = false
+  }
+  const setup = () => ({ isLocked: false, order: [] as number[] })
+  const result = await checkRaces({ setup, calls: { a: call, b: call }, check: ({ order }) => order.join('') === '1212' })
+  expect(result).toMatchObject({ exhausted: true, warnings: [] })
 })

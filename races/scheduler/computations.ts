@@ -2,15 +2,22 @@
  * Schedules the results of crypto, compression and native addons. The run waits for the work within the step that starts it, so its
  * duration cannot affect a schedule. The call then receives the result in a reply step, before which other calls can run.
  */
+import { getOrMake } from '../../core/get-or-make.ts'
 import type { AddonListener } from '../../runtime/addons.ts'
-import type { Computation, ResultGate } from '../../runtime/computations.ts'
+import { type Computation, describeComputation, type ResultGate } from '../../runtime/computations.ts'
+import type { RealTimer } from '../../runtime/real-io.ts'
 import { elapsedMs } from '../../runtime/real-time.ts'
-import { findCreator, isApplicationFile, isInfrastructure } from './call-sites.ts'
+import { findCreator, isApplicationFile, isInfrastructure, isSlicedComputation } from './call-sites.ts'
 import type { RunCall } from './run.ts'
 
 /** A call that hashes in a long loop would otherwise exceed the run's limit on steps. */
 const maxResultSteps = 100
 const resultCounts = new WeakMap<RunCall, number>()
+
+/** A call that yields more often is assumed to poll, so further steps would only multiply the schedules. */
+const maxYieldSteps = 8
+/** By call, the positions of the steps in which it has yielded. The yields of one step are treated alike, which keeps their order. */
+const yieldingSteps = new WeakMap<RunCall, Set<number>>()
 
 /** The wait for an addon ends after a window in which the process has used hardly any CPU time, and before the run's own timeout. */
 const addonWaitMs = { window: 1000, minCpu: 30, max: 25_000 }
@@ -18,8 +25,11 @@ const addonWaitMs = { window: 1000, minCpu: 30, max: 25_000 }
 /** The file that started the computation whose callback is running. */
 let receivingFile: string | undefined
 
-/** Returns the gate for a computation that a call is starting, or `undefined` if its result needs no step. */
-export function scheduleResult(call: RunCall, { what, callerFiles }: Computation): ResultGate | undefined {
+/**
+ * Returns the gate for a computation that a call is starting, or `undefined` if its result needs no step.
+ * @param queue results with the same queue are delivered in the order in which they became ready
+ */
+export function scheduleResult(call: RunCall, { what, callerFiles }: Computation, queue?: object): ResultGate | undefined {
   const { run } = call
   const creator = findCreator(callerFiles)
   // A client authenticates only in the runs in which its pool grows, and its operations are steps already.
@@ -48,9 +58,22 @@ export function scheduleResult(call: RunCall, { what, callerFiles }: Computation
       release()
     }
     if (call.index >= 0) run.reached.add('other')
-    run.addStep(call, { id, kind: 'reply', footprint: () => run.memoryOf(call), fire })
+    run.addStep(call, { id, kind: 'reply', connection: queue, footprint: () => run.memoryOf(call), fire })
     // The call must unwind, or it would keep the application's mutexes from later runs.
     run.on('end', release)
+  }
+}
+
+/** Makes a step of an immediate with which a hash function or the application yields to other requests. */
+export function scheduleImmediate(call: RunCall, immediate: RealTimer): void {
+  const computation = describeComputation('setImmediate')
+  const creator = findCreator(computation.callerFiles)
+  if (creator === undefined) return
+  if (isSlicedComputation(creator)) immediate.gateImmediate(scheduleResult(call, computation))
+  else if (isApplicationFile(creator) && immediate.isYield()) {
+    const steps = getOrMake(yieldingSteps, call, () => new Set<number>()).add(call.run.trace.length)
+    // Node runs immediates in the order of their creation.
+    if (steps.size <= maxYieldSteps) immediate.gateImmediate(scheduleResult(call, computation, call.run))
   }
 }
 

@@ -4,14 +4,13 @@
  */
 import { Socket } from 'node:net'
 import { patchAddons } from '../../runtime/addons.ts'
-import { describeComputation } from '../../runtime/computations.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { type RealIoObserver, type RealRequest, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
-import { findCreator, isInfrastructure, isSlicedComputation } from './call-sites.ts'
-import { scheduleAddonResult, scheduleResult } from './computations.ts'
+import { isInfrastructure } from './call-sites.ts'
+import { scheduleAddonResult, scheduleImmediate, scheduleResult } from './computations.ts'
 import { type CallContext, currentContext } from './context.ts'
-import type { Run, RunCall } from './run.ts'
+import type { Run } from './run.ts'
 
 /** A real timer that is longer than this is assumed to be a timeout that will be cancelled, and is not waited for. */
 const maxAwaitedTimerMs = 1000
@@ -57,7 +56,7 @@ function findObserver(silentAddons: Set<string>): RealIoObserver | undefined {
       onAddonResource: (computation) => scheduleAddonResult(call, computation, silentAddons),
     }),
     onTimer: (timer) => {
-      if (timer.delayMs === 0 && schedulesResults) scheduleIfSlice(call, timer)
+      if (timer.delayMs === 0 && schedulesResults) scheduleImmediate(call, timer)
       if (timer.delayMs === 0) holdForImmediate(run, timer)
       else if (!isInfrastructure(timer.findCreator())) holdForTimer(context, timer)
     },
@@ -66,11 +65,6 @@ function findObserver(silentAddons: Set<string>): RealIoObserver | undefined {
     onUnobservable: (what) => reportUnobservable(context, what),
     onUnknown: (what) => reportUnobservable(context, what),
   }
-}
-
-function scheduleIfSlice(call: RunCall, immediate: RealTimer): void {
-  const computation = describeComputation('a hash')
-  if (isSlicedComputation(findCreator(computation.callerFiles) ?? '')) immediate.gateImmediate(scheduleResult(call, computation))
 }
 
 function holdForImmediate(run: Run, immediate: RealTimer): void {
