@@ -74,6 +74,7 @@ class HandoverStrategy implements SchedulingStrategy {
 
   attach(run: Run): void {
     this.#run = run
+    run.mayStartLate = true
   }
 
   choose(steps: readonly StepChoice[]): number {
