@@ -43,7 +43,10 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
       else runOutside(() => original.call(this, request, { ...options, timeout: undefined }))
     }
   })
-  patches.replace(ClientRequest.prototype, 'onSocket', (original) => {
+  // nock replaces the exported class with a subclass, which `http.request` does not use.
+  let { prototype } = ClientRequest
+  while (!Object.hasOwn(prototype, 'onSocket')) prototype = Object.getPrototypeOf(prototype)
+  patches.replace(prototype, 'onSocket', (original) => {
     return function onSocket(this: ClientRequest, ...args: [Socket]): void {
       track(this)?.attach(args[0])
       original.apply(this, args)

@@ -5,7 +5,7 @@
  *
  * If the server is in this process, the run waits while any byte or close is between the two ends of the connection, so the transfer is
  * part of the step that caused it. The run does not wait for the handler, which has steps of its own. If the server is elsewhere, the run
- * waits for the whole response.
+ * waits for the whole response. A mock answers through a socket that transfers nothing, so the run waits only for the work of its handlers.
  */
 import type { Socket } from 'node:net'
 import { Patches } from '../../../runtime/patches.ts'
@@ -19,6 +19,7 @@ import type { OutgoingEffect, RaceLogEntry, StepChoice } from '../../scheduler/t
 import { describeRequest, redactTokens } from './describe-request.ts'
 import type { LocalServers } from './local-servers.ts'
 import { MessageScanner } from './message-scanner.ts'
+import { announceRequest, connectsLazily, isMockSocket, type MockSocket, toBytes, watchMockSocket } from './mock-socket.ts'
 import { toEffect } from './request-effect.ts'
 import type { StepMerger } from './step-merger.ts'
 
@@ -56,7 +57,7 @@ export class HttpExchange {
   /** Set by the send step: its line in the report, and the number of steps up to it. */
   #sent: { readonly entry: RaceLogEntry; readonly position: number } | undefined
   #effect: OutgoingEffect | undefined
-  /** The write that waits for the send step. A stream starts no other write until it finishes. */
+  /** The write that waits for the send step. A stream starts no other write until it finishes; for a mock, it flushes them all. */
   #heldWrite: (() => void) | undefined
   /** The reads that wait for the reply step, with `null` for the end of the stream. */
   #heldReads: (Buffer | null)[] | undefined = []
@@ -79,7 +80,7 @@ export class HttpExchange {
 
   /** The server's end of the connection, if the server is in this process. */
   get peer(): Socket | undefined {
-    if (this.socket === undefined) return undefined
+    if (this.socket === undefined || isMockSocket(this.socket)) return undefined
     if (this.#peer === undefined) {
       this.#peer = this.#servers.findPeer(this.socket, this.#sent !== undefined && this.#response.startLine === undefined)
       if (this.#peer !== undefined) this.#watch(this.#peer)
@@ -101,8 +102,8 @@ export class HttpExchange {
     this.awaitsSocket = false
     this.context.call.run.wake()
     if (socket === undefined || this.#socket !== undefined || this.#isReleased) return
-    // A socket without a handle is a mock, which transfers nothing.
-    if (!internalsOf(socket)._handle) {
+    // Any other socket without a handle is a mock of an unknown kind.
+    if (isMockSocket(socket) ? !this.context.call.run.admitExtendedStep() : !internalsOf(socket)._handle) {
       if (!socket.destroyed) this.context.call.run.uncontrolled.add('HTTP requests that a mock of node:http answers')
       return
     }
@@ -111,19 +112,9 @@ export class HttpExchange {
       socket.destroy()
       return
     }
-    this.#socket = socket
-    owners.get(socket)?.release()
-    owners.set(socket, this)
-    this.#watch(socket)
-    this.#patches.replace(socket, '_write', (original) => (chunk, encoding, done) => {
-      this.#write([{ chunk, encoding }], () => original.call(socket, chunk, encoding, done))
-    })
-    this.#patches.replace(
-      socket,
-      '_writev',
-      (original) => (chunks, done) => this.#write(chunks, () => original?.call(socket, chunks, done)),
-    )
-    this.#patches.replace(socket, 'push', (original) => (bytes: Buffer | null) => this.#read(bytes) ?? original.call(socket, bytes))
+    this.#takeOver(socket)
+    if (isMockSocket(socket)) this.#holdMockWrites(socket)
+    else this.#holdWrites(socket)
   }
 
   /** Returns what the exchange is waiting for without needing a step: a transfer on this machine, another process, or nothing. */
@@ -131,7 +122,8 @@ export class HttpExchange {
     const { socket, peer } = this
     if (socket === undefined) return this.awaitsSocket && !this.#isReleased ? 'remote' : undefined
     if ([socket, peer].some((end) => end?.destroyed && !this.#closed.has(end))) return 'local'
-    if (!socket.destroyed && (socket.connecting || internalsOf(socket).secureConnecting)) return 'remote'
+    if (isMockSocket(socket)) return undefined
+    if (!socket.destroyed && !connectsLazily(socket) && (socket.connecting || internalsOf(socket).secureConnecting)) return 'remote'
     if (peer !== undefined) {
       const isRequestMoving = (this.#sent !== undefined || socket.destroyed) && isInTransit(socket, peer)
       return isRequestMoving || (!this.#hasEnded && isInTransit(peer, socket)) ? 'local' : undefined
@@ -158,7 +150,40 @@ export class HttpExchange {
     this.#patches.restore()
   }
 
-  #watch(end: Socket): void {
+  /** Makes a socket the client's end of the connection, and holds back what it reads. See `#watch` for `emitter`. */
+  #takeOver(socket: Socket, emitter: Socket = socket): void {
+    this.#socket = socket
+    owners.get(socket)?.release()
+    owners.set(socket, this)
+    this.#watch(socket, emitter)
+    this.#patches.replace(socket, 'push', (original) => (chunk: string | Uint8Array | null, encoding) => {
+      // After a passthrough, the mock only relays what the real socket has read.
+      const held = socket === this.#socket ? this.#read(chunk === null ? null : toBytes(chunk, encoding)) : undefined
+      return held ?? original.call(socket, chunk, encoding)
+    })
+  }
+
+  #holdWrites(socket: Socket): void {
+    this.#patches.replace(socket, '_write', (original) => (chunk, encoding, done) => {
+      this.#write([{ chunk, encoding }], () => original.call(socket, chunk, encoding, done))
+    })
+    this.#patches.replace(
+      socket,
+      '_writev',
+      (original) => (chunks, done) => this.#write(chunks, () => original?.call(socket, chunks, done)),
+    )
+  }
+
+  #holdMockWrites(mock: MockSocket): void {
+    watchMockSocket(this.#patches, mock, this.context.call, {
+      onWrite: (chunk, flush) => this.#write([{ chunk }], flush),
+      // When the mock closes, it removes the listeners of the real socket.
+      onPassthrough: (real) => this.#takeOver(real, mock),
+    })
+  }
+
+  /** @param emitter the socket that emits `close` for this end */
+  #watch(end: Socket, emitter: Socket = end): void {
     const { run } = this.context.call
     const onClose = (): void => {
       this.#closed.add(end)
@@ -169,22 +194,29 @@ export class HttpExchange {
       this.#heldWrite?.()
     }
     if (end.destroyed) this.#closed.add(end)
-    end.once('close', onClose)
+    emitter.once('close', onClose)
     controlledSockets.add(end)
-    this.#patches.onRestore(() => controlledSockets.delete(end.off('close', onClose)))
+    this.#patches.onRestore(() => {
+      emitter.off('close', onClose)
+      controlledSockets.delete(end)
+    })
   }
 
-  #write(chunks: readonly { readonly chunk: Buffer | string; readonly encoding: BufferEncoding }[], proceed: () => void): void {
-    for (const { chunk, encoding } of chunks) this.#request.scan(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)
+  #write(chunks: readonly { readonly chunk: Buffer | string; readonly encoding?: BufferEncoding }[], proceed: () => void): void {
+    for (const { chunk, encoding } of chunks) this.#request.scan(toBytes(chunk, encoding))
     if (this.#sent === undefined) {
+      const isFirst = this.#heldWrite === undefined
       this.#heldWrite = proceed
-      this.#scheduleSend()
+      if (isFirst) this.#scheduleSend()
     } else proceed()
   }
 
   #scheduleSend(): void {
     const { call } = this.context
     const { run } = call
+    const socket = this.#socket as Socket
+    const [method] = this.#request.startLine ?? []
+    if (connectsLazily(socket) && method !== undefined) announceRequest(this.#patches, socket, method)
     const footprint = this.#merger?.mergesSteps(call, this.#endpoint) ? run.memoryOf(call) : everything
     if (this.#merger?.canSendAtOnce(call, this.#endpoint)) this.#send()
     else this.#step = run.addStep(call, { id: this.#id, kind: 'send', footprint: () => footprint, fire: () => this.#send() })

@@ -1,6 +1,7 @@
 /** Schedules HTTP requests, and attributes the handlers of this process to the calls that send them. */
 
 import { isAnyStreamCompressing } from '../../../runtime/compression.ts'
+import { Patches } from '../../../runtime/patches.ts'
 import { realTimers } from '../../../runtime/real-time.ts'
 import { type CallContext, currentCall, currentContext, rawContext } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
@@ -8,13 +9,15 @@ import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { watchHttpClients } from './clients.ts'
 import { HttpExchange } from './exchange.ts'
 import { LocalServers } from './local-servers.ts'
-import { unwrapMockFetch, wrapMockFetch } from './mock-fetch.ts'
+import { divertSavedMockFetch, mockInvocations, unwrapMockFetch, wrapMockFetch } from './mock-fetch.ts'
 import { StepMerger } from './step-merger.ts'
 
 export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
   let exchanges: HttpExchange[] = []
   let currentRun: Run | undefined
   const handlerContexts = new WeakSet<CallContext>()
+  /** The patches of a mock, which `setup` may replace for every run. */
+  const runPatches = new Patches()
   const merger = new StepMerger()
   const servers = new LocalServers(patches, (socket) => {
     const call = exchanges.findLast(({ peer }) => peer === socket)?.context.call
@@ -33,8 +36,12 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
       return undefined
     }
     const context = currentContext() ?? { call }
-    const isFromTest = call !== call.run.background && !handlerContexts.has(context) && context.onRealIo === undefined
+    const invocation = mockInvocations.get(context)
+    const isTest = (sender: CallContext): boolean =>
+      call !== call.run.background && !handlerContexts.has(sender) && sender.onRealIo === undefined
+    const isFromTest = invocation === undefined ? isTest(context) : isTest(invocation.caller) && call.run.admitExtendedStep()
     const exchange = new HttpExchange(context, servers, isFromTest ? merger : undefined)
+    invocation?.forwarded.push(exchange)
     merger.noteRequest(call)
     exchanges.push(exchange)
     call.run.wake()
@@ -55,12 +62,14 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
     beginRun: async (run) => {
       currentRun = run
       wrapMockFetch()
+      divertSavedMockFetch(runPatches)
       servers.forgetClosedSockets()
       run.holdWhenever(() => isTransferring(run), 'an HTTP request')
     },
     endRun: async () => {
       for (const exchange of exchanges) exchange.cancel()
       exchanges = []
+      runPatches.restore()
       merger.stopLearning()
     },
   }

@@ -63,7 +63,9 @@ export class LocalServers {
 
 /** Returns the same key for both ends of a connection. A server that listens on IPv6 sees IPv4 addresses with a prefix. */
 function keyOf(socket: Socket, end: 'client' | 'server'): string {
-  if (socket.localPort === undefined) return unixKey
-  const ends = [`${socket.localAddress} ${socket.localPort}`, `${socket.remoteAddress} ${socket.remotePort}`]
+  // Unlike `localPort`, this follows a mock that passes the request through to a server.
+  const local = socket.address()
+  if (!('port' in local)) return unixKey
+  const ends = [`${local.address} ${local.port}`, `${socket.remoteAddress} ${socket.remotePort}`]
   return (end === 'client' ? ends : ends.reverse()).join(' ').replaceAll('::ffff:', '')
 }

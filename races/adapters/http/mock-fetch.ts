@@ -1,10 +1,31 @@
 /** Makes a function that the test has put in place of `fetch` a scheduling point. */
-import { currentCall } from '../../scheduler/context.ts'
+import type { Patches } from '../../../runtime/patches.ts'
+import { type CallContext, currentCall, currentContext } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { everything } from '../../scheduler/footprint.ts'
 import { scheduleOperation } from '../../scheduler/operation.ts'
 import { describeRequest, redactTokens } from './describe-request.ts'
 import { type SentRequest, toEffect } from './request-effect.ts'
+
+/** One call of a mock. */
+interface MockInvocation {
+  readonly caller: CallContext
+  /** The requests that the mock has sent to real servers. */
+  readonly forwarded: { readonly text: string }[]
+}
+
+/** The event for which the `fetch` of nock and msw awaits its listeners. */
+interface InterceptedRequest {
+  readonly request: Request
+  readonly controller: { respondWith(response: Response): void; errorWith(error: unknown): void }
+}
+
+interface InterceptorEmitter {
+  listeners(event: string): ((event: InterceptedRequest) => unknown)[]
+}
+
+/** By the context in which the mock runs. */
+export const mockInvocations: WeakMap<CallContext, MockInvocation> = new WeakMap()
 
 /** By wrapper, the mock that it wraps. */
 const mocks = new WeakMap<object, typeof fetch>()
@@ -24,21 +45,53 @@ export function unwrapMockFetch(): void {
   if (mock !== undefined) globalThis.fetch = mock
 }
 
+/** Sends a request through the wrapper if a client has saved the `fetch` of nock or msw before the search, as many SDKs do. */
+export function divertSavedMockFetch(patches: Patches): void {
+  const emitter: InterceptorEmitter | undefined = Reflect.get(globalThis, Symbol.for('fetch-interceptor'))?.emitter
+  const wrapper = globalThis.fetch
+  if (emitter === undefined || !mocks.has(wrapper)) return
+  const resend = ({ request, controller }: InterceptedRequest): Promise<void> =>
+    wrapper(request).then(
+      (response) => controller.respondWith(removeEncoding(response)),
+      (error: unknown) => controller.errorWith(error),
+    )
+  patches.replace(emitter, 'listeners', (original) => (event) => {
+    const context = currentContext()
+    const isUnscheduled = event === 'request' && context !== undefined && !mockInvocations.has(context)
+    return isUnscheduled && context.call.run.admitExtendedStep() ? [resend] : original.call(emitter, event)
+  })
+}
+
+/** The mock has decoded the body, and would decode it again. */
+function removeEncoding(response: Response): Response {
+  const { body, status, statusText, headers } = response
+  return new Response(body, { status, statusText, headers: [...headers].filter(([name]) => name !== 'content-encoding') })
+}
+
 function callMock(mock: typeof fetch, receiver: unknown, args: Parameters<typeof fetch>): Promise<Response> {
   const call = currentCall()
   if (call === undefined) return refuseIfFenced() ?? mock.apply(receiver, args)
   const [input, init] = args
   const request = input instanceof Request ? input : { method: 'GET', url: String(input) }
   const method = init?.method ?? request.method
+  const text = redactTokens(describeRequest(method, request.url))
+  const invocation: MockInvocation = { caller: currentContext() ?? { call }, forwarded: [] }
   const send = async (): Promise<Response> => {
+    mockInvocations.set(currentContext() as CallContext, invocation)
     const effect = toEffect({ method, target: request.url, ...copyContent(input, init) })
     if (effect !== undefined) call.run.effects.add(effect)
-    const response = await mock.apply(receiver, args)
-    if (effect !== undefined && response?.status >= 400) call.run.effects.delete(effect)
-    return response
+    let response: Response | undefined
+    try {
+      response = await mock.apply(receiver, args)
+      return response
+    } finally {
+      // A request that reaches a server counts at its socket.
+      const isForwarded = invocation.forwarded.some((other) => other.text === text)
+      if (effect !== undefined && (isForwarded || Number(response?.status) >= 400)) call.run.effects.delete(effect)
+    }
   }
   return scheduleOperation(call, {
-    text: () => redactTokens(describeRequest(method, request.url)),
+    text: () => text,
     describe: (response) => String(response?.status ?? ''),
     send,
     footprint: () => everything,
