@@ -3,6 +3,7 @@ import type { RunCall } from '../../scheduler/run.ts'
 import { ConnectionView } from './connection-view.ts'
 import type { SqlClient, SqlDatabase, SqlSession, SqlSessionSettings } from './database.ts'
 import { createSession } from './dialects.ts'
+import { SentNotifications } from './notifications.ts'
 import type { SqlDialectName } from './statement.ts'
 
 export interface ConnectionState {
@@ -11,6 +12,7 @@ export interface ConnectionState {
   readonly session: SqlSession
   readonly database: SqlDatabase
   readonly view: ConnectionView
+  readonly notifications: SentNotifications
   /** `undefined` if the settings must be read before the next statement. */
   settings: SqlSessionSettings | undefined
   /** Whether the search path can have changed since it was read. One that was read in a transaction can revert at any time. */
@@ -41,6 +43,7 @@ export function createConnectionState(dialect: SqlDialectName, client: SqlClient
     session,
     database,
     view: new ConnectionView(dialect, database, client, session),
+    notifications: new SentNotifications(client),
     settings: undefined,
     isPathStale: false,
     tail: Promise.resolve(),

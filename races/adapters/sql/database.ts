@@ -71,6 +71,9 @@ export interface SqlClient {
   dispose?(): void
 }
 
+/** The part of a client that the adapter's own queries need. */
+export type SqlQuerier = Pick<SqlClient, 'query' | 'isInTransaction'>
+
 /** The adapter's own queries on one of the application's connections. */
 export interface SqlSession {
   /** Also brings `SqlClient.isInTransaction` up to date. */

@@ -40,7 +40,7 @@ export class GeneratedIds {
   }
 
   /** Must finish before the statement is sent. No call can then hold a lock on a table that this alters. */
-  async prepare(run: Run, database: SqlDatabase, access: SqlAccess): Promise<void> {
+  async prepare(run: Run, database: SqlDatabase, access: Pick<SqlAccess, 'used' | 'filled'>): Promise<void> {
     if (!this.#isTracking) return
     const known = getOrMake(this.#used, database, () => [])
     const knownCount = known.length

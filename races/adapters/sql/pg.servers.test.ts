@@ -237,7 +237,7 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
       await new Promise((resolve) => client.query(new pg.Query(read)).on('end', resolve))
       client.release()
     }
-    const { uncontrolled } = await checkRaces({ setup: reset, calls: { a: stream, b: () => rows('notify jobs') } })
+    const { uncontrolled } = await checkRaces({ setup: reset, calls: { a: stream, b: () => rows('listen jobs') } })
     expect(uncontrolled).toEqual(expect.arrayContaining(['a PostgreSQL cursor or stream', 'PostgreSQL notifications (LISTEN)']))
     expect(pg.Client.prototype.query).toBe(query)
   })

@@ -114,6 +114,14 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
     }
   })
 
+  // A connection may have begun to listen before the search.
+  patches.replace(Client.prototype, 'emit', (emit) => {
+    return function noteListener(this: PgClient, event: string | symbol, ...args: unknown[]) {
+      if (event === 'notification') scheduler.addListener(wrap(this))
+      return emit.call(this, event, ...args)
+    }
+  })
+
   patches.replace(Client.prototype, 'connect', () => {
     return function connectOutside(this: PgClient, callback) {
       const release = scheduler.hold('a new PostgreSQL connection')

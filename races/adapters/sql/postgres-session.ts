@@ -1,6 +1,6 @@
 /** The adapter's own queries on one of the application's PostgreSQL connections. */
 import type { QualifiedName } from './catalog.ts'
-import type { SqlClient, SqlQuery, SqlSession, SqlSessionSettings, SqlViewpoint } from './database.ts'
+import type { SqlQuerier, SqlQuery, SqlSession, SqlSessionSettings, SqlViewpoint } from './database.ts'
 import { postgresIdentity, quoteText } from './postgres-monitor.ts'
 import type { TableName } from './statement.ts'
 
@@ -16,12 +16,12 @@ const settingsQuery = `select json_build_object('id', pg_backend_pid(), 'searchP
 const undoAside = 'rollback to counterpoint; release counterpoint'
 
 export class PostgresSession implements SqlSession {
-  readonly #client: SqlClient
+  readonly #client: SqlQuerier
   /** The result of `unlocksQuery` before the calls took their first lock. */
   #earlierLocks: readonly string[] | undefined
   #temporaryTables: readonly string[] = []
 
-  constructor(client: SqlClient) {
+  constructor(client: SqlQuerier) {
     this.#client = client
   }
 

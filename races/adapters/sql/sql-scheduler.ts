@@ -17,6 +17,7 @@ import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSessionSett
 import { createSession, openMonitor } from './dialects.ts'
 import { GeneratedIds } from './generated-ids.ts'
 import { HiddenWindows } from './hidden-windows.ts'
+import { notificationDelivery, sendsNotification } from './notifications.ts'
 import { LaggingReplica } from './replica.ts'
 import { type ParsedSql, parseSql, type SqlDialectName } from './statement.ts'
 import { type FootprintContext, StatementFootprint } from './statement-footprint.ts'
@@ -35,7 +36,6 @@ export interface ScheduledSql<T> {
   readonly isStream?: boolean
 }
 
-const notifications = 'PostgreSQL notifications (LISTEN)'
 const schedulers = new WeakMap<SearchCancellation, Map<SqlDialectName, SqlScheduler>>()
 
 /** Returns the scheduler that all clients of a dialect share in one search, since they can use the same database. */
@@ -133,6 +133,12 @@ export class SqlScheduler implements AdapterSession {
     }
   }
 
+  /** Takes note of a connection that receives notifications. */
+  addListener(client: SqlClient): void {
+    this.#listeners.add(client)
+    this.#run?.reportUncontrolled(notificationDelivery)
+  }
+
   submit<T>(call: RunCall, client: SqlClient, request: ScheduledSql<T>): Promise<T> {
     const { run } = call
     const sql = request.sql === null ? null : parseSql(request.sql, this.#dialect)
@@ -143,9 +149,7 @@ export class SqlScheduler implements AdapterSession {
       connection.tail = result.catch(() => {})
       return run.holdUntil(result, request.sql ?? request.text())
     }
-    if (sql?.verbs.includes('listen')) this.#listeners.add(client)
-    if (sql?.verbs.some((verb) => /^(listen|notify)$/.test(verb)) || sql?.tokens.includes('pg_notify'))
-      run.reportUncontrolled(notifications)
+    if (sql?.verbs.includes('listen')) this.addListener(client)
     this.#noteIsolation(request.sql ?? '', /isolation/i)
     this.#readsDiagnostics ||= this.#dialect === 'mysql' && /row_count|warning/i.test(request.sql ?? '')
 
@@ -171,7 +175,7 @@ export class SqlScheduler implements AdapterSession {
   async beginRun(run: Run, ids: IdTracking | undefined): Promise<void> {
     this.#run = run
     this.#lateRequests = []
-    if ([...this.#listeners].some((client) => !client.isClosed())) run.reportUncontrolled(notifications)
+    if ([...this.#listeners].some((client) => !client.isClosed())) run.reportUncontrolled(notificationDelivery)
     this.#tables.beginRun()
     this.#ids.beginRun(ids)
     this.#windows.beginRun()
@@ -329,6 +333,7 @@ export class SqlScheduler implements AdapterSession {
         const checkTriggers = sql && access && (await this.#watchTriggers(call.run, connection, sql, access))
         const result = await ((head && request.sendUncommitted?.(head)) || request.send())
         await checkTriggers?.()
+        if (sql && sendsNotification(sql)) await connection.notifications.add(call.run, sql, formatText(), request.describe(result))
         if (access === undefined && sql?.changesRows) call.run.unseen.add('a write on a connection whose settings could not be read')
         if (sql && access && !request.isStream) await this.#tables.acknowledge(view, sql, access)
         return result
@@ -444,6 +449,7 @@ export class SqlScheduler implements AdapterSession {
   }
 
   async #endTransaction(connection: ConnectionState): Promise<void> {
+    await connection.notifications.endTransaction()
     connection.held.clear()
     connection.ownsTransaction = connection.hasQueried = false
     connection.view.isInOuterTransaction &&= connection.client.isInTransaction()
