@@ -1,5 +1,5 @@
 /**
- * Provides the SQLite tables' part of a run's outcome. Every table of a database is read before the first write and after the calls, which
+ * Provides the embedded databases' part of a run's outcome. Every table is read before the first write and after the calls, which
  * also covers triggers and cascades.
  */
 import { randomUUID } from 'node:crypto'
@@ -22,7 +22,7 @@ export interface SqliteConnection extends SqliteReader {
   reopen<T>(file: string, use: (reader: SqliteReader) => Promise<T>): Promise<T>
 }
 
-interface SqliteTable {
+interface EmbeddedTable {
   readonly rows: readonly SqliteRow[]
   /** The `INTEGER PRIMARY KEY` column, whose value SQLite chooses unless an insert gives it. */
   readonly key: string | undefined
@@ -30,15 +30,15 @@ interface SqliteTable {
   readonly parents: ReadonlyMap<string, string>
 }
 
-/** By lowercase name. */
-type SqliteTables = ReadonlyMap<string, SqliteTable>
+/** By name, which for SQLite is in lowercase. */
+export type EmbeddedTables = ReadonlyMap<string, EmbeddedTable>
 
 interface WatchedDatabase {
-  readonly connection: SqliteConnection
-  readonly schema: string
-  /** Empty for a database in memory. */
+  readonly product: string
+  readonly read: () => Promise<EmbeddedTables>
+  /** Empty if no other connection can open the database. */
   readonly file: string
-  readonly initial: SqliteTables
+  readonly initial: EmbeddedTables
 }
 
 export class ChangedTables {
@@ -61,19 +61,23 @@ export class ChangedTables {
   async prepare(run: Run, connection: SqliteConnection, sql: ParsedSql): Promise<void> {
     if (sql.changesRows) this.#inserts.push(sql)
     if (sql.verbs.includes('attach')) run.unseen.add('a SQLite database that a call attaches')
-    await reportFailure(run, async () => {
-      if (!this.#connections.has(connection)) await this.#watch(connection)
+    await reportFailure(run, 'SQLite', async () => {
+      if (!this.#connections.has(connection)) await this.#watchConnection(run, connection)
       if (sql.changesRows && !this.#writers.has(connection)) await this.#addWriter(run, connection)
     })
+  }
+
+  /** Reads a database now, and again for the snapshot. */
+  async watch(run: Run, product: string, read: () => Promise<EmbeddedTables>, file = ''): Promise<void> {
+    await reportFailure(run, product, async () => void this.#databases.push({ product, read, file, initial: await read() }))
   }
 
   async snapshot(run: Run): Promise<Record<string, unknown>> {
     const state: Record<string, unknown> = {}
     const labels = new Set<string>()
-    for (const { connection, schema, file, initial } of this.#databases)
-      await reportFailure(run, async () => {
-        const isGone = !connection.isOpen() && file !== ''
-        const current = await (isGone ? connection.reopen(file, (reader) => readTables(reader, 'main')) : readTables(connection, schema))
+    for (const { product, read, initial } of this.#databases)
+      await reportFailure(run, product, async () => {
+        const current = await read()
         const tokens = this.#createKeyTokens(initial, current)
         for (const name of new Set([...initial.keys(), ...current.keys()])) {
           let label = `table ${name}`
@@ -89,14 +93,17 @@ export class ChangedTables {
     return state
   }
 
-  async #watch(connection: SqliteConnection): Promise<void> {
+  async #watchConnection(run: Run, connection: SqliteConnection): Promise<void> {
     const files: string[] = []
     this.#connections.set(connection, files)
     for (const row of await connection.query('pragma database_list')) {
       const [schema, file] = [String(row['name']), String(row['file'])]
       if (file !== '') files.push(file)
-      if (file === '' || !this.#databases.some((database) => database.file === file))
-        this.#databases.push({ connection, schema, file, initial: await readTables(connection, schema) })
+      const read = (): Promise<EmbeddedTables> =>
+        connection.isOpen() || file === ''
+          ? readTables(connection, schema)
+          : connection.reopen(file, (reader) => readTables(reader, 'main'))
+      if (file === '' || !this.#databases.some((database) => database.file === file)) await this.watch(run, 'SQLite', read, file)
     }
   }
 
@@ -114,7 +121,7 @@ export class ChangedTables {
    * Returns, by table and key, a random token for each row whose key SQLite chose in this run. The oracle recognizes IDs by their
    * differing between runs, and a row ID cannot be skipped without inserting a row.
    */
-  #createKeyTokens(initial: SqliteTables, current: SqliteTables): Map<string, Map<unknown, string>> {
+  #createKeyTokens(initial: EmbeddedTables, current: EmbeddedTables): Map<string, Map<unknown, string>> {
     const tokens = new Map<string, Map<unknown, string>>()
     for (const [name, { rows, key }] of current) {
       if (key === undefined || this.#inserts.some((sql) => givesKey(sql, name, key))) continue
@@ -130,12 +137,12 @@ export async function readBusyTimeout(reader: SqliteReader): Promise<number> {
   return Number((await reader.query('pragma busy_timeout'))[0]?.['timeout'])
 }
 
-async function reportFailure(run: Run, read: () => Promise<void>): Promise<void> {
-  await read().catch((error: unknown) => run.unseen.add(`a SQLite database that cannot be read (${thrownText(error)})`))
+async function reportFailure(run: Run, product: string, read: () => Promise<void>): Promise<void> {
+  await read().catch((error: unknown) => run.unseen.add(`a ${product} database that cannot be read (${thrownText(error)})`))
 }
 
 /** Leaves out the shadow tables of virtual tables, whose layout depends on the order of writes. */
-async function readTables(reader: SqliteReader, schema: string): Promise<SqliteTables> {
+async function readTables(reader: SqliteReader, schema: string): Promise<EmbeddedTables> {
   const quote = (text: string, mark: string): string => mark + text.replaceAll(mark, mark + mark) + mark
   const from = 'from pragma_table_list t'
   const where = `where t.schema = ${quote(schema, "'")} and t.type in ('table', 'virtual') and t.name not like 'sqlite\\_%' escape '\\'`
@@ -146,7 +153,7 @@ async function readTables(reader: SqliteReader, schema: string): Promise<SqliteT
   const references = await reader.query(
     `select t.name, f."from" as child, lower(f."table") as parent ${from}, pragma_foreign_key_list(t.name, t.schema) f ${where}`,
   )
-  const tables = new Map<string, SqliteTable>()
+  const tables = new Map<string, EmbeddedTable>()
   for (const { name, key } of keys) {
     const rows = await reader.query(`select * from ${quote(schema, '"')}.${quote(String(name), '"')}`)
     const parents = references.flatMap((one) => (one['name'] === name ? [[String(one['child']), String(one['parent'])] as const] : []))
@@ -168,7 +175,7 @@ function givesKey({ targets, tokens }: ParsedSql, table: string, key: string): b
   return position >= 0 && tokens[tokens.indexOf('values', at) + 2 + position] !== 'null'
 }
 
-function replaceKeys(name: string, { rows, key, parents }: SqliteTable, tokens: Map<string, Map<unknown, string>>): SqliteRow[] {
+function replaceKeys(name: string, { rows, key, parents }: EmbeddedTable, tokens: Map<string, Map<unknown, string>>): SqliteRow[] {
   const replace = (value: unknown, column: string): unknown =>
     tokens.get(parents.get(column) ?? (column === key ? name : ''))?.get(value) ?? value
   return rows.map((row) => mapColumns(row, replace))

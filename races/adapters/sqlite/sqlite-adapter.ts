@@ -2,13 +2,18 @@ import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { ChangedTables } from './changed-tables.ts'
 import { adaptLibsql } from './libsql.ts'
 import { adaptSqlite3 } from './node-sqlite3.ts'
+import { PgliteSession } from './pglite.ts'
 
-/** The clients share one snapshot, since they can use the same file. */
+/** Adapts the embedded databases. Their clients share one snapshot, since they can use the same file. */
 export function sqliteAdapter(environment: AdapterEnvironment): AdapterSession {
   const tables = new ChangedTables()
-  const clients = [adaptSqlite3(environment, tables), adaptLibsql(environment, tables)]
+  const pglite = new PgliteSession(environment, tables)
+  const clients = [adaptSqlite3(environment, tables), adaptLibsql(environment, tables), pglite]
   return {
-    beginRun: async () => tables.beginRun(),
+    beginRun: async (run, ids) => {
+      tables.beginRun()
+      await pglite.beginRun(run, ids)
+    },
     endAttempt: async (call) => void (await Promise.all(clients.map((client) => client.endAttempt?.(call)))),
     endRun: async (run) => void (await Promise.all(clients.map((client) => client.endRun?.(run)))),
     snapshot: (run) => tables.snapshot(run),

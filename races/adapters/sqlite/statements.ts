@@ -1,4 +1,4 @@
-/** Turns the statements of any asynchronous SQLite client into operations. */
+/** Turns the statements of embedded databases, SQLite and PGlite, into operations. */
 import { formatValue } from '../../format-value.ts'
 import type { Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, type OperationSpec, scheduleOperation } from '../../scheduler/operation.ts'
@@ -6,9 +6,13 @@ import type { RunCall } from '../../scheduler/run.ts'
 import { type ParsedSql, parseSql } from '../sql/statement.ts'
 import type { ChangedTables, SqliteConnection } from './changed-tables.ts'
 
-export interface SqliteStatement<T> extends Pick<OperationSpec<T>, 'describe' | 'connection' | 'locks'> {
+interface EmbeddedStatement<T> extends Omit<OperationSpec<T>, 'text' | 'footprint'> {
   readonly sql: string
   readonly parameters: readonly unknown[]
+  readonly isRead: boolean
+}
+
+export interface SqliteStatement<T> extends Pick<EmbeddedStatement<T>, 'sql' | 'parameters' | 'describe' | 'connection' | 'locks'> {
   /** Reads the database that the statement uses, or is `undefined` if that is unknown. */
   readonly reader: SqliteConnection | undefined
   readonly send: (sql: ParsedSql, control: OperationControl) => Promise<T>
@@ -20,22 +24,34 @@ const readsSqlite: Footprint = { reads: writesSqlite.writes, writes: [] }
 
 export function scheduleStatement<T>(call: RunCall, tables: ChangedTables, statement: SqliteStatement<T>): Promise<T> {
   const { run } = call
-  const { reader, parameters } = statement
+  const { reader } = statement
   // SQLite accepts MySQL's quotes, but has no backslash escapes.
   const sql = parseSql(statement.sql.replaceAll('\\', ' '), 'mysql')
-  const isRead = !sql.changesRows && sql.verbs.every((verb) => verb === 'select')
-  const text = statement.sql.replace(/["`](\w+)["`]/g, '$1').replace(/\s+/g, ' ')
-  run.hasLowLevelSteps = true
-  return scheduleOperation(call, {
+  const isRead = isQuery(sql)
+  return scheduleEmbedded(call, {
     ...statement,
-    text: () => [text.trim(), ...parameters.map(formatValue).filter((one) => !/^(undefined|\[\]|\{\})$/.test(one))].join(' '),
-    footprint: () => (isRead ? readsSqlite : writesSqlite),
+    isRead,
     send: async (control) => {
       if (reader !== undefined && !isRead) await tables.prepare(run, reader, sql)
       else if (sql.changesRows) run.unseen.add('a SQLite statement that was prepared before the search')
       return statement.send(sql, control)
     },
-    isRelease: sql.onlyReleases || /^(close|finalize|reset)$/.test(text),
+    isRelease: sql.onlyReleases || /^(close|finalize|reset)$/.test(statement.sql),
     canLoseReply: () => false,
   })
+}
+
+export function scheduleEmbedded<T>(call: RunCall, statement: EmbeddedStatement<T>): Promise<T> {
+  const { sql, parameters, isRead } = statement
+  const text = sql.replace(/["`](\w+)["`]/g, '$1').replace(/\s+/g, ' ')
+  call.run.hasLowLevelSteps = true
+  return scheduleOperation(call, {
+    ...statement,
+    text: () => [text.trim(), ...parameters.map(formatValue).filter((one) => !/^(undefined|\[\]|\{\})$/.test(one))].join(' '),
+    footprint: () => (isRead ? readsSqlite : writesSqlite),
+  })
+}
+
+export function isQuery({ changesRows, verbs }: ParsedSql): boolean {
+  return !changesRows && verbs.every((verb) => verb === 'select')
 }
