@@ -39,31 +39,27 @@ describe.skipIf(postgresSkipNote !== '')(`the example project${postgresSkipNote}
     return { status: ended.status, output: removeIndentation(ended.stdout + ended.stderr) }
   }
 
-  function runTutorial(accounts: string, test: string): ReturnType<typeof runTests> {
-    writeFileSync(join(project, 'database.mjs'), databaseCode)
-    writeFileSync(join(project, 'accounts.mjs'), accounts)
-    writeFileSync(join(project, 'race.test.mjs'), test)
-    return runTests('race.test.mjs')
-  }
-
   it('passes its tests', () => {
     expect(runTests('accounts.test.js')).toEqual({ status: 0, output: expect.stringContaining('pass 2') })
   })
 
-  it.each([
-    ['a search', testCode],
-    ['a replay', testCode.replace(/^ {4}calls: .*\n/m, (line) => line + replayOption)],
-  ])("prints the tutorial's report after %s", (_, code) => {
-    const { status, output } = runTutorial(racyCode, code)
-    expect(output).toContain(removeIndentation(report))
+  it("prints the tutorial's report after a search and after a replay, and its result after the fix", () => {
+    // PGlite takes seconds to start, so the three versions of the test share a process.
+    const test = testCode.slice(testCode.indexOf("test('"))
+    const replayed = test.replace(/^ {4}calls: .*\n/m, (line) => line + replayOption)
+    const fixed = `{\n${fixedCode.replace('export ', '')}${test}}`
+    writeFileSync(join(project, 'database.mjs'), databaseCode)
+    writeFileSync(join(project, 'accounts.mjs'), racyCode)
+    writeFileSync(join(project, 'race.test.mjs'), testCode + replayed + fixed)
+    const { status, output } = runTests('race.test.mjs')
+    const failures = output
+      .slice(output.indexOf('failing tests:'))
+      .split(/^test at /m)
+      .slice(1)
+    expect(failures).toEqual(Array(2).fill(expect.stringContaining(removeIndentation(report))))
     expect(report).toContain(replayOption.trim().replace(/,$/, ''))
-    expect(status).toBe(1)
-  })
-
-  it("prints the tutorial's result after its fix", () => {
-    const { status, output } = runTutorial(racyCode.slice(0, racyCode.indexOf('export')) + fixedCode, testCode)
     expect(output).toContain(removeIndentation(result))
-    expect(status).toBe(0)
+    expect(status).toBe(1)
   })
 
   it('prints the reports of the guide to faults, and passes after its fixes', () => {
