@@ -7,6 +7,7 @@ import { currentCall, currentContext } from '../../scheduler/context.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession, RaceAdapter } from '../adapter.ts'
+import { connectsLazily } from '../http/mock-socket.ts'
 import { awaitClientTimers, databaseClients } from './client-timers.ts'
 import { Openings } from './openings.ts'
 import type { WireAdapter, WireAddress, WireProtocol } from './protocol.ts'
@@ -14,6 +15,9 @@ import { type TapHost, TappedSocket } from './tapped-socket.ts'
 
 /** The clients that have adapters of their own. */
 const patchedClients = /node_modules[\\/](pg|mysql2|ioredis)[\\/]/
+
+/** nock 15 and msw 3 relay every connection through a second socket. Only the client's own socket must be tapped. */
+const socketMocks = /node_modules[\\/]@mswjs[\\/]interceptors[\\/]/
 
 /** By socket, where it was told to connect. A Unix socket does not reveal that later. */
 const targets = new WeakMap<Socket, WireAddress>()
@@ -100,20 +104,26 @@ class SocketLayer implements AdapterSession, TapHost {
   adopt(socket: Socket): TappedSocket {
     // The next exchange reports a lost connection.
     socket.on('error', () => {})
-    return this.#tap(socket.setNoDelay().resume())
+    // Unlike `resume`, a listener also tells a mock of sockets that the server may speak first.
+    socket.on('data', () => {})
+    return this.#tap(socket.setNoDelay())
   }
 
   #recognize(socket: Socket, toBytes: () => Buffer, write: (...args: never[]) => unknown): TappedSocket | undefined {
     if (this.#ignored.has(socket)) return undefined
     const bytes = controlledSockets.has(socket) || !isClient(socket) ? undefined : toBytes()
     if (bytes?.length === 0) return undefined
+    const callers = bytes === undefined ? [] : listCallerFiles(write, 3)
+    const isRelay = !connectsLazily(socket) && callers.some((file) => socketMocks.test(file))
+    if (isRelay) controlledSockets.add(socket)
     const isForeign =
+      isRelay ||
       bytes === undefined ||
       /^[A-Z]+ \S+ HTTP\//.test(bytes.toString('latin1', 0, 8192)) ||
-      listCallerFiles(write, 3).some((file) => patchedClients.test(file))
+      callers.some((file) => patchedClients.test(file))
     if (isForeign) this.#ignored.add(socket)
     const protocol = isForeign ? undefined : this.#protocols.find((one) => one.recognize(bytes))
-    this.#openings.settle(socket, protocol !== undefined)
+    this.#openings.settle(socket, isRelay || protocol !== undefined)
     if (protocol === undefined) return undefined
     const tap = this.#tap(socket)
     tap.attach(protocol.accept(tap))
