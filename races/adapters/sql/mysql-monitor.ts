@@ -1,4 +1,5 @@
 /** The adapter's own queries to MariaDB and MySQL. */
+import { badOption } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlRelation } from './catalog.ts'
 import type { RunningStatement, SideConnection, SqlMonitor, TableChanges, TableSlice } from './database.ts'
@@ -217,7 +218,8 @@ export class MysqlMonitor implements SqlMonitor {
     if (this.#hasLockWaitsTable) return (await this.#query(lockWaitsQuery)).map(({ id }) => Number(id))
     const [status] = await this.#query('show engine innodb status').catch((cause: { errno?: number }) => {
       if (cause.errno !== errorCodes.accessDenied) throw cause
-      throw new Error('checkRaces needs the PROCESS privilege to see lock waits; run: GRANT PROCESS ON *.* TO the user', { cause })
+      const error = badOption('checkRaces needs the PROCESS privilege to see lock waits; run: GRANT PROCESS ON *.* TO the user')
+      throw Object.assign(error, { cause })
     })
     // The report of the latest deadlock, above the list, describes finished transactions in the same terms.
     const [, list = ''] = String(status?.Status).split('LIST OF TRANSACTIONS FOR EACH SESSION:')

@@ -1,6 +1,6 @@
 /** Turns the statements of SQL clients into operations of a run. It has everything that does not depend on the client library. */
 import { AsyncResource } from 'node:async_hooks'
-import { thrownText } from '../../../core/errors.ts'
+import { badOption, thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { clip } from '../../../core/text/text.ts'
 import { elapsedMs, nextTurn } from '../../../runtime/real-time.ts'
@@ -240,7 +240,7 @@ export class SqlScheduler implements AdapterSession {
       const settings = await connection.session.readSettings().catch(() => undefined)
       if (settings === undefined) return
       if (!(await this.#isDirect(connection, settings))) {
-        this.#failure ??= new Error(
+        this.#failure ??= badOption(
           `checkRaces: ${connection.database.key} is a connection pooler or proxy, such as PgBouncer, behind which the sessions of the calls cannot be told from those of other clients; connect this test directly to the database server`,
         )
         return run.end()

@@ -1,5 +1,6 @@
 /** What the connections of the SQL protocols have in common. They send one request at a time, so that the adapter's own fit in between. */
 import { basename } from 'node:path'
+import { badOption } from '../../../core/errors.ts'
 import { type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
@@ -32,7 +33,7 @@ export class SqlProtocolState {
   /** @throws Error if a crash may have struck the statement of another call */
   async endRun(run: Run): Promise<void> {
     if (this.hasAmbiguousStatement && run.fault?.kind === 'crash')
-      throw new Error(
+      throw badOption(
         'checkRaces: faults.crash cannot tell which call a statement belongs to, because the calls wait for one SQL connection; give the pool at least one connection per call',
       )
   }
