@@ -16,16 +16,29 @@ export function divertReads(socket: Socket, patches: Patches, receive: (chunk: U
   })
   // With the option `onread`, Node bypasses the stream. It keeps the option under private symbols.
   const fields = socket as unknown as Record<symbol, unknown>
-  const [callbackKey, bufferKey] = ['kBufferCb', 'kBuffer'].map((name) =>
-    Object.getOwnPropertySymbols(socket).find(({ description }) => description === name),
-  )
+  const [callbackKey, bufferKey] = ['kBufferCb', 'kBuffer'].map((name) => findSymbol(socket, name))
   const onRead = callbackKey && (fields[callbackKey] as ReadCallback | null)
   if (!onRead || bufferKey === undefined) return (chunk) => void push.call(socket, chunk)
-  patches.replace(fields, callbackKey, (): ReadCallback => (length, buffer) => receive(buffer.subarray(0, length)))
+  const divert = (): ReadCallback => (length, buffer) => receive(buffer.subarray(0, length))
+  patches.replace(fields, callbackKey, divert)
+  // A mock of sockets copies the option to the socket that really connects, and then shares that one's handle.
+  const divertRelay = (): void => {
+    const handle = Object(Reflect.get(socket, '_handle'))
+    const ownerKey = findSymbol(handle, 'owner_symbol')
+    const owner: typeof fields | undefined = ownerKey && handle[ownerKey]
+    if (owner?.[callbackKey] === onRead) patches.replace(owner, callbackKey, divert)
+  }
+  divertRelay()
+  socket.on('ready', divertRelay)
+  patches.onRestore(() => socket.off('ready', divertRelay))
   return (chunk) => {
     if (chunk === null) return void push.call(socket, null)
     // The owner may ignore the callback's second argument, and read the buffer that it has supplied.
     const buffer = fields[bufferKey] as Uint8Array
     for (let at = 0; at < chunk.length; at += buffer.length) onRead.call(socket, chunk.copy(buffer, 0, at), buffer)
   }
+}
+
+function findSymbol(target: object, name: string): symbol | undefined {
+  return Object.getOwnPropertySymbols(target).find(({ description }) => description === name)
 }
