@@ -83,6 +83,8 @@ class HandoverStrategy implements SchedulingStrategy {
     const leases = leasesOf(run)
     if (this.#phase === 'holder' && leases.hasAcquired(lock, holder.index) && this.#stepsUntilPause-- === 0) {
       run.record(holder, `pauses, and ${lock} expires early (its time to live is ${formatCount(ttlMs)} ms)`)
+      // A sleeping holder must wake while the successor still has the lock.
+      run.advanceToNextTimer()
       run.suspendFor(ttlMs + 1)
       this.#phase = 'successor'
     }

@@ -14,8 +14,8 @@ export interface LateUnlock {
 export class RunLeases {
   /** The first late unlock of the run. */
   lateUnlock: LateUnlock | undefined
-  /** By lock, the calls that have taken it and not released it, in order. It has expired for all but the last. */
-  readonly #holders: Map<string, RunCall[]> = new Map()
+  /** By lock, the calls that have taken it and not released it, each with the call that took it over after it had expired. */
+  readonly #holders: Map<string, Map<RunCall, RunCall | undefined>> = new Map()
   /** The locks that have expired since they were last taken. */
   readonly #expired: Set<string> = new Set()
 
@@ -24,21 +24,21 @@ export class RunLeases {
   }
 
   acquire(lock: string, call: RunCall): void {
-    if (!this.#expired.delete(lock)) this.#holders.delete(lock)
-    getOrMake(this.#holders, lock, () => []).push(call)
+    const holders = getOrMake(this.#holders, lock, () => new Map<RunCall, RunCall | undefined>())
+    if (this.#expired.delete(lock)) for (const [holder, successor] of holders) holders.set(holder, successor ?? call)
+    holders.set(call, undefined)
   }
 
-  /** Records that a call has deleted a lock. */
+  /** Records that a call has deleted a lock, or would have if the lock still existed. */
   release(lock: string, call: RunCall, ttlMs: number): void {
-    const holders = this.#holders.get(lock) ?? []
-    const successor = holders.at(-1) ?? call
-    if (successor !== call && holders.includes(call)) this.lateUnlock ??= { lock, ttlMs, holder: call, successor }
-    this.#holders.delete(lock)
+    const successor = this.#holders.get(lock)?.get(call)
+    if (successor !== undefined) this.lateUnlock ??= { lock, ttlMs, holder: call, successor }
+    this.#holders.get(lock)?.delete(call)
   }
 
-  /** Returns whether the call with this index has taken a lock that nobody has deleted since. The lock may have expired. */
+  /** Returns whether the call with this index has taken a lock and not released it. The lock may have expired. */
   hasAcquired(lock: string, index: number): boolean {
-    return this.#holders.get(lock)?.some((call) => call.index === index) === true
+    return [...(this.#holders.get(lock)?.keys() ?? [])].some((call) => call.index === index)
   }
 }
 

@@ -231,6 +231,12 @@ export class Run {
       Object.assign(step, { sinceMs: step.sinceMs + ms }, step.dueMs !== undefined && { dueMs: step.dueMs + ms })
   }
 
+  /** Advances the clock to the earliest timer without firing it, provided that only timers and the starts of calls are pending. */
+  advanceToNextTimer(): void {
+    const times = this.#pending.flatMap(({ kind, dueMs = this.nowMs }) => (kind === 'start' ? [] : [dueMs]))
+    if (times.length > 0) this.nowMs = Math.max(this.nowMs, Math.min(...times))
+  }
+
   /** Records I/O that the run neither orders nor sees the end of. */
   reportUncontrolled(what: string): void {
     this.uncontrolled.add(what)

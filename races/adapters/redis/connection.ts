@@ -12,7 +12,6 @@ import {
   encodeKey,
   findTimeout,
   formatRequest,
-  isConditionalCreate,
   isPublish,
   isReadOnlyCommand,
   isRelease,
@@ -236,7 +235,7 @@ export class ScheduledRedisConnection {
     const send = async (): Promise<unknown[]> => (isOnQueue ? (await queues.observe(database, sendAll))[0] : sendAll())
     const opaque = isOnQueue ? undefined : requests.find(usesRealClock)
     const written = [...keys].flatMap(([key, isWritten]) => (isWritten ? [key] : []))
-    const replies = await keyspace.watchLeases(call, written, requests.some(isConditionalCreate), () =>
+    const replies = await keyspace.watchLeases(call, written, requests, () =>
       opaque === undefined ? send() : keyspace.withRealTtls([...keys.keys()], send),
     )
     if (!requests.every(isReadOnlyCommand)) await blocked.retry()

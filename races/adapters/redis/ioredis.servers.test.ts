@@ -81,12 +81,12 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     expect(result).toMatchObject({ exhausted: true, notes: [] })
   })
 
-  it('finds that a late unlock admits a third call, and warns of it with two calls', async () => {
+  it.each([50, 3000])('finds that a late unlock after %i ms admits a third call, and warns of it with two calls', async (workMs) => {
     async function work(world: { deadlines: Set<{ ms: number }>; most: number }): Promise<void> {
       const deadline = { ms: Date.now() + 2000 }
       if ((await redis.set('lock:1', 1, 'PX', 2000, 'NX')) === null) return
       world.most = Math.max(world.most, [...world.deadlines.add(deadline)].filter(({ ms }) => ms > Date.now()).length)
-      await sleep(50)
+      await sleep(workMs)
       world.deadlines.delete(deadline)
       await redis.del('lock:1')
     }

@@ -7,7 +7,7 @@ import { createEndedError } from '../../scheduler/fence.ts'
 import { leasesOf } from '../../scheduler/leases.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
-import { keyBytes } from './commands.ts'
+import { isConditionalCreate, keyBytes, type RedisRequest } from './commands.ts'
 import type { RedisDatabase } from './database.ts'
 import { parseKeyContent } from './key-values.ts'
 import { type KeyAccess, type RedisClock, unparkScript } from './scripts.ts'
@@ -163,9 +163,10 @@ export class RunKeyspace {
   /**
    * Calls `send`, and records the locks that it takes or deletes.
    * @param keys the keys that the commands may write
-   * @param mayAcquire whether a command creates its key only if that is absent
    */
-  async watchLeases<T>(call: RunCall, keys: readonly TrackedKey[], mayAcquire: boolean, send: () => Promise<T>): Promise<T> {
+  async watchLeases<T>(call: RunCall, keys: readonly TrackedKey[], requests: readonly RedisRequest[], send: () => Promise<T>): Promise<T> {
+    const mayAcquire = requests.some(isConditionalCreate)
+    const isPlainDelete = requests.every(({ name }) => name === 'del' || name === 'unlink')
     const leases = leasesOf(this.run)
     const watched = keys.filter((key) => mayAcquire || (key.ttl !== undefined && leases.hasAcquired(formatKey(key), call.index)))
     if (watched.length === 0) return send()
@@ -177,7 +178,9 @@ export class RunKeyspace {
     const after = await readExistence()
     for (const [i, key] of watched.entries()) {
       if (mayAcquire && !before[i] && after[i]) leases.acquire(formatKey(key), call)
-      if (before[i] && !after[i] && key.ttl !== undefined) leases.release(formatKey(key), call, key.ttl.ms)
+      // A command that a transaction has only queued may never run.
+      const isDeleted = !after[i] && (before[i] || (isPlainDelete && String(result) !== 'QUEUED'))
+      if (isDeleted && key.ttl !== undefined) leases.release(formatKey(key), call, key.ttl.ms)
     }
     return result
   }
