@@ -31,7 +31,6 @@ export function validateOptions<T extends object>(
   errorOf: (message: string) => Error = badOption,
   parent?: string,
 ): void {
-  if (options === null || options === undefined) throw errorOf(`${context}: the options must be an object, not ${options}`)
   requireOptions(parent ? `${context}: ${parent}` : context, options, Object.keys(rules), errorOf)
   for (const [name, value] of Object.entries(options)) {
     const rule: OptionRule | readonly string[] | true = rules[name as keyof T]

@@ -16,6 +16,7 @@ export function requireOptions<T extends object>(
   names: OptionNames<NoInfer<T>> | readonly string[],
   errorOf: (message: string) => Error,
 ): void {
+  if (options === null || options === undefined) throw errorOf(`${context}: the options must be an object, not ${options}`)
   const validNames: readonly string[] = isList(names) ? names : Object.keys(names)
   for (const [name, value] of Object.entries(options)) {
     if (!validNames.includes(name)) throw errorOf(`${context}: unknown option "${name}"${suggest(name, validNames, validNames.length)}`)

@@ -14,15 +14,14 @@ import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
 import { applyDisplayLabels } from '../output/table-labels.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
-import { caveatsText, concludeCheck } from '../output/warnings.ts'
+import { caveatsText, concludeCheck, type WarningFlags } from '../output/warnings.ts'
 import { type ParallelRunOptions, runTables } from './run-tables.ts'
 import { type SavedTraces, saveTrace } from './trace-file.ts'
 
 /** The output format (text, unless `json` or `markdown` is set), and how to parallelize the searches. */
-export interface TableCommandOptions {
+export interface TableCommandOptions extends WarningFlags {
   readonly json: boolean
   readonly markdown: boolean
-  readonly failOnWarning?: boolean
   readonly parallelOptionsFor: (loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>
 }
 

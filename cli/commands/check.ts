@@ -30,7 +30,7 @@ import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
 import { type CheckRequest, type DriverFlags, reproduceCommand } from '../output/reproduce.ts'
 import { headerText, strategyNames, verdictText } from '../output/summary.ts'
-import { concludeCheck, failOnWarningOption, warningsText } from '../output/warnings.ts'
+import { concludeCheck, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
@@ -40,8 +40,7 @@ import type { ParallelRunOptions } from './run-tables.ts'
 import { createSimulationRunner, search } from './search.ts'
 import type { SavedTraces } from './trace-file.ts'
 
-interface CheckFlags extends SearchFlags, DriverFlags {
-  readonly failOnWarning?: boolean
+interface CheckFlags extends SearchFlags, DriverFlags, WarningFlags {
   readonly json?: boolean
   readonly verbose?: boolean
   readonly sweep?: readonly string[]

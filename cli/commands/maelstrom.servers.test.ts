@@ -56,7 +56,8 @@ describe('counterpoint maelstrom', () => {
 
   it('warns of fault budgets that no schedule used', async () => {
     const args = ['--bin', example('lin-kv-proxy.mjs'), '--workload', 'lin-kv', '--nodes', '1', '--schedules', '2', '--json']
-    const { stdout } = await maelstrom(...args, '--drops', '2', '--duplicates', '1', '--partitions', '1')
+    const { status, stdout } = await maelstrom(...args, '--drops', '2', '--duplicates', '1', '--partitions', '1', '--fail-on-warning')
+    expect([JSON.parse(stdout).verdict, status]).toEqual(['holds', 1])
     expect(JSON.parse(stdout).warnings).toEqual([
       expect.stringMatching(/^--duplicates had no effect/),
       '--partitions had no effect: a partition requires at least 2 nodes.',

@@ -24,5 +24,9 @@ it('warns in text, JSON and HTML if --level has no effect', async () => {
     const { stdout } = await runCli([...command, ...args, '--json'], { cwd: folder })
     expect(JSON.parse(stdout).warnings).toEqual([expect.stringContaining(warning)])
   }
+  expect(await replay('register.json', ...args, '--fail-on-warning')).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('1 warning'),
+  })
   expect(JSON.parse((await replay('register.json', '--on', 'yjs', '--json')).stdout).warnings).toEqual([])
 })

@@ -148,6 +148,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     await withWorker(['--histories', './own.ts'], there, async () => {
       expect((await both('stale-read.edn', 'none.edn', 'write-skew.edn', 'write.jsonl')).status).toBe(1)
       expect((await both('write.jsonl', '--model', './mine.ts', '--json')).status).toBe(0)
+      expect((await both('write.jsonl', '--model', './mine.ts', '--merge', '--fail-on-warning')).status).toBe(1)
       const refused = ['verify', 'large.jsonl', 'write.jsonl', '--model', 'register', '--level', 'serializable', '--queue', url]
       expect(await start(refused, folder)).toMatchObject({
         status: 2,

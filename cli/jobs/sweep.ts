@@ -13,16 +13,15 @@ import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
-import { concludeCheck } from '../output/warnings.ts'
+import { concludeCheck, type WarningFlags } from '../output/warnings.ts'
 import { QueueOutageError } from './connection.ts'
 import { type CheckOutcome, type CheckRunner, type CompletedCheck, verdictOf } from './outcome.ts'
 import { findShortestTrace, sweepText } from './sweep-report.ts'
 
-export interface SweepOptions {
+export interface SweepOptions extends WarningFlags {
   readonly json: boolean
   /** Whether the first violation cancels the remaining checks. */
   readonly failFast: boolean
-  readonly failOnWarning?: boolean
   /** Warnings about the command as a whole. */
   readonly warnings?: readonly string[]
   readonly runnerFor: (loaded: LoadedModel) => Promise<CheckRunner>

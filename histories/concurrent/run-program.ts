@@ -3,7 +3,7 @@
  * the request and the reply of each call to a scheduled dependency, and timers.
  */
 
-import { badArgument } from '../../core/errors.ts'
+import { badArgument, badOption } from '../../core/errors.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { equal } from '../../core/value.ts'
 import { type History, isHistoryError, operations, type Value } from '../../properties/index.ts'
@@ -238,6 +238,6 @@ function createOperationCall(client: RunCall): RunCall {
 
 function getActiveClient(): number {
   const index = rawContext()?.call.index ?? -1
-  if (index < 0) throw new Error('no client is active; call schedule.client() inside an operation')
+  if (index < 0) throw badOption('no client is active; call schedule.client() inside an operation')
   return index
 }

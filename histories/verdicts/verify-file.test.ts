@@ -21,6 +21,12 @@ const stale = edn('0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil',
 const keyed = edn('0 :invoke :write [:x 1]', '0 :ok :write [:x 1]', '1 :invoke :read [:y nil]', '1 :ok :read [:y 1]')
 
 describe('verifyFile', () => {
+  it('keeps no summary of a violation that another initial value explains', () => {
+    const [result] = verifyText(edn('0 :invoke :read nil', '0 :ok :read 7', '0 :invoke :write 1', '0 :ok :write 1')).results
+    expect(result).toMatchObject({ verdict: 'unknown', decision: { limit: 'initial' } })
+    expect(result).not.toHaveProperty('summary')
+  })
+
   it('infers the specification from the operations', () => {
     expect(verifyText(fresh)).toMatchObject({
       file: 'history.txt',
