@@ -16,7 +16,7 @@ import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { ChangedFiles, isLog } from './changed-files.ts'
 import { type JobClasses, splitFileJobs } from './file-jobs.ts'
 import { FileTimes } from './file-times.ts'
-import { isCalledByStream, reportAwaitedWrites } from './log-streams.ts'
+import { isCalledByStream, reportDataWrites } from './log-streams.ts'
 
 type SystemCall = (...args: unknown[]) => unknown
 
@@ -159,7 +159,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
       })
     }
   if (binding !== undefined) splitFileJobs(patches, binding)
-  reportAwaitedWrites(patches, isUnknownDescriptor)
+  reportDataWrites(patches, isUnknownDescriptor)
 
   return {
     restore: async () => {

@@ -1,13 +1,15 @@
+import { Console } from 'node:console'
 import { once } from 'node:events'
-import { createWriteStream, type WriteStream } from 'node:fs'
-import { devNull } from 'node:os'
+import { createWriteStream, mkdtempSync, rmSync, type WriteStream } from 'node:fs'
+import { devNull, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { checkRaces, controlled } from '../../../api/races.ts'
 
 it.each<[string, string[], (stream: WriteStream) => unknown]>([
   ['lines that nobody awaits', [], (stream) => ['a', 'b', 'c'].map((line) => stream.write(line))],
-  ['the output of a console', [], (stream) => new console.Console(stream).log('line')],
+  ['the output of a console', [], (stream) => new Console(stream).log('line')],
   ['a write with a callback', ['file system calls'], (stream) => new Promise((resolve) => stream.write('line', resolve))],
   ['a promisified write', ['file system calls'], (stream) => promisify(stream.write.bind(stream, 'line', 'utf8'))()],
 ])('if a stream that was opened before setup gets %s, names %j as uncontrolled', async (_, uncontrolled, write) => {
@@ -20,4 +22,25 @@ it.each<[string, string[], (stream: WriteStream) => unknown]>([
   }
   const result = await checkRaces({ setup: () => {}, calls: { call, other: () => {} }, check: () => true })
   expect(result).toMatchObject({ uncontrolled, exhausted: uncontrolled.length === 0 })
+})
+
+it.each<[string, string[], (stream: WriteStream) => unknown]>([
+  ['ledger.csv', [expect.stringContaining('not compared: file ledger.csv')], (stream) => stream.write('line')],
+  ['app.log', [], (stream) => stream.write('line')],
+  ['log.txt', [], (stream) => stream.write('line')],
+  ['console.txt', [], (stream) => new Console(stream).log('line')],
+])('warns about a stream to %s that was opened before setup only if it may hold data', async (name, warnings, write) => {
+  const directory = mkdtempSync(join(tmpdir(), 'counterpoint-streams-'))
+  const stream = createWriteStream(join(directory, name))
+  onTestFinished(async () => {
+    await once(stream.end(), 'close')
+    rmSync(directory, { recursive: true })
+  })
+  await once(stream, 'ready')
+  const call = async (app: { count: number }) => {
+    write(stream)
+    return controlled(() => ++app.count)()
+  }
+  const result = await checkRaces({ setup: () => ({ count: 0 }), calls: { a: call, b: call } })
+  expect(result).toMatchObject({ warnings, exhausted: warnings.length === 0 })
 })

@@ -1,30 +1,44 @@
 /** Recognizes the writes of loggers. No call waits for them, so the moment at which they finish cannot cause a race. */
 import { WriteStream } from 'node:fs'
+import { devNull } from 'node:os'
+import { basename } from 'node:path'
 import { listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { AnyFunction, Patches } from '../../../runtime/patches.ts'
 import { isApplicationFile } from '../../scheduler/call-sites.ts'
 import { currentContext } from '../../scheduler/context.ts'
+import { isLog } from './changed-files.ts'
 
 /** Node's file streams, and those of pino. */
 const streamFiles = /^node:internal\/fs\/streams$|node_modules[\\/]sonic-boom[\\/]/
+const loggerFiles = /^node:internal\/console\/|node_modules[\\/](pino|winston|bunyan|morgan|log4js|streamroller|file-stream-rotator)\b/
+/** Enough frames to get past the streams through which a logger pipes its lines. */
+const maxCallerFrames = 24
 
 /** Returns whether the running system call was made by a stream. */
 export function isCalledByStream(): boolean {
   return listCallerFiles(isCalledByStream, 6).some((file) => streamFiles.test(file))
 }
 
-/** Reports a write with a callback to a stream whose descriptor is not scheduled. The application waits for it, as for a journal. */
-export function reportAwaitedWrites(patches: Patches, isUnscheduled: (descriptor: unknown) => boolean): void {
+/** Reports the writes to a stream whose descriptor is not scheduled, if they may be the application's data rather than a log. */
+export function reportDataWrites(patches: Patches, isUnscheduled: (descriptor: unknown) => boolean): void {
   for (const name of ['write', 'end'] as const)
     patches.replace(WriteStream.prototype as Record<typeof name, AnyFunction>, name, (original) => {
-      return function write(this: { readonly fd: unknown }, ...args: never[]): unknown {
+      return function write(this: { readonly fd: unknown; readonly path?: string | Buffer }, ...args: never[]): unknown {
         const context = currentContext()
-        if (context !== undefined && context.onRealIo === undefined && typeof args.at(-1) === 'function' && isUnscheduled(this.fd)) {
-          // Look past `promisify`, but not past a `Console`, which adds a callback of its own.
-          const caller = listCallerFiles(write, 4).find((file) => file !== 'node:internal/util') ?? ''
-          if (isApplicationFile(caller)) context.call.run.uncontrolled.add('file system calls')
-        }
+        if (context === undefined || context.onRealIo !== undefined || !isUnscheduled(this.fd)) return original.apply(this, args)
+        const { run } = context.call
+        // Look past `promisify`, but not past a `Console`, which adds a callback of its own.
+        const callers = listCallerFiles(write, maxCallerFrames).filter((file) => file !== 'node:internal/util')
+        const isAwaited = typeof args.at(-1) === 'function' && isApplicationFile(callers[0] ?? '')
+        const path = String(this.path ?? 'stream')
+        if (isAwaited) run.uncontrolled.add('file system calls')
+        else if (!isLogDestination(path) && !callers.some((file) => loggerFiles.test(file)))
+          run.unseen.add(`file ${basename(path)}, which was opened before setup`)
         return original.apply(this, args)
       }
     })
+}
+
+function isLogDestination(path: string): boolean {
+  return isLog(path) || path === devNull || /^\/dev\/std|(^|[\\/])logs?[\\/.][^\\/]*$/.test(path)
 }
