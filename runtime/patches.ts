@@ -10,6 +10,22 @@ export class Patches {
     this.define(target, key, { value: wrap(target[key]), writable: true })
   }
 
+  /**
+   * Like `replace`, for an own method that another library, such as a mock, may patch or restore in the meantime. That library's change
+   * outlasts `restore`, and any reference that it has kept to the replacement then calls the original.
+   */
+  interpose<Key extends string, T extends Record<Key, AnyFunction>>(target: T, key: Key, wrap: (original: T[Key]) => T[Key]): void {
+    const original = target[key]
+    // Unlike a wrapper function, a proxy without traps adds no frame to the stack.
+    const traps: ProxyHandler<T[Key]> = {}
+    const replacement = new Proxy(wrap(original), traps)
+    target[key] = replacement
+    this.onRestore(() => {
+      traps.apply = (_, receiver, args) => Reflect.apply(original, receiver, args)
+      if (target[key] === replacement) target[key] = original
+    })
+  }
+
   /** Replaces a property, which may be inherited, with a value or an accessor. */
   define(target: object, key: PropertyKey, replacement: PropertyDescriptor): void {
     const descriptor = Object.getOwnPropertyDescriptor(target, key)

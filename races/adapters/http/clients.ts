@@ -1,11 +1,13 @@
 /** Notices the requests of `node:http` and of undici, which implements `fetch`, and the sockets on which they are sent. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import type { EventEmitter } from 'node:events'
 import { Agent, ClientRequest, type IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
 import type { Patches } from '../../../runtime/patches.ts'
-import { type CallContext, runInContext, runOutside } from '../../scheduler/context.ts'
+import { type CallContext, currentContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { bindEvents } from './bind-events.ts'
 import type { HttpExchange } from './exchange.ts'
+import { unknownMockRequests } from './mock-socket.ts'
 import { virtualizeTimeout } from './request-timeout.ts'
 
 /** Begins an exchange for a request that the running code is creating, unless the request must run directly. */
@@ -36,7 +38,7 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
     exchange.onCancel = () => request.on('error', () => {})
     return exchange
   }
-  patches.replace(Agent.prototype as Agent & { addRequest(request: ClientRequest, options: object): void }, 'addRequest', (original) => {
+  patches.interpose(Agent.prototype as Agent & { addRequest(request: ClientRequest, options: object): void }, 'addRequest', (original) => {
     return function addRequest(this: Agent, request: ClientRequest, options: object): void {
       if (track(request) === undefined) original.call(this, request, options)
       // The agent's connections outlive the call, and the exchange waits for them itself. The timeout is now virtual.
@@ -50,6 +52,15 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
     return function onSocket(this: ClientRequest, ...args: [Socket]): void {
       track(this)?.attach(args[0])
       original.apply(this, args)
+    }
+  })
+  // nock 13 uses neither an agent nor `onSocket`, and emits the events of a request itself.
+  patches.replace(prototype as EventEmitter, 'emit', (original) => {
+    return function emit(this: ClientRequest, event: string | symbol, ...args: unknown[]): boolean {
+      const context = event === 'socket' && !exchanges.has(this) ? currentContext() : undefined
+      // A function that the user has marked is one operation.
+      if (context?.onRealIo === undefined) context?.call.run.uncontrolled.add(unknownMockRequests)
+      return original.call(this, event, ...args)
     }
   })
 }
@@ -79,7 +90,7 @@ function watchUndici(patches: Patches, begin: ExchangeFactory): void {
       isUndiciConnecting = false
     })
   })
-  patches.replace(Socket.prototype, 'connect', (original) => {
+  patches.interpose(Socket.prototype, 'connect', (original) => {
     return function connect(this: Socket, ...args: unknown[]): Socket {
       const proceed = (): Socket => Reflect.apply(original, this, args)
       if (!isUndiciConnecting) return proceed()

@@ -19,7 +19,15 @@ import type { OutgoingEffect, RaceLogEntry, StepChoice } from '../../scheduler/t
 import { describeRequest, redactTokens } from './describe-request.ts'
 import type { LocalServers } from './local-servers.ts'
 import { MessageScanner } from './message-scanner.ts'
-import { announceRequest, connectsLazily, isMockSocket, type MockSocket, toBytes, watchMockSocket } from './mock-socket.ts'
+import {
+  announceRequest,
+  connectsLazily,
+  isMockSocket,
+  type MockSocket,
+  toBytes,
+  unknownMockRequests,
+  watchMockSocket,
+} from './mock-socket.ts'
 import { toEffect } from './request-effect.ts'
 import type { StepMerger } from './step-merger.ts'
 
@@ -104,7 +112,7 @@ export class HttpExchange {
     if (socket === undefined || this.#socket !== undefined || this.#isReleased) return
     // Any other socket without a handle is a mock of an unknown kind.
     if (isMockSocket(socket) ? !this.context.call.run.admitExtendedStep() : !internalsOf(socket)._handle) {
-      if (!socket.destroyed) this.context.call.run.uncontrolled.add('HTTP requests that a mock of node:http answers')
+      if (!socket.destroyed) this.context.call.run.uncontrolled.add(unknownMockRequests)
       return
     }
     if (this.context.call.run.isFenced) {

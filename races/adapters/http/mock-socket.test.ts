@@ -73,6 +73,17 @@ describe.each<[string, Post]>([
   })
 })
 
+it('names the requests of a mock as uncontrolled if it emits their events itself, as nock 13 does', async () => {
+  async function pay(): Promise<void> {
+    const request: http.ClientRequest = Reflect.construct(http.OutgoingMessage, [], http.ClientRequest)
+    process.nextTick(() => request.emit('socket', {}))
+    await once(request, 'socket')
+    await markPaid()
+  }
+  const result = await checkRaces({ ...twice(pay), observe: () => isPaid })
+  expect(result).toMatchObject({ exhausted: false, uncontrolled: ['HTTP requests that a mock of node:http answers'] })
+})
+
 it('shows a mock of sockets the method of a held request as soon as it listens, and does not repeat it', async () => {
   const socket = new Socket()
   const received: string[] = []

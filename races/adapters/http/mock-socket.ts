@@ -5,6 +5,9 @@ import type { Patches } from '../../../runtime/patches.ts'
 import { runInContext, runOutside } from '../../scheduler/context.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 
+/** The entry of `Run.uncontrolled` for any other mock. */
+export const unknownMockRequests = 'HTTP requests that a mock of node:http answers'
+
 /** The socket of nock 14 and msw 2. */
 export interface MockSocket extends Socket {
   /** Runs the mock's handlers. */

@@ -66,7 +66,7 @@ class SocketLayer implements AdapterSession, TapHost {
         return true
       }
     })
-    patches.replace(Socket.prototype, 'connect', (original) => {
+    patches.interpose(Socket.prototype, 'connect', (original) => {
       return function connect(this: Socket, ...args: unknown[]): Socket {
         const proceed = (): Socket => Reflect.apply(original, this, args)
         const callers = listCallerFiles(connect, 6)
