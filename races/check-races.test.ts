@@ -314,3 +314,14 @@ it('finds a race between plain awaits, and passes its fix with a note although t
   const { notes } = await search((cache) => (cache.key ??= createKey(cache)))
   expect(notes).toEqual([expect.stringContaining('No call reached a scheduling point')])
 })
+
+it('accepts options that are the methods of a class', async () => {
+  class Scenario {
+    calls = { a: controlled(async () => 1) }
+    setup() {}
+    check() {
+      return false
+    }
+  }
+  await expect(checkRaces(new Scenario())).rejects.toThrow('fails without concurrency')
+})

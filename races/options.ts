@@ -160,9 +160,10 @@ const faultRules: OptionRules<RaceFaults> = { crash: faultRule, lostReply: fault
 export function resolveRaceOptions(given: GivenRaceOptions): AnyRaceOptions {
   validateOptions('checkRaces', given, rules)
   const { faults } = given
-  const options = Array.isArray(faults)
-    ? { ...given, faults: Object.fromEntries(faults.map((kind) => [kind, true])) }
-    : (given as AnyRaceOptions)
+  // Inherited options, such as the methods of a class, become own members, so that copies keep them.
+  const members = Object.keys(rules).flatMap((name) => (name in given ? [[name, Reflect.get(given, name)]] : []))
+  if (Array.isArray(faults)) members.push(['faults', Object.fromEntries(faults.map((kind) => [kind, true]))])
+  const options: AnyRaceOptions = Object.fromEntries(members)
   validateOptions('checkRaces', options.results ?? {}, resultRules, badOption, 'results')
   validateOptions('checkRaces', options.faults ?? {}, faultRules, badOption, 'faults')
   validateCombination(options)

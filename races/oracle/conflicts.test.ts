@@ -112,3 +112,22 @@ describe('the option results', () => {
     await expect(checkRaces({ ...twice(incrementOr(() => 409)), ...options })).rejects.toThrow(expected)
   })
 })
+
+it('accepts a conflict whose winner is refused for a reason of its own', async () => {
+  const wait = controlled(async () => {})
+  const withdraw = (amount: number) => async (account: { isLocked: boolean; balance: number }) => {
+    if (account.isLocked) return { status: 409 }
+    account.isLocked = true
+    await wait()
+    account.isLocked = false
+    if (amount > account.balance) return { status: 400 }
+    account.balance -= amount
+    return { status: 200 }
+  }
+  const result = await checkRaces({
+    setup: () => ({ isLocked: false, balance: 100 }),
+    calls: { small: withdraw(50), large: withdraw(500) },
+    observe: ({ balance }) => balance,
+  })
+  expect(result).toMatchObject({ exhausted: true, warnings: [] })
+})

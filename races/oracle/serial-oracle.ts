@@ -372,8 +372,10 @@ export class SerialOracle {
     const broken = run.fault?.kind === 'crash' || run.fault?.kind === 'lostReply' ? run.fault.call.name : undefined
     const undone = this.#options.retry === false ? broken : undefined
     const isRefused = (name: string): boolean => conflicts.includes(name) || isRejection(outcome.results[name])
+    // A single conflict has a winner, which may then be refused for a reason of its own.
+    const hasNoWinner = names.every(isRefused) && (conflicts.length > 1 || names.length === 1)
     // The broken attempt may have won the conflict, even if its retry is refused.
-    if (broken === undefined && names.every(isRefused)) return []
+    if (broken === undefined && hasNoWinner) return []
     return names.filter((name) => name === undone || (conflicts.includes(name) && !(name === broken && hasExhaustedRetries)))
   }
 
