@@ -137,7 +137,7 @@ class RaceSearch {
       const caveats = hasEndedNormally ? untested : assumptions
       caveats.add(
         ordered?.isExhausted
-          ? `The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more. If the calls share memory, raise ${limit} to cover the rest.`
+          ? `Some late replies remain; if the calls share memory, raise ${limit} to cover the rest. The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more.`
           : `The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`,
       )
     }

@@ -93,7 +93,7 @@ export function summarizeRace(report: RaceReport): RaceSummary {
   ]
   const fault = report.fault === undefined ? '' : `${faultPhrases[report.fault]}, `
   const deadlock = victim === undefined ? '' : `a database deadlock aborts ${victim}, and `
-  return { headline: fault + deadlock + headline, outcomes, notes: [...remedies, ...report.notes] }
+  return { headline: fault + deadlock + headline, outcomes, notes: [...new Set([...remedies, ...report.notes])] }
 }
 
 function formatReport(report: RaceReport): string {

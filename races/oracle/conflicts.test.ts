@@ -114,11 +114,10 @@ describe('the option results', () => {
 })
 
 it('accepts a conflict whose winner is refused for a reason of its own', async () => {
-  const wait = controlled(async () => {})
   const withdraw = (amount: number) => async (account: { isLocked: boolean; balance: number }) => {
     if (account.isLocked) return { status: 409 }
     account.isLocked = true
-    await wait()
+    await pause()
     account.isLocked = false
     if (amount > account.balance) return { status: 400 }
     account.balance -= amount
@@ -130,4 +129,10 @@ it('accepts a conflict whose winner is refused for a reason of its own', async (
     observe: ({ balance }) => balance,
   })
   expect(result).toMatchObject({ exhausted: true, warnings: [] })
+})
+
+it('suggests the status of a failed request as its mark, and not the general code of its client', async () => {
+  const refuse = rejectWith({ code: 'ERR_BAD_REQUEST', response: { status: 412 } })
+  const { message } = await raceOf(checkRaces(twice(incrementOr(refuse))))
+  expect(message).toContain('result?.response?.status === 412')
 })

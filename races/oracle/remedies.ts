@@ -4,8 +4,8 @@ import type { RaceExecution } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { hasStatus } from './refusal.ts'
 
-/** The fields by which a refusal can be recognized, the most specific first. */
-const markerPaths = 'code cause.code original.code errorCode status statusCode response.status reason error message ok success'.split(' ')
+/** The fields by which a refusal can be recognized, the most specific first. The `code` of axios covers all 4xx statuses. */
+const markerPaths = 'response.status code cause.code original.code errorCode status statusCode reason error message ok success'.split(' ')
 
 export function suggestIgnoringResults({ results }: AnyRaceOptions): string {
   const line = results === undefined ? 'results: { ignore: true }' : 'ignore: true to the option results'
