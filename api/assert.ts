@@ -206,6 +206,6 @@ export function assertInvariant<Name extends WorkloadName>(
 }
 
 /** @param assertion the function to omit from the stack trace, so that the trace starts in the test */
-function requirePass(assertion: (...args: never[]) => void, { pass, message }: AssertionOutcome): void {
+function requirePass(assertion: (...args: never[]) => unknown, { pass, message }: AssertionOutcome): void {
   if (!pass) throw new AssertionError({ message: message(), stackStartFn: assertion })
 }

@@ -75,7 +75,7 @@ describe.each<[string, Post]>([
 
 it('names the requests of a mock as uncontrolled if it emits their events itself, as nock 13 does', async () => {
   async function pay(): Promise<void> {
-    const request: http.ClientRequest = Reflect.construct(http.OutgoingMessage, [], http.ClientRequest)
+    const request = Reflect.construct(http.OutgoingMessage, [], http.ClientRequest)
     process.nextTick(() => request.emit('socket', {}))
     await once(request, 'socket')
     await markPaid()

@@ -55,6 +55,14 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
 
   const read = 'select n from counters where id = 1'
   const write = 'update counters set n = $1 where id = 1'
+
+  it('passes two short transactions in a few schedules, and still exhausts a small search', async () => {
+    const brief = await checkRaces(twice(() => transact(`${read} for update`, bump(1))))
+    expect(brief).toMatchObject({ exhausted: false, serverOrders: { exhausted: true }, warnings: [] })
+    expect(brief.schedules).toBeLessThanOrEqual(80)
+    expect((await checkRaces(twice(() => rows(bump(1))))).exhausted).toBe(true)
+  })
+
   it.each<[string, () => Promise<unknown>]>([
     ['promises', async () => pool.query(write, [(await rows(read))[0]?.n + 1])],
     ['named statements', async () => pool.query({ name: 'write', text: write, values: [(await rows(read))[0]?.n + 1] })],
