@@ -176,9 +176,12 @@ export class Tier {
     this.#untilSample -= missWeight
   }
 
-  /** Counts a hit that has found no step. Only a cache that has been left before is judged by these, since the others may be warming up. */
+  /**
+   * Counts a hit that has found no step. These can make a useless cache meet the generous miss rate of `modelCosts`. They are discounted
+   * only if the cache has been left before, since it may otherwise be warming up.
+   */
   countEmptyHit(): void {
-    if (this.#untilTrial <= 0) this.#emptyHits++
+    if (this.#untilTrial <= 0 && this.#tiers.costs === modelCosts) this.#emptyHits++
   }
 
   /** Counts a direct evaluation, and returns to the cache if a trial is due. */
