@@ -431,7 +431,7 @@ function runReadmeExamples({ command, imports, settings }: TestRunner, parent: s
   const environment = [formatPathVariable(node), `DATABASE_URL=${postgres.url}`]
   expectText(run('env', [...environment, 'BOOKING=atomic', 'npm', 'test'], 0, folder), 'no seat is sold twice')
   const report = run('env', [...environment, 'BOOKING=racy', 'npm', 'test'], 1, folder)
-  expectText(report, 'no serial order has this outcome')
+  expectText(report, 'no serial order has these results')
   expectText(report, 'bookings.js:')
   rmSync(folder, { recursive: true })
 }

@@ -9,7 +9,7 @@ const markerPaths = 'response.status code cause.code original.code errorCode sta
 
 export function suggestIgnoringResults({ results }: AnyRaceOptions): string {
   const line = results === undefined ? 'results: { ignore: true }' : 'ignore: true to the option results'
-  return `To accept any successful results and still compare the data and effects, add ${line}`
+  return `Such results can be a bug, as when two callers get one seat. To accept any successful results and still compare the data and effects, add ${line}`
 }
 
 export function suggestConflict(name: string, result: unknown): string {
