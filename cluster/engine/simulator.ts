@@ -36,7 +36,17 @@ export interface ClusterWorkload {
   checkRecovery(): ClusterViolation | null
 }
 
+/** The identity of a node that runs a program. */
+export interface NodeRole {
+  /** The name of the program, which is a host name for all of its nodes. */
+  readonly program: string
+  /** The node's own host name: that of its program, or `orders-0`, `orders-1` and so on if the program has several nodes. */
+  readonly host: string
+}
+
 export interface SimulatorSettings {
+  /** By node ID, if the nodes are programs. */
+  readonly roles?: readonly NodeRole[] | undefined
   readonly maxEvents: number
   /** The time allowed for recovery. By default it follows the nodes' timers. */
   readonly settleMs?: number | undefined
@@ -171,6 +181,8 @@ interface Machine {
 export class ClusterSimulator {
   readonly plan: ClusterPlan
   readonly log: LoggedStep[] | null
+  /** By node ID, if the nodes are programs. */
+  readonly roles: readonly NodeRole[] | undefined
   /** The context of the code that belongs to no node. */
   readonly observer: Incarnation
   nowMs = 0
@@ -208,6 +220,7 @@ export class ClusterSimulator {
   constructor(plan: ClusterPlan, settings: SimulatorSettings) {
     this.plan = plan
     this.log = settings.keepsLog ? [] : null
+    this.roles = settings.roles
     this.observer = new Incarnation(this, environment, 0)
     this.#settings = settings
     this.#machines = Array.from({ length: plan.nodes }, (_, id) => ({
@@ -296,6 +309,11 @@ export class ClusterSimulator {
     this.#times.push(atMs)
     this.#queue.push(this.#events.push(event) - 1)
     return event
+  }
+
+  /** Returns the name of a node in messages. */
+  nameOf(node: number): string {
+    return node === environment ? 'a property' : (this.roles?.[node]?.host ?? `node ${node}`)
   }
 
   skewOf(node: number): number {
