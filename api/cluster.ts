@@ -19,10 +19,12 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import type { NodeHost } from '../cluster/node-host.ts'
 import {
   type AnyClusterOptions,
   type ClusterOptions,
+  type ClusterProgramOptions,
   type ClusterResult,
   type SharedClusterOptions,
   validateClusterOptions,
@@ -34,9 +36,10 @@ import { enforceFailOnWarning } from '../core/caveats.ts'
 import { badOption, thrownText } from '../core/errors.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import type { MaelstromHostOptions, MaelstromNode } from '../maelstrom/maelstrom-host.ts'
+import { listCallerFiles } from '../runtime/caller-files.ts'
 import type { DriverHostOptions, DriverNode } from '../traces/drivers/driver-host.ts'
 
-export type { ClusterNodeContext, ClusterOptions, ClusterResult } from '../cluster/options.ts'
+export type { ClusterNodeContext, ClusterOptions, ClusterProgramOptions, ClusterResult } from '../cluster/options.ts'
 export { ClusterError } from '../cluster/report.ts'
 
 interface DriverOption {
@@ -68,11 +71,12 @@ const maxDrawnSteps = { text: 50, html: 1000 } as const
  */
 export function checkCluster(options: SharedClusterOptions<DriverNode> & DriverOption): Promise<ClusterResult>
 export function checkCluster(options: SharedClusterOptions<MaelstromNode> & MaelstromOption): Promise<ClusterResult>
+export function checkCluster<Name extends string>(options: ClusterProgramOptions<Name>): Promise<ClusterResult>
 export function checkCluster<Node>(options: ClusterOptions<Node>): Promise<ClusterResult>
 export async function checkCluster(given: object): Promise<ClusterResult> {
   const options: GivenOptions = { ...given }
   validateClusterOptions(options)
-  const host = await createHost(options)
+  const host = await createHost(options, listCallerFiles(checkCluster, 1))
   const searchOptions = options.quiet ? options : withPrintedProgress('checkCluster', options)
   const result = await searchCluster(searchOptions, host).finally(() => host.close?.())
   if ('run' in result) throw await createError(result, options.html)
@@ -81,17 +85,21 @@ export async function checkCluster(given: object): Promise<ClusterResult> {
   return result
 }
 
-async function createHost({ start, driver, maelstrom }: GivenOptions): Promise<NodeHost> {
-  if (start && !driver && !maelstrom) return { defaultRuns: 5000, start: (context) => start(context) }
-  if (driver && !start && !maelstrom) {
+async function createHost({ programs, start, driver, maelstrom }: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
+  if ([programs, start, driver, maelstrom].filter(Boolean).length !== 1)
+    throw badOption('checkCluster: the kind of node is unclear; give exactly one of programs, start, driver and maelstrom')
+  if (start) return { defaultRuns: 5000, start: (context) => start(context) }
+  if (driver) {
     const { DriverHost } = await import('../traces/drivers/driver-host.ts')
     return new DriverHost(typeof driver === 'string' ? { command: driver } : driver)
   }
-  if (maelstrom && !start && !driver) {
+  if (maelstrom) {
     const { MaelstromHost } = await import('../maelstrom/maelstrom-host.ts')
     return new MaelstromHost(typeof maelstrom === 'string' ? { bin: maelstrom } : maelstrom)
   }
-  throw badOption('checkCluster: the kind of node is unclear; give exactly one of start, driver and maelstrom')
+  const { ProgramHost } = await import('../cluster/programs/program-host.ts')
+  const folders = callerFiles.map((file) => dirname(file.startsWith('file:') ? fileURLToPath(file) : file))
+  return new ProgramHost(programs ?? {}, [...folders, process.cwd()])
 }
 
 /** Loads the renderers on demand, since a pass does not need them. */

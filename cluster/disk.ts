@@ -1,4 +1,5 @@
 /** The storage of a node, which survives its crashes. */
+import { getOrMake } from '../core/get-or-make.ts'
 import type { Incarnation } from './engine/simulator.ts'
 import { copyValue } from './engine/values.ts'
 
@@ -16,12 +17,40 @@ export interface ClusterDisk extends Map<Untyped, Untyped> {
 
 type Contents = Map<unknown, unknown>
 
+/** The copies that the invariants of one run share. They are evaluated after every event, so a copy for each read would dominate a check. */
+export class FrozenReads {
+  /** Whether an invariant is being evaluated, and may get frozen values. */
+  isEnabled = false
+  isUsed = false
+  /** By stored value, its frozen copy, or `null` if it cannot be frozen. */
+  readonly #copies: WeakMap<object, unknown> = new WeakMap()
+
+  read(stored: unknown): unknown {
+    if (!this.isEnabled || typeof stored !== 'object' || stored === null) return copyValue(stored)
+    this.isUsed = true
+    const frozen = getOrMake(this.#copies, stored, () => {
+      const copy = copyValue(stored)
+      return freezePlainData(copy) ? copy : null
+    })
+    return frozen ?? copyValue(stored)
+  }
+}
+
+/** Returns false if the value contains an object that freezing does not protect, such as a `Map`. */
+function freezePlainData(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return true
+  if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return false
+  return Object.isFrozen(value) || Object.values(Object.freeze(value as object)).every(freezePlainData)
+}
+
 export class DiskDevice {
+  readonly reads: FrozenReads
   contents: Contents = new Map()
   /** The contents before each write since the last sync, or `null` if every write is durable. */
   readonly unsynced: Contents[] | null
 
-  constructor(losesUnsyncedWrites: boolean) {
+  constructor(losesUnsyncedWrites: boolean, reads: FrozenReads) {
+    this.reads = reads
     this.unsynced = losesUnsyncedWrites ? [] : null
   }
 
@@ -65,7 +94,7 @@ class MountedDisk implements ClusterDisk {
   }
 
   get(key: unknown): unknown {
-    return copyValue(this.#contents.get(key))
+    return this.#device.reads.read(this.#contents.get(key))
   }
 
   set(key: unknown, value: unknown): this {
@@ -97,11 +126,11 @@ class MountedDisk implements ClusterDisk {
   }
 
   *values(): MapIterator<unknown> {
-    for (const value of this.#contents.values()) yield copyValue(value)
+    for (const value of this.#contents.values()) yield this.#device.reads.read(value)
   }
 
   *entries(): MapIterator<[unknown, unknown]> {
-    for (const [key, value] of this.#contents) yield [key, copyValue(value)]
+    for (const [key, value] of this.#contents) yield [key, this.#device.reads.read(value)]
   }
 
   [Symbol.iterator](): MapIterator<[unknown, unknown]> {

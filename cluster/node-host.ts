@@ -1,5 +1,6 @@
-/** The interface between `checkCluster` and a kind of node: objects in this process, drivers or Maelstrom programs. */
-import type { Incarnation } from './engine/simulator.ts'
+/** The interface between `checkCluster` and a kind of node: objects or programs in this process, drivers or Maelstrom programs. */
+import type { Patches } from '../runtime/patches.ts'
+import type { Incarnation, NodeRole } from './engine/simulator.ts'
 import type { ClusterNodeContext } from './options.ts'
 
 /**
@@ -12,8 +13,17 @@ export interface NodeHost {
   readonly defaultRuns: number
   /** The order that the nodes assume, unless the user overrides it. */
   readonly network?: 'unordered' | 'fifo'
-  /** Returns the object that calls and properties receive, or a promise of it. */
-  start(context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside): unknown
+  /** By node ID, if the nodes are programs. */
+  readonly roles?: readonly NodeRole[]
+  /** Whether starts that are not exact reuse evaluated packages. */
+  readonly sharesPackages?: boolean
+  /** Adds the host's patches to those of the sandbox, before the first run. */
+  install?(patches: Patches): void
+  /**
+   * Returns the object that calls and properties receive, or a promise of it.
+   * @param isExact whether the node must reuse nothing of earlier starts
+   */
+  start(context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside, isExact: boolean): unknown
   /** The default of the option `inspect`. */
   inspect?(node: unknown): unknown
   /** Returns complete sentences about the host's options that had no effect, and about what it could not simulate. */

@@ -22,6 +22,7 @@ import { formatValue } from '../races/format-value.ts'
 import type { ClusterDisk, Untyped } from './disk.ts'
 import { defaultFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
+import { type ClusterProgram, listRoles, validatePrograms } from './programs/options.ts'
 
 /** The identity, network and storage of a node, passed to each `start`. */
 export interface ClusterNodeContext {
@@ -38,11 +39,11 @@ export interface ClusterNodeContext {
 }
 
 /** A client call with further settings. `unique` is a positive integer that no other call of the run gets. */
-export interface ClusterCall<Node> {
+export interface ClusterCall<Node, Selection = readonly number[]> {
   /** Makes the call on a node, with the results of `value` and `key`. */
   readonly run: (node: Node, value: Untyped, key: Untyped) => unknown
-  /** The IDs of the nodes that get this call. Defaults to all. */
-  readonly nodes?: readonly number[]
+  /** The nodes that get this call: their IDs, or the names of programs or hosts. Defaults to the programs without an entry, or else to all. */
+  readonly nodes?: Selection
   /** Returns the call's argument, which defaults to `unique`. It may use `Math.random`. */
   readonly value?: (unique: number) => Value
   /** Returns the key of the object that the call uses, if there are several independent ones. */
@@ -75,7 +76,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly network?: 'unordered' | 'fifo'
   /**
    * The number of runs. By default 5,000: fewer if they reach 10 million events or the nodes are processes, and up to 15,000 while they
-   * stay below 1.5 million events.
+   * stay below 1.5 million events. Unless this or `timeMs` is given, the search also stops after 30 seconds.
    */
   readonly runs?: number
   /** Selects the sample of runs; 1 by default. */
@@ -118,6 +119,28 @@ export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>
   readonly loseUnsyncedWrites?: boolean
 }
 
+/** The nodes that are up, as the exports of their entries. A program's name selects its own, as in `nodes.orders`. */
+export type ProgramNodes<Name extends string> = Untyped[] & Readonly<Record<Name, Untyped[]>>
+
+/** Returns `true` if it holds; otherwise returns `false` or an explanation, or throws. */
+export type ProgramProperty<Name extends string, Result> = (nodes: ProgramNodes<Name>, history: readonly CallEvent[]) => Result
+
+/** The name of a program or a host, or a list of names and IDs. */
+export type NodeSelection = string | readonly (string | number)[]
+
+/** The options for nodes that are Node.js programs. */
+export interface ClusterProgramOptions<Name extends string = string>
+  extends Omit<ClusterOptions<Untyped>, 'start' | 'load' | 'nodes' | 'network' | 'calls' | 'always' | 'eventually'> {
+  /** The programs, by their host names. */
+  readonly programs: Readonly<Record<Name, ClusterProgram>>
+  /** The client operations. A call that throws, or whose node crashes, has an unknown outcome. */
+  readonly calls?: Readonly<Record<string, ((node: Untyped, uniqueValue: number) => unknown) | ClusterCall<Untyped, NodeSelection>>>
+  /** Invariants, which are checked after every event. */
+  readonly always?: Readonly<Record<string, ProgramProperty<NoInfer<Name>, boolean | string>>>
+  /** Conditions that must come true after the last call and fault. They may use `fetch`. */
+  readonly eventually?: Readonly<Record<string, ProgramProperty<NoInfer<Name>, boolean | string | Promise<boolean | string>>>>
+}
+
 /** The coverage of a passing check. */
 export interface ClusterResult extends Readonly<RunSample>, SharedCheckResult {
   /**
@@ -127,7 +150,7 @@ export interface ClusterResult extends Readonly<RunSample>, SharedCheckResult {
   readonly untested: readonly string[]
 }
 
-export type AnyClusterOptions = Partial<ClusterOptions<unknown>>
+export type AnyClusterOptions = Partial<Omit<ClusterOptions<unknown>, 'calls'> & Pick<ClusterProgramOptions, 'programs' | 'calls'>>
 
 const maxNodes = 64
 const isRecord = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -140,6 +163,7 @@ const propertiesRule: OptionRule = {
 const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly maelstrom: true } = {
   driver: true,
   maelstrom: true,
+  programs: { expected: 'an object of named programs', fits: isRecord },
   start: functionRule,
   load: functionRule,
   clockSkewMs: countRule,
@@ -176,23 +200,42 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
     throw badOption(`checkCluster: ${problem}`)
   }
   validateOptions('checkCluster', options, rules)
-  const { nodes = 3, calls = {}, faults, linearizable, loseUnsyncedWrites } = options
+  const { programs, calls = {}, faults, linearizable, loseUnsyncedWrites } = options
+  if (programs !== undefined) validatePrograms(programs, maxNodes)
+  if (programs !== undefined && options.nodes !== undefined) fail('nodes does not apply to programs; give each program a count')
   for (const fault of faults ?? [])
     if (!defaultFaults.includes(fault))
       fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, defaultFaults)}`)
   if (loseUnsyncedWrites && faults?.includes('crash') === false) fail('loseUnsyncedWrites needs crashes; add "crash" to faults')
-  for (const name of ['load', 'clockSkewMs', 'loseUnsyncedWrites'] as const)
+  for (const name of programs ? (['load', 'network'] as const) : (['load', 'clockSkewMs', 'loseUnsyncedWrites'] as const))
     if (options.start === undefined && options[name] !== undefined) fail(`${name} applies only to nodes that start creates; remove it`)
   for (const [name, call] of Object.entries(calls)) {
     if (typeof call === 'function') continue
     requireOptions(`checkCluster: calls.${name}`, call, { run: true, nodes: true, value: true, key: true }, badOption)
-    const { nodes: ids = [0] } = call
-    if (!Array.isArray(ids) || ids.length === 0 || !ids.every((id) => Number.isInteger(id) && id >= 0 && id < nodes))
-      fail(`calls.${name}.nodes must list IDs from 0 to ${nodes - 1}, not ${formatValue(ids)}`)
+    selectNodes(options, name, call.nodes)
     for (const field of ['value', 'key'] as const)
       if (call[field] !== undefined && !isFunction(call[field])) fail(`calls.${name}.${field} must be a function of the unique number`)
   }
   const operations = Object.keys(linearizable?.operations ?? {})
   if (linearizable !== undefined && !operations.some((name) => Object.hasOwn(calls, name)))
     fail(`no call is an operation of ${linearizable.name}, so linearizable would check nothing; name the calls ${operations.join(', ')}`)
+}
+
+/**
+ * Returns the IDs of the nodes that get a call.
+ * @throws UserError `bad-option`
+ */
+export function selectNodes({ programs, nodes = 3 }: AnyClusterOptions, call: string, selection: NodeSelection | undefined): number[] {
+  const roles = listRoles(programs ?? {})
+  const all = [...new Array(roles.length || nodes).keys()]
+  if (selection === undefined) {
+    const clients = roles.flatMap(({ program }, id) => (programs?.[program]?.entry === undefined ? [id] : []))
+    return clients.length > 0 ? clients : all
+  }
+  const list: unknown = typeof selection === 'string' ? [selection] : selection
+  const listNames = (id: number): unknown[] => (roles[id] === undefined ? [id] : [id, roles[id].program, roles[id].host])
+  const groups = Array.isArray(list) ? list.map((name) => all.filter((id) => listNames(id).includes(name))) : []
+  if (groups.length > 0 && groups.every((ids) => ids.length > 0)) return groups.flat()
+  const expected = programs ? `name programs (${Object.keys(programs).join(', ')}) or their hosts` : `list IDs from 0 to ${nodes - 1}`
+  throw badOption(`checkCluster: calls.${call}.nodes must ${expected}, not ${formatValue(selection)}`)
 }

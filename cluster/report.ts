@@ -40,7 +40,7 @@ function describeSteps({ simulator, history }: FailedRun['run']): string[] {
   const lines = steps.map((step) => {
     const call = step.kind === 'call' ? history.records.get(step) : undefined
     const text =
-      step.kind === 'call' ? `${call?.text} on node ${step.node} ${call?.describeEnd?.()}` : describeFault(step, simulator.plan.nodes)
+      step.kind === 'call' ? `${call?.text} on ${simulator.nameOf(step.node)} ${call?.describeEnd?.()}` : describeFault(step, simulator)
     return `${formatMs(step.atMs).padStart(10)}  ${visible(text)}`
   })
   const calls = history.records.size

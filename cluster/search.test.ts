@@ -289,7 +289,7 @@ it.each([
   [{ always: { silent: () => {} } }, 'silent returned undefined; return true'],
   [{ calls: { add: { run: () => {}, nodes: [3] } } }, 'calls.add.nodes must list IDs from 0 to 2'],
   [{ linearizable: register }, 'no call is an operation of register'],
-  [{ driver: 'true' }, 'give exactly one of start, driver and maelstrom'],
+  [{ driver: 'true' }, 'give exactly one of programs, start, driver and maelstrom'],
 ])('rejects the options %o', async (options, message) => {
   await expect(checkBriefly({ ...relay, ...(options as object) })).rejects.toThrow(message)
 })

@@ -14,7 +14,7 @@ import { shrinkPlan } from './engine/shrink.ts'
 import { ClusterSimulator, type SimulatorSettings } from './engine/simulator.ts'
 import { TimeScales } from './engine/time-scales.ts'
 import type { NodeHost } from './node-host.ts'
-import type { AnyClusterOptions, ClusterResult } from './options.ts'
+import { type AnyClusterOptions, type ClusterResult, selectNodes } from './options.ts'
 import { PropertyProbe } from './property-probe.ts'
 import { decodePlan } from './replay-string.ts'
 import { withSandbox } from './sandbox/sandbox.ts'
@@ -32,18 +32,39 @@ export interface FailedRun {
 const eventsPerRun = { least: 300, most: 2000, shrinking: 100, probing: 20 } as const
 /** Only a run in which the event loop turns after each event sees a rejection that is handled too late. Every nth run is of that kind. */
 const turningInterval = 64
-const reporting = { turnsAfterEvents: true, keepsLog: true } as const
+const reporting = { turnsAfterEvents: true, keepsLog: true, isExact: true } as const
 /** A run that never recovers can be very long, so shrinking gives up on recovery after this many events. */
 const maxCandidateEvents = 20_000
-const repeatRemedy = 'reset shared state in beforeRun, and import libraries that save clocks or random generators in the option load'
+/** The default time limits, from the start of a check. They leave room for the report within a test's timeout of a minute. */
+const defaultLimitsMs = { search: 30_000, probing: 35_000, shrinking: 45_000 } as const
+type Deadlines = Readonly<Record<keyof typeof defaultLimitsMs, number>>
+
+/** Thrown when a run that took a shortcut differs from its exact execution. The search then starts again without shortcuts. */
+class UnsafeShortcut extends Error {}
 
 export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promise<ClusterResult | FailedRun> {
   const { network = host.network ?? 'unordered', load, replay } = options
-  return withSandbox(async (sandbox) => {
+  return withSandbox(async (sandbox, patches) => {
+    host.install?.(patches)
     await load?.()
-    const search = new ClusterSearch({ options: { ...options, network }, host, sandbox })
-    return replay === undefined ? search.sample() : search.replay(decodePlan(replay))
+    const test = { options: { ...options, network }, host, sandbox }
+    const deadlines = createDeadlines(options)
+    const search = new ClusterSearch(test, deadlines, false)
+    try {
+      return await (replay === undefined ? search.sample() : search.replay(decodePlan(replay)))
+    } catch (error) {
+      if (!(error instanceof UnsafeShortcut)) throw error
+      return new ClusterSearch(test, deadlines, true).sample()
+    }
   })
+}
+
+function createDeadlines({ runs, timeMs }: AnyClusterOptions): Deadlines {
+  const now = clock.now()
+  const { search, probing, shrinking } = defaultLimitsMs
+  if (runs === undefined && timeMs === undefined) return { search: now + search, probing: now + probing, shrinking: now + shrinking }
+  const deadline = now + (timeMs ?? Number.POSITIVE_INFINITY)
+  return { search: deadline, probing: Number.POSITIVE_INFINITY, shrinking: deadline }
 }
 
 class ClusterSearch {
@@ -53,7 +74,9 @@ class ClusterSearch {
   readonly #faults: readonly ClusterFaultKind[]
   readonly #sample: RunSample
   readonly #scales: TimeScales = new TimeScales()
-  readonly #deadline: number
+  readonly #deadlines: Deadlines
+  /** Whether every run is exact; see `RunMode`. Otherwise only audits and reports are. */
+  readonly #isExact: boolean
   readonly #warnings: Set<string>
   /** By call, its last error. */
   readonly #errors: Map<string, unknown> = new Map()
@@ -61,23 +84,25 @@ class ClusterSearch {
   #hasStoredData = false
   #hasStartedTimer = false
   #isShrinking = false
+  #hasReachedDefaultLimit = false
   #runsCutShort = 0
   /** Why the first history that could not be decided was not. */
   #undecided: string | undefined
 
-  constructor(test: ClusterTest) {
-    const { nodes = 3, calls = {}, network, linearizable, clockSkewMs, timeMs = Number.POSITIVE_INFINITY } = test.options
+  constructor(test: ClusterTest, deadlines: Deadlines, isExact: boolean) {
+    const { nodes = test.host.roles?.length ?? 3, calls = {}, network, linearizable, clockSkewMs } = test.options
     const { faults = defaultFaults.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
     this.#test = test
     this.#nodes = nodes
     this.#calls = Object.entries(calls).map(([name, call]) => ({
       name,
-      nodes: (typeof call === 'function' ? undefined : call.nodes) ?? [...new Array(nodes).keys()],
+      nodes: selectNodes(test.options, name, typeof call === 'function' ? undefined : call.nodes),
       isFinal: linearizable?.observers.has(name) === true,
     }))
     this.#faults = clockSkewMs === undefined ? faults : [...faults, 'skew']
     this.#sample = createSample(this.#faults)
-    this.#deadline = clock.now() + timeMs
+    this.#deadlines = deadlines
+    this.#isExact = isExact
     this.#warnings = test.sandbox.warnings
     const outside = Object.keys(calls).filter((name) => linearizable !== undefined && !Object.hasOwn(linearizable.operations, name))
     if (outside.length > 0) this.#warnings.add(`linearizable ignores ${outside.join(', ')}, which ${linearizable?.name} does not define.`)
@@ -85,18 +110,19 @@ class ClusterSearch {
 
   async sample(): Promise<ClusterResult | FailedRun> {
     for (let [index, events] = [0, 0]; this.#isWithinBudget(index, events); index++) {
-      if (index > 0 && clock.now() >= this.#deadline) {
-        this.#warnings.add(`The time limit ended the check after ${plural(index, 'run')}.`)
+      if (index > 0 && clock.now() >= this.#deadlines.search) {
+        if (this.#test.options.timeMs === undefined) this.#hasReachedDefaultLimit = true
+        else this.#warnings.add(`The time limit ended the check after ${plural(index, 'run')}.`)
         break
       }
       const plan = this.#drawPlan(index)
-      // Runs 0, 1, 2, 4, 8 and so on are executed twice.
-      const isAudited = (index & (index - 1)) === 0
+      // Runs 0, 1, 2, 4, 8 and so on are executed twice. A crash can corrupt a shared package at any time, so those need regular audits.
+      const isAudited = (index & (index - 1)) === 0 || (index % turningInterval === 0 && this.#test.host.sharesPackages === true)
       const mode = { keepsLog: isAudited, turnsAfterEvents: index % turningInterval === 0 }
       const run = await this.#run(plan, mode)
       this.#count(run)
       if (run.simulator.violation !== null) return this.#shrink(run)
-      if (isAudited) this.#requireRepeat(run, await this.#run(plan, mode))
+      if (isAudited) this.#requireRepeat(run, await this.#run(plan, { ...mode, isExact: true }))
       this.#scales.learn(run.simulator)
       events += run.simulator.eventCount
     }
@@ -147,8 +173,8 @@ class ClusterSearch {
     // Let any other code in the process finish its microtasks, which would otherwise run as a node.
     await nextTurn()
     signal?.throwIfAborted()
-    const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, ...mode })
-    const run = new UserWorkload(this.#test, simulator, mode)
+    const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, roles: this.#test.host.roles, ...mode })
+    const run = new UserWorkload(this.#test, simulator, { isExact: this.#isExact, ...mode })
     try {
       await simulator.run(run)
     } finally {
@@ -157,6 +183,10 @@ class ClusterSearch {
       simulator.close()
       await this.#test.host.endRun?.()
     }
+    const cause = simulator.violation?.cause
+    // Reading a stack formats it, which must happen while the programs' source maps apply.
+    void Object(cause).stack
+    if (simulator.roles !== undefined && cause instanceof UserError) throw cause
     if (linearizable === undefined || simulator.violation !== null) return run
     const verdict = run.history.checkLinearizability(linearizable)
     for (const warning of run.history.warnings) this.#warnings.add(warning)
@@ -175,10 +205,13 @@ class ClusterSearch {
 
   async #shrink(found: UserWorkload): Promise<FailedRun> {
     const { defaultRuns } = this.#test.host
+    if (found.tookShortcut) await this.#confirm(found)
     this.#isShrinking = true
     let attempts = 0
     const mayContinue = (events: number): boolean =>
-      attempts++ < defaultRuns && (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) && clock.now() < this.#deadline
+      attempts++ < defaultRuns &&
+      (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) &&
+      clock.now() < this.#deadlines.shrinking
     const maxEvents = Math.min(maxCandidateEvents, this.#test.options.maxEvents ?? maxCandidateEvents)
     const { property, message } = found.simulator.violation ?? {}
     const mode = { turnsAfterEvents: property === 'noFailure', ...(found.simulator.isCutShort && { maxEvents }) }
@@ -189,7 +222,12 @@ class ClusterSearch {
       this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
       return { run, runs: this.#sample.runs, notes: [...this.#warnings] }
     }
-    throw createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
+    throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
+  }
+
+  async #confirm({ simulator }: UserWorkload): Promise<void> {
+    const exact = await this.#run(simulator.plan, reporting)
+    if (exact.simulator.violation?.property !== simulator.violation?.property) throw new UnsafeShortcut()
   }
 
   /** Different values alone, such as IDs from a global counter, are harmless as long as the same events happen at the same times. */
@@ -202,13 +240,27 @@ class ClusterSearch {
     }
     const ofEvents = findDifference(
       ({ node, text, atMs, sent }) =>
-        `"${text || 'a message'}"${node === null ? '' : ` on node ${node}`} at ${formatMs(atMs)} with ${plural(sent.length, 'send')}`,
+        `"${text || 'a message'}"${node === null ? '' : ` on ${first.simulator.nameOf(node)}`} at ${formatMs(atMs)} with ${plural(sent.length, 'send')}`,
     )
-    if (ofEvents !== null) throw createRepeatError(ofEvents)
+    const ofValues = findDifference(({ sent, outputs }) => JSON.stringify([sent, outputs.filter(([kind]) => kind !== 'console')]))
     const [one, other] = [first, second].map(({ simulator }) => simulator.violation?.property)
-    if (one !== other) throw createRepeatError(`${one ?? other} was violated in only one of two executions`)
-    if (findDifference(({ sent, outputs }) => JSON.stringify([sent, outputs.filter(([kind]) => kind !== 'console')])) !== null)
-      this.#warnings.add(`Runs do not repeat exactly: messages, stored values or results differ, so a replay may fail; ${repeatRemedy}.`)
+    if (first.tookShortcut && ((ofEvents ?? ofValues) !== null || one !== other)) throw new UnsafeShortcut()
+    if (ofEvents !== null) throw this.#createRepeatError(ofEvents)
+    if (one !== other) throw this.#createRepeatError(`${one ?? other} was violated in only one of two executions`)
+    if (ofValues !== null)
+      this.#warnings.add(
+        `Runs do not repeat exactly: messages, stored values or results differ, so a replay may fail; ${this.#repeatRemedy}.`,
+      )
+  }
+
+  get #repeatRemedy(): string {
+    if (this.#test.host.roles !== undefined) return 'keep no state in the calls, and use fixed keys instead of generated ones'
+    return 'run the nodes as programs, or reset shared state in beforeRun and import libraries that save clocks in the option load'
+  }
+
+  #createRepeatError(difference: string): UserError {
+    const problem = 'a run does not repeat, so the nodes are not deterministic'
+    return new UserError('impure', `checkCluster: ${problem}: ${difference}; ${this.#repeatRemedy}`)
   }
 
   #requireSuccessfulCalls(): void {
@@ -241,7 +293,7 @@ class ClusterSearch {
     // The latest plans are the closest to what the scales would draw now.
     for (let index = this.#sample.runs - 1; index >= 0 && eventsLeft > 0; index--) {
       eventsLeft -= (await this.#run(this.#drawPlan(index), { probe })).simulator.eventCount
-      if (probe.listUntested().length === 0) break
+      if (probe.listUntested().length === 0 || clock.now() >= this.#deadlines.probing) break
     }
     return probe.listUntested()
   }
@@ -266,14 +318,14 @@ class ClusterSearch {
       `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
       ...[...reasons].map(([name, reason]) => `${name} was not tested: ${reason}.`),
     ]
+    if (this.#hasReachedDefaultLimit)
+      lines.push(`The search stopped after ${defaultLimitsMs.search / 1000} s. Give runs for a sample that is the same on every machine.`)
+    if (this.#isExact && this.#test.host.sharesPackages)
+      lines.push('A package keeps state, so each start evaluated all packages. For faster runs, list that package in isolate.')
     return { ...this.#sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }
   }
 }
 
 function listProperties({ always, eventually, linearizable }: AnyClusterOptions): string[] {
   return Object.keys({ ...always, ...eventually, ...(linearizable && { linearizable }) })
-}
-
-function createRepeatError(difference: string): UserError {
-  return new UserError('impure', `checkCluster: a run does not repeat, so the nodes are not deterministic: ${difference}; ${repeatRemedy}`)
 }

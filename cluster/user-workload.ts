@@ -4,16 +4,18 @@ import { getOrMake } from '../core/get-or-make.ts'
 import { formatValue } from '../races/format-value.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { CallHistory } from './call-history.ts'
-import { DiskDevice } from './disk.ts'
+import { DiskDevice, FrozenReads } from './disk.ts'
 import type { OrderedChannel } from './engine/network.ts'
 import type { PlannedCall } from './engine/plan.ts'
 import type { ClusterSimulator, ClusterViolation, ClusterWorkload, Incarnation } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
 import { interceptReads } from './intercept-reads.ts'
 import type { NodeHost, RunOutside } from './node-host.ts'
+import { createProgramView } from './node-view.ts'
 import type { AnyClusterOptions, ClusterNodeContext, ClusterProperty } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
 import { runAsNode } from './sandbox/context.ts'
+import { listensForErrors } from './sandbox/process.ts'
 import { failNode, type Sandbox } from './sandbox/sandbox.ts'
 
 /** The configuration and resources of a check, shared by its runs. */
@@ -24,6 +26,8 @@ export interface ClusterTest {
 }
 
 export interface RunMode {
+  /** Whether the run does without the two shortcuts that could change its events: shared packages, and frozen reads of `disk`. */
+  readonly isExact?: boolean
   /** Whether the event loop turns after every event. That is slow, but only then does Node report an unhandled rejection at its step. */
   readonly turnsAfterEvents?: boolean
   /** If present, properties are only observed, and their verdicts are ignored. */
@@ -48,11 +52,14 @@ export class UserWorkload implements ClusterWorkload {
   readonly #mode: RunMode
   readonly #nodes: RunningNode[] = []
   readonly #disks: readonly DiskDevice[]
+  readonly #frozenReads: FrozenReads = new FrozenReads()
   /** By link, for a FIFO network. */
   readonly #channels: Map<number, OrderedChannel> = new Map()
   readonly #invariants: readonly NamedProperty[]
   /** The `eventually` properties that have not held yet, each with its last violation. */
   readonly #awaited: Map<NamedProperty, ClusterViolation>
+  /** The asynchronous properties whose evaluation for the probe has not settled. */
+  readonly #probing: Set<NamedProperty> = new Set()
   readonly #outsideWork: (() => Promise<void>)[] = []
   /** A mistake in the options that was noticed inside a node, where an exception would be blamed on the node. */
   #misuse: unknown
@@ -63,7 +70,7 @@ export class UserWorkload implements ClusterWorkload {
     this.history = new CallHistory(test.options, simulator)
     this.#test = test
     this.#mode = mode
-    this.#disks = Array.from({ length: simulator.plan.nodes }, () => new DiskDevice(loseUnsyncedWrites))
+    this.#disks = Array.from({ length: simulator.plan.nodes }, () => new DiskDevice(loseUnsyncedWrites, this.#frozenReads))
     this.#invariants = Object.entries(always)
     this.#awaited = new Map(
       Object.entries(eventually).map((entry) => [entry, { property: entry[0], message: 'its promise never settles' }]),
@@ -72,6 +79,10 @@ export class UserWorkload implements ClusterWorkload {
 
   get hasStoredData(): boolean {
     return this.#disks.some(({ contents }) => contents.size > 0)
+  }
+
+  get tookShortcut(): boolean {
+    return !this.#mode.isExact && (this.#frozenReads.isUsed || this.#test.host.sharesPackages === true)
   }
 
   start(node: Incarnation): void {
@@ -97,11 +108,9 @@ export class UserWorkload implements ClusterWorkload {
         await this.#test.sandbox.run(node, () => apply(result), this.#checkInvariants)
       })
     const finish = (instance: unknown): void => {
-      // If clocks differ, properties must see each node by its own.
-      const view = this.#test.options.clockSkewMs === undefined ? instance : interceptReads(instance, (get) => runAsNode(node, get))
-      running.started = { instance, view }
+      running.started = { instance, view: this.#createView(node, instance) }
     }
-    const instance = this.#test.host.start(context, node, runOutside)
+    const instance = this.#test.host.start(context, node, runOutside, this.#mode.isExact === true)
     if (isThenable(instance)) instance.then(finish, (error) => failNode(node, error))
     else finish(instance)
   }
@@ -119,12 +128,13 @@ export class UserWorkload implements ClusterWorkload {
     if (this.#mode.probe !== undefined) return this.#executeWithProbe(node, event, this.#mode.probe)
     const idle = this.#test.sandbox.run(node, event, this.#checkInvariants)
     // Every promise is costly while the sandbox watches for I/O, so the common case creates no further one.
-    return this.#test.options.start !== undefined && !this.#mode.turnsAfterEvents ? idle : idle.then(() => this.#finishEvent())
+    return this.#test.options.start !== undefined && !this.#mode.turnsAfterEvents ? idle : idle.then(() => this.#finishEvent(node))
   }
 
   checkRecovery(): ClusterViolation | null {
     const starting = this.#nodes.find(({ started }) => started === undefined)
-    if (starting !== undefined) return { property: 'starts', message: `the start of node ${starting.node.id} never finishes` }
+    if (starting !== undefined)
+      return { property: 'starts', message: `the start of ${this.simulator.nameOf(starting.node.id)} never finishes` }
     for (const property of [...this.#awaited.keys()]) {
       const settle = (violation: ClusterViolation | null): void => {
         if (violation === null) this.#awaited.delete(property)
@@ -140,16 +150,29 @@ export class UserWorkload implements ClusterWorkload {
   /** Also evaluates `eventually` during the run, since a protocol that always recovers to the same state still exercises it. */
   async #executeWithProbe(node: Incarnation, event: () => void, probe: PropertyProbe): Promise<void> {
     const observe = (): void => {
-      for (const property of this.#awaited.keys()) if (probe.isWatching(property[0])) void this.#evaluate(property)
+      for (const property of this.#awaited.keys()) {
+        if (!probe.isWatching(property[0]) || this.#probing.has(property)) continue
+        const result = this.#evaluate(property)
+        if (!isThenable(result)) continue
+        // The events of one evaluation must not start further ones.
+        this.#probing.add(property)
+        result.then(() => this.simulator.observer.schedule(this.simulator.nowMs / 16, '', () => this.#probing.delete(property)))
+      }
     }
     await this.#test.sandbox.run(node, event, this.#checkInvariants)
     if (this.#nodes.filter(isUp).length === this.#disks.length) await this.#test.sandbox.run(this.simulator.observer, observe, () => {})
-    await this.#finishEvent()
+    await this.#finishEvent(node)
   }
 
-  async #finishEvent(): Promise<void> {
+  async #finishEvent(node: Incarnation): Promise<void> {
     while (this.#outsideWork.length > 0 && this.simulator.violation === null) await this.#outsideWork.shift()?.()
-    if (this.#mode.turnsAfterEvents) await nextTurn()
+    if (this.#mode.turnsAfterEvents || listensForErrors(node)) await nextTurn()
+  }
+
+  #createView(node: Incarnation, instance: unknown): unknown {
+    if (this.simulator.roles !== undefined) return createProgramView(node, instance)
+    // If clocks differ, properties must see each node by its own.
+    return this.#test.options.clockSkewMs === undefined ? instance : interceptReads(instance, (get) => runAsNode(node, get))
   }
 
   #send(node: Incarnation, to: number, message: unknown): void {
@@ -179,7 +202,9 @@ export class UserWorkload implements ClusterWorkload {
     // Until every node has had its first event, the cluster does not exist yet.
     if (this.#invariants.length > 0 && this.#nodes.length === simulator.plan.nodes && this.#nodes.some(isUp))
       for (const property of this.#invariants) {
+        this.#frozenReads.isEnabled = !this.#mode.isExact
         const violation = runAsNode(simulator.observer, () => this.#evaluate(property))
+        this.#frozenReads.isEnabled = false
         if (isThenable(violation))
           throw badOption(`checkCluster: always.${property[0]} returned a promise; read the nodes' state synchronously`)
         if (violation !== null && probe === undefined) simulator.fail(violation)
@@ -189,9 +214,7 @@ export class UserWorkload implements ClusterWorkload {
 
   #evaluate([property, check]: NamedProperty): ClusterViolation | null | PromiseLike<ClusterViolation | null> {
     const { probe } = this.#mode
-    const views: unknown[] = []
-    for (const running of this.#nodes)
-      if (isUp(running)) views.push(probe?.watch(property, `node ${running.node.id}`, running.started?.view) ?? running.started?.view)
+    const views = this.#listViews(property)
     try {
       const result = check(views, probe?.watch(property, 'history', this.history.events) ?? this.history.events)
       if (!isThenable(result)) return this.#interpret(property, result)
@@ -204,6 +227,21 @@ export class UserWorkload implements ClusterWorkload {
     } catch (cause) {
       return this.#createViolation(property, thrownText(cause), cause)
     }
+  }
+
+  /** Returns the nodes that are up. For programs, the list also has a member for each program, which lists its own. */
+  #listViews(property: string): unknown[] {
+    const { roles } = this.simulator
+    const views: unknown[] = []
+    if (roles !== undefined) for (const { program } of roles) Reflect.set(views, program, [])
+    for (const running of this.#nodes) {
+      if (!isUp(running)) continue
+      const { id } = running.node
+      const view = this.#mode.probe?.watch(property, `node ${id}`, running.started?.view) ?? running.started?.view
+      views.push(view)
+      if (roles?.[id] !== undefined) Reflect.get(views, roles[id].program).push(view)
+    }
+    return views
   }
 
   #interpret(property: string, result: unknown): ClusterViolation | null {

@@ -5,12 +5,9 @@
 import { readFileSync, realpathSync } from 'node:fs'
 import Module, { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
+import { loadCompiler } from '../../io/compiler.ts'
 import { ownModules } from './install-hooks.ts'
 import type { TsconfigChoice } from './tsconfig.ts'
-
-interface Compiler {
-  transform(source: string, options: object): Promise<{ readonly code: string }>
-}
 
 /** An import declaration on lines of its own. The groups are the text before the specifier, and the specifier. */
 const importPattern = /^(import\s[\w\s{},*$]+\sfrom\s*)['"](counterpoint(?:\/\w+)?|node:assert(?:\/strict)?)['"](?=;?\s*$)/gm
@@ -71,9 +68,4 @@ function resolveImport(specifier: string, file: string): string | undefined {
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND' ? own : undefined
   }
-}
-
-/** Returns the copy of esbuild that tsx uses. */
-function loadCompiler(): Compiler {
-  return createRequire(createRequire(import.meta.url).resolve('tsx/package.json'))('esbuild') as Compiler
 }

@@ -28,19 +28,26 @@ export interface LoggedStep {
   state?: Json
 }
 
+/** The size of a cluster, and the names of its nodes. */
+interface NodeNames {
+  readonly plan: { readonly nodes: number }
+  nameOf(node: number): string
+}
+
 /** Formats a virtual time or duration. */
 export function formatMs(ms: number): string {
   return `${formatCount(Math.floor(ms))} ms`
 }
 
 /** Describes a fault that has begun, such as `node 1 is paused for 200 ms`. */
-export function describeFault(fault: PlannedFault, nodes: number): string {
-  const { node, rate, amountMs, effects, lagMs } = fault
-  const messages = `${rate === 1 ? 'all' : `${100 * rate}% of the`} messages${describeLinks(fault, nodes)}`
+export function describeFault(fault: PlannedFault, names: NodeNames): string {
+  const { rate, amountMs, effects, lagMs } = fault
+  const node = names.nameOf(fault.node)
+  const messages = `${rate === 1 ? 'all' : `${100 * rate}% of the`} messages${describeLinks(fault, names)}`
   const what = match(fault.kind)
-    .with('crash', () => `node ${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}, and is down`)
-    .with('pause', () => `node ${node} ${effects > 0 && lagMs === 0 ? 'finishes its handler, and ' : ''}is paused`)
-    .with('skew', () => `the clock of node ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
+    .with('crash', () => `${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}, and is down`)
+    .with('pause', () => `${node} ${effects > 0 && lagMs === 0 ? 'finishes its handler, and ' : ''}is paused`)
+    .with('skew', () => `the clock of ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
     .with('partition', () => `a partition blocks ${messages.replace('all', 'new')}`)
     .with('drop', () => `${messages} are dropped`)
     .with('duplicate', () => `${messages} are duplicated`)
@@ -49,11 +56,13 @@ export function describeFault(fault: PlannedFault, nodes: number): string {
   return `${what} for ${formatMs(fault.durationMs)}`
 }
 
-function describeLinks(fault: PlannedFault, nodes: number): string {
+function describeLinks(fault: PlannedFault, names: NodeNames): string {
+  const { nodes } = names.plan
   if (fault.links === 'all') return ''
   const [near, far] = ['near', 'far'].map((side) => {
     const members = [...new Array(nodes).keys()].filter((node) => sideOf(fault, node, nodes) === side)
-    return `node${members.length === 1 ? '' : 's'} ${members.join(', ')}`
+    const text = members.map((node) => names.nameOf(node)).join(', ')
+    return members.length > 1 && text.startsWith('node ') ? `nodes ${members.join(', ')}` : text
   })
   return { both: ` between ${near} and ${far}`, out: ` from ${near} to ${far}`, in: ` from ${far} to ${near}` }[fault.direction]
 }

@@ -19,6 +19,11 @@ export class RandomStream {
     this.#hash = keys.reduce(mixHash, 0)
   }
 
+  /** The number of draws so far. */
+  get position(): number {
+    return this.#position
+  }
+
   /** Returns a number in [0, 1). */
   next(): number {
     return (mixHash(this.#hash, this.#position++) >>> 0) / 2 ** 32

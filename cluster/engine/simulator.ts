@@ -12,7 +12,7 @@ import type { VirtualClock } from '../../runtime/clocks.ts'
 import type { RandomSource } from '../../runtime/randomness.ts'
 import { describeFault, formatMs, type LoggedMessage, type LoggedStep } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
-import { type CallOrFault, type ClusterPlan, endOf, type PlannedCall, type PlannedFault } from './plan.ts'
+import { type CallOrFault, type ClusterFaultKind, type ClusterPlan, endOf, type PlannedCall, type PlannedFault } from './plan.ts'
 import { mixHash, RandomStream } from './random.ts'
 import { snapshotValue } from './values.ts'
 
@@ -42,6 +42,8 @@ export interface NodeRole {
   readonly program: string
   /** The node's own host name: that of its program, or `orders-0`, `orders-1` and so on if the program has several nodes. */
   readonly host: string
+  /** The faults that affect neither the node nor its links. */
+  readonly spared: readonly ClusterFaultKind[]
 }
 
 export interface SimulatorSettings {
@@ -233,6 +235,11 @@ export class ClusterSimulator {
     this.#healedMs = Math.max(0, ...plan.steps.map(endOf))
   }
 
+  /** The number of events that have been scheduled so far. */
+  get scheduledCount(): number {
+    return this.#events.length
+  }
+
   /** Runs the plan until a property is violated or the cluster has recovered. */
   async run(workload: ClusterWorkload): Promise<void> {
     this.#workload = workload
@@ -316,6 +323,10 @@ export class ClusterSimulator {
     return node === environment ? 'a property' : (this.roles?.[node]?.host ?? `node ${node}`)
   }
 
+  isSpared(node: number, kind: ClusterFaultKind): boolean {
+    return this.roles?.[node]?.spared.includes(kind) === true
+  }
+
   skewOf(node: number): number {
     return node === environment ? 0 : (this.#machines[node] as Machine).skewMs
   }
@@ -330,7 +341,7 @@ export class ClusterSimulator {
     this.#effectCount++
     if (this.#armed.size === 0) return
     for (const [fault, due] of this.#armed) {
-      if (due > this.#effectCount) continue
+      if (due > this.#effectCount || node === environment || this.isSpared(node, fault.kind)) continue
       this.#armed.delete(fault)
       // In this form, the fault strikes at the same effect even if shrinking removes earlier ones.
       if (fault.lagMs === 0) this.#beginFault({ ...fault, node, atMs: this.nowMs, effects: this.#effectCount - this.#earlierEffects })
@@ -392,6 +403,7 @@ export class ClusterSimulator {
     const { kind, node } = fault
     const machine = this.#machines[node] as Machine
     const isOfNode = kind === 'crash' || kind === 'pause' || kind === 'skew'
+    if (isOfNode && this.isSpared(node, kind)) return
     if (isOfNode && (!machine.incarnation.isAlive || machine.isPaused || (kind === 'skew' && machine.skewMs !== 0))) return
     this.#logFault(fault)
     if (kind === 'crash') machine.incarnation.stop()
@@ -408,7 +420,7 @@ export class ClusterSimulator {
     const interrupted = fault.effects > 0 && fault.kind !== 'crash' ? this.log.splice(-1) : []
     if (fault.kind === 'crash' && fault.effects > 0) Object.assign(this.log.at(-1) ?? {}, { isLandmark: true })
     if (fault.kind === 'crash') this.beginStep(fault.node, fault.effects > 0 ? 'crashes in that handler' : 'crashes', { isLandmark: true })
-    else this.beginStep(environment, describeFault(fault, this.plan.nodes), { isLandmark: true })
+    else this.beginStep(environment, describeFault(fault, this), { isLandmark: true })
     this.log.push(...interrupted)
   }
 

@@ -16,8 +16,8 @@ export function setCurrentNode(node: Incarnation | undefined): void {
   current = node
 }
 
-/** Calls a synchronous function with the clocks and randomness of a node. */
-export function runAsNode<T>(node: Incarnation, body: () => T): T {
+/** Calls a synchronous function with the clocks and randomness of a node, or with the real ones. */
+export function runAsNode<T>(node: Incarnation | undefined, body: () => T): T {
   const previous = current
   setCurrentNode(node)
   try {

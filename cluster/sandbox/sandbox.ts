@@ -5,7 +5,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { runInThisContext } from 'node:vm'
+import { promiseHooks } from 'node:v8'
 import { UserError } from '../../core/errors.ts'
 import { fillRecord } from '../../core/groups.ts'
 import { installClocks } from '../../runtime/clocks.ts'
@@ -13,14 +13,12 @@ import { Patches } from '../../runtime/patches.ts'
 import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import type { Incarnation } from '../engine/simulator.ts'
-import { currentNode, setCurrentNode, simulateMethods } from './context.ts'
-import { simulateProcess } from './process.ts'
+import { currentNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
+import { emitUncaught, realProcess, simulateProcess } from './process.ts'
 import { simulateTcp } from './tcp.ts'
 import { simulateTimers } from './timers.ts'
 import { simulateUdp } from './udp.ts'
 
-/** Jest gives tests a copy of `process`, which receives no events. */
-const realProcess: NodeJS.Process = runInThisContext('process')
 const { nextTick } = realProcess
 
 /** The property of a promise that names the node that created it. */
@@ -37,11 +35,11 @@ interface AsyncResource {
 let lastTurn: Promise<unknown> = Promise.resolve()
 
 /** Calls `body` with the patches installed, and removes them however it ends. */
-export function withSandbox<T>(body: (sandbox: Sandbox) => Promise<T>): Promise<T> {
+export function withSandbox<T>(body: (sandbox: Sandbox, patches: Patches) => Promise<T>): Promise<T> {
   const turn = lastTurn.then(async () => {
     const patches = new Patches()
     try {
-      return await body(new Sandbox(patches))
+      return await body(new Sandbox(patches), patches)
     } finally {
       setCurrentNode(undefined)
       patches.restore()
@@ -56,16 +54,38 @@ export function failNode(node: Incarnation, error: unknown): void {
   if (node.isAlive) node.simulator.fail({ property: 'noFailure', message: `${nameOf(node)} throws ${String(error)}`, cause: error })
 }
 
+/** Fails a node, unless its program listens for the error and survives it. */
+function handleUncaught(node: Incarnation, error: unknown, promise?: object): void {
+  if (!emitUncaught(node, error, promise)) failNode(node, error)
+}
+
+/** Runs each promise callback as the node that registered it, so that a node's `async` function stays that node's if a property calls it. */
+export function followPromises(patches: Patches): void {
+  let interrupted: Incarnation | undefined
+  const stop = promiseHooks.createHook({
+    before: (promise) => {
+      interrupted = currentNode()
+      if (interrupted !== undefined) setCurrentNode(Reflect.get(promise, creator) ?? interrupted)
+    },
+    after: () => {
+      if (interrupted !== undefined) setCurrentNode(interrupted)
+    },
+  })
+  patches.onRestore(() => stop())
+}
+
 function runGuarded(node: Incarnation, body: () => void): void {
   try {
-    body()
+    // The nodes differ only if a property has called into a program.
+    if (node === currentNode()) body()
+    else runAsNode(node, body)
   } catch (error) {
-    failNode(node, error)
+    handleUncaught(node, error)
   }
 }
 
-function nameOf({ id }: Incarnation): string {
-  return id < 0 ? 'a property' : `node ${id}`
+function nameOf({ simulator, id }: Incarnation): string {
+  return simulator.nameOf(id)
 }
 
 export class Sandbox {
@@ -222,7 +242,7 @@ function catchNodeErrors(patches: Patches): void {
     const promise: AsyncResource | undefined = name === 'unhandledRejection' ? args[1] : name === 'rejectionHandled' ? args[0] : undefined
     const node = name === 'uncaughtException' ? currentNode() : promise?.[creator]
     if (node === undefined) return original.call(realProcess, name, ...args)
-    if (name !== 'rejectionHandled') failNode(node, args[0])
+    if (name !== 'rejectionHandled') handleUncaught(node, args[0], promise)
     return true
   })
 }

@@ -1,0 +1,25 @@
+/** The form in which a property gets a node whose clock, files or environment differ from the property's own. */
+import { getOrMake } from '../core/get-or-make.ts'
+import type { Incarnation } from './engine/simulator.ts'
+import { interceptReads } from './intercept-reads.ts'
+import { runAsNode } from './sandbox/context.ts'
+
+/** Returns a view of a program's exports. Their functions run as the node, and so do those of objects such as `node.store`. */
+export function createProgramView(node: Incarnation, exports: unknown): unknown {
+  const views = new WeakMap<object, unknown>()
+  const createView = (object: unknown): unknown =>
+    interceptReads(object, (get) => {
+      const value = runAsNode(node, get)
+      if (typeof value !== 'object' || value === null) return value
+      return getOrMake(views, value, () => (hasOwnCode(value) ? createView(value) : value))
+    })
+  return createView(exports)
+}
+
+/** Plain data and built-in objects are left as they are, which keeps properties fast and comparisons exact. */
+function hasOwnCode(object: object): boolean {
+  if (Object.prototype.toString.call(object) !== '[object Object]') return false
+  const prototype = Object.getPrototypeOf(object)
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return true
+  return Object.values(Object.getOwnPropertyDescriptors(object)).some(({ get, value }) => typeof (get ?? value) === 'function')
+}

@@ -1,0 +1,126 @@
+/** Resolves and compiles each module of a check's programs once. This work uses the real files, so it runs outside any node. */
+import type { SourceMap } from 'node:module'
+import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { runInThisContext } from 'node:vm'
+import { createPathsMatcher, getTsconfig, type TsConfigJson } from 'get-tsconfig'
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { Patches } from '../../runtime/patches.ts'
+import { runAsNode } from '../sandbox/context.ts'
+import { type AliasMatcher, findPackageName, type RequestKind, realModule, resolveModule } from './resolve.ts'
+import { awaitImports, type TransformedModule, transformModule } from './transform.ts'
+
+/** The free variables of a module's body. */
+const scopeNames = [
+  'exports',
+  'require',
+  'module',
+  '__filename',
+  '__dirname',
+  '__cjs__',
+  '__load',
+  '__meta',
+  'global',
+  'globalThis',
+] as const
+export type ModuleScope = Readonly<Record<(typeof scopeNames)[number], unknown>>
+
+export interface CompiledModule extends Pick<TransformedModule, 'hasModuleSyntax' | 'importsAsNode'> {
+  /** `undefined` for a file of the project. */
+  readonly packageName: string | undefined
+  /** Whether the module, or one that it imports statically, has a top-level `await`. Its body then returns a promise. */
+  readonly isAsync: boolean
+  readonly bind: (scope: ModuleScope) => () => unknown
+}
+
+interface ProjectSettings {
+  readonly compilerOptions: TsConfigJson.CompilerOptions
+  readonly matchAliases: AliasMatcher
+}
+
+export class ModuleCompiler {
+  /** By folder. */
+  readonly #settings: Map<string, ProjectSettings> = new Map()
+  /** By importer and specifier. */
+  readonly #resolved: Record<RequestKind, Map<string, Map<string, string>>> = { import: new Map(), require: new Map() }
+  readonly #transformed: Map<string, TransformedModule> = new Map()
+  readonly #compiled: Map<string, CompiledModule> = new Map()
+  readonly #sourceMaps: Map<string, SourceMap> = new Map()
+
+  resolve(specifier: string, importer: string, kind: RequestKind): string {
+    const known = getOrMake(this.#resolved[kind], importer, () => new Map<string, string>())
+    return getOrMake(known, specifier, () =>
+      runAsNode(undefined, () => resolveModule(specifier, importer, kind, this.#findSettings(importer).matchAliases)),
+    )
+  }
+
+  compile(file: string): CompiledModule {
+    return getOrMake(this.#compiled, file, () => runAsNode(undefined, () => this.#createModule(file)))
+  }
+
+  listPackages(): string[] {
+    return [...new Set([...this.#compiled.values()].flatMap(({ packageName }) => packageName ?? []))]
+  }
+
+  /** Makes stacks show source positions. Node applies source maps only to the modules that it has loaded itself. */
+  mapStacks(patches: Patches): void {
+    patches.replace(Error, 'prepareStackTrace', (original) => (error, sites) => {
+      const mapped = sites.map((site) => this.#mapFrame(site))
+      // A test runner's formatter may read source maps from the real files.
+      if (original && mapped.every((frame) => frame === undefined)) return runAsNode(undefined, () => original(error, sites))
+      return [Error.prototype.toString.call(error), ...sites.map((site, index) => mapped[index] ?? site)].join('\n    at ')
+    })
+  }
+
+  #mapFrame(site: NodeJS.CallSite): string | undefined {
+    const file = site.getScriptNameOrSourceURL() ?? ''
+    const payload = this.#transformed.get(file)?.map
+    if (payload === undefined) return undefined
+    const line = site.getLineNumber() ?? 1
+    const column = site.getColumnNumber() ?? 1
+    const entry = getOrMake(this.#sourceMaps, file, () => new realModule.SourceMap(payload)).findEntry(line - 1, column - 1)
+    if (!('originalSource' in entry && entry.originalSource?.startsWith('file:'))) return undefined
+    const position = `${fileURLToPath(entry.originalSource)}:${entry.originalLine + 1}:${entry.originalColumn + 1}`
+    return String(site).replace(`${file}:${line}:${column}`, () => position)
+  }
+
+  #createModule(file: string): CompiledModule {
+    const { code, map, hasModuleSyntax, importsAsNode } = this.#transform(file)
+    const isAsync = this.#reachesAwait(file, new Set())
+    // The body has a function of its own, so that it may declare names such as `__dirname`. It starts on the first line.
+    const body = isAsync ? `async function () {${awaitImports(code)}\n}` : `function () {${code}\n}`
+    const mapUrl = map && `data:application/json;base64,${Buffer.from(JSON.stringify(map)).toString('base64')}`
+    const script = `(({${scopeNames.join()}}) => ${body})${mapUrl ? `\n//# sourceMappingURL=${mapUrl}` : ''}`
+    return { hasModuleSyntax, importsAsNode, isAsync, packageName: findPackageName(file), bind: evaluateScript(script, file) }
+  }
+
+  #reachesAwait(file: string, visited: Set<string>): boolean {
+    if (visited.has(file) || realModule.isBuiltin(file) || file.endsWith('.node')) return false
+    visited.add(file)
+    const { hasTopLevelAwait, imports, importsAsNode } = this.#transform(file)
+    const leadsToAwait = (specifier: string): boolean =>
+      this.#reachesAwait(this.resolve(specifier, file, importsAsNode ? 'import' : 'require'), visited)
+    return this.#compiled.get(file)?.isAsync ?? (hasTopLevelAwait || imports.some(leadsToAwait))
+  }
+
+  #transform(file: string): TransformedModule {
+    return getOrMake(this.#transformed, file, () => transformModule(file, this.#findSettings(file).compilerOptions))
+  }
+
+  #findSettings(file: string): ProjectSettings {
+    return getOrMake(this.#settings, dirname(file), () => {
+      const tsconfig = findPackageName(file) === undefined ? getTsconfig(dirname(file)) : null
+      return {
+        compilerOptions: tsconfig?.config.compilerOptions ?? {},
+        matchAliases: (tsconfig && createPathsMatcher(tsconfig)) ?? (() => []),
+      }
+    })
+  }
+}
+
+/** Evaluates code with the globals that the sandbox has patched. */
+function evaluateScript(script: string, filename: string): CompiledModule['bind'] {
+  if (runInThisContext('Object') === Object) return runInThisContext(script, { filename })
+  // biome-ignore lint/security/noGlobalEval: Jest runs tests in a context of its own, which node:vm cannot reach.
+  return globalThis.eval(`${script}\n//# sourceURL=${filename}`)
+}

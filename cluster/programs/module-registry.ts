@@ -1,0 +1,202 @@
+/**
+ * The evaluated modules of one node. A restart discards the project's modules, and keeps the packages, which take most of the time to
+ * evaluate. A package is discarded too if it is listed, if its evaluation affected the node, or if it imports a discarded one.
+ */
+import { dirname } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { UserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { Untyped } from '../disk.ts'
+import { currentNode, runAsNode } from '../sandbox/context.ts'
+import { realProcess } from '../sandbox/process.ts'
+import type { CompiledModule, ModuleCompiler, ModuleScope } from './module-compiler.ts'
+import { findPackageName, type RequestKind, realModule } from './resolve.ts'
+
+/** The object that CommonJS code knows as `module`. */
+interface ModuleInstance {
+  readonly id: string
+  readonly filename: string
+  /** Describes the importer without retaining it. */
+  readonly parent: { readonly filename: string } | null
+  readonly children: unknown[]
+  readonly paths: string[]
+  require?: unknown
+  exports: Untyped
+  loaded: boolean
+  /** The evaluation of an asynchronous module. It is absent until the first `await`. */
+  evaluation?: Promise<unknown>
+}
+
+export interface RegistrySettings {
+  readonly compiler: ModuleCompiler
+  readonly entry: string
+  /** The packages to discard at each start, or `all` for a registry that serves only one start. */
+  readonly isolated: readonly string[] | 'all'
+  /** The value of `globalThis` in the project's modules. */
+  readonly projectGlobals: object
+}
+
+export class ModuleRegistry {
+  readonly #settings: RegistrySettings
+  /** By path. Programs know it as `require.cache`. */
+  readonly #instances: Record<string, ModuleInstance> = Object.create(null)
+  /** By package that has been loaded, those that import it. */
+  readonly #dependents: Map<string, Set<string>> = new Map()
+  readonly #discarded: Set<string>
+  /** By module, the asynchronous module that it is waiting for. */
+  readonly #awaited: Map<string, string> = new Map()
+
+  constructor(settings: RegistrySettings) {
+    const ownPackage = findPackageName(settings.entry)
+    this.#settings = settings
+    this.#discarded = new Set(settings.isolated === 'all' ? [] : settings.isolated)
+    if (ownPackage !== undefined) this.#discarded.add(ownPackage)
+  }
+
+  get sharesPackages(): boolean {
+    return [...this.#dependents.keys()].some((name) => !this.#discarded.has(name))
+  }
+
+  /** Evaluates the entry as the current node, and returns its exports or a promise of them. */
+  start(): unknown {
+    const { compiler, entry } = this.#settings
+    // Iterating a set also visits the elements that are added meanwhile.
+    for (const name of this.#discarded) for (const dependent of this.#dependents.get(name) ?? []) this.#discarded.add(dependent)
+    for (const [file, { loaded }] of Object.entries(this.#instances)) {
+      const { packageName } = compiler.compile(file)
+      if (!loaded || packageName === undefined || this.#discarded.has(packageName)) delete this.#instances[file]
+    }
+    this.#awaited.clear()
+    const instance = this.#evaluate(entry, null)
+    return instance.evaluation ?? instance.exports
+  }
+
+  /** Returns the exports of a module. If `mayWait`, the result may be a promise of them. */
+  #load(specifier: string, importer: string, kind: RequestKind, mayWait: boolean): unknown {
+    const { compiler } = this.#settings
+    const file = compiler.resolve(specifier, importer, kind)
+    if (realModule.isBuiltin(file)) return this.#loadBuiltin(file)
+    if (file.endsWith('.node')) throw createAddonError(file)
+    const { packageName, isAsync, hasModuleSyntax } = compiler.compile(file)
+    if (isAsync && !mayWait)
+      throw Object.assign(new Error(`${file} uses top-level await; load it with import()`), { code: 'ERR_REQUIRE_ASYNC_MODULE' })
+    if (packageName !== undefined && this.#settings.isolated !== 'all')
+      getOrMake(this.#dependents, packageName, () => new Set<string>()).add(findPackageName(importer) ?? packageName)
+    const isCycle = isAsync && this.#waitsFor(file, importer)
+    if (isAsync && !isCycle) this.#awaited.set(importer, file)
+    const { exports, evaluation, loaded } = this.#instances[file] ?? this.#evaluate(file, importer)
+    if (evaluation !== undefined && !loaded && !isCycle) return evaluation
+    if (hasModuleSyntax) return kind === 'require' && 'module.exports' in exports ? exports['module.exports'] : exports
+    // Unlike compilers, Node ignores this flag: the default import of CommonJS is always `module.exports`.
+    return kind === 'import' && exports?.__esModule ? createNamespace(exports) : exports
+  }
+
+  #waitsFor(file: string, target: string): boolean {
+    const next = this.#awaited.get(file)
+    return file === target || (next !== undefined && this.#waitsFor(next, target))
+  }
+
+  #loadBuiltin(specifier: string): unknown {
+    const name = specifier.replace(/^node:/, '')
+    if (name === 'process') return process
+    if (name !== 'module') return realProcess.getBuiltinModule(specifier)
+    const createRequire = (location: string | URL): unknown =>
+      this.#createRequire(String(location).startsWith('file:') ? fileURLToPath(location) : String(location))
+    return new Proxy(realModule, { get: (target, key) => (key === 'createRequire' ? createRequire : Reflect.get(target, key)) })
+  }
+
+  #evaluate(file: string, importer: string | null): ModuleInstance {
+    const compiled = this.#settings.compiler.compile(file)
+    const parent = importer === null ? null : { filename: importer }
+    const instance: ModuleInstance = { id: file, filename: file, parent, children: [], paths: [], exports: {}, loaded: false }
+    const { packageName } = compiled
+    const mayBeKept = packageName !== undefined && this.#settings.isolated !== 'all' && !this.#discarded.has(packageName)
+    const effectsBefore = mayBeKept ? fingerprintEffects() : ''
+    const finish = (): unknown => {
+      instance.loaded = true
+      if (mayBeKept && fingerprintEffects() !== effectsBefore) this.#discarded.add(packageName)
+      return instance.exports
+    }
+    this.#instances[file] = instance
+    try {
+      const result = compiled.bind(this.#createScope(instance, compiled)).call(instance.exports)
+      if (compiled.isAsync) instance.evaluation = (result as Promise<void>).then(finish)
+      else finish()
+    } catch (error) {
+      delete this.#instances[file]
+      throw error
+    }
+    return instance
+  }
+
+  #createScope(instance: ModuleInstance, { packageName, importsAsNode, isAsync }: CompiledModule): ModuleScope {
+    const { compiler, entry, projectGlobals } = this.#settings
+    const { filename } = instance
+    const globals = packageName === undefined ? projectGlobals : globalThis
+    const importStatically = (specifier: string): unknown => this.#load(specifier, filename, importsAsNode ? 'import' : 'require', isAsync)
+    const importDynamically = async (specifier: unknown): Promise<unknown> => {
+      // As in Node, the importer's synchronous code runs first.
+      await undefined
+      const exports: Untyped = await this.#load(String(specifier), filename, 'import', true)
+      return exports?.__esModule ? exports : createNamespace(exports)
+    }
+    instance.require = this.#createRequire(filename)
+    return {
+      module: instance,
+      exports: instance.exports,
+      require: importsAsNode || isAsync ? importStatically : instance.require,
+      __filename: filename,
+      __dirname: dirname(filename),
+      __cjs__: instance.require,
+      __load: importDynamically,
+      __meta: {
+        filename,
+        dirname: dirname(filename),
+        main: filename === entry,
+        get url() {
+          return pathToFileURL(filename).href
+        },
+        resolve: (specifier: string) => pathToFileURL(compiler.resolve(specifier, filename, 'import')).href,
+      },
+      global: globals,
+      globalThis: globals,
+    }
+  }
+
+  #createRequire(importer: string): unknown {
+    const { compiler, entry } = this.#settings
+    return Object.assign((specifier: string) => this.#load(specifier, importer, 'require', false), {
+      resolve: (specifier: string, options?: { paths?: string[] }) =>
+        options === undefined
+          ? compiler.resolve(specifier, importer, 'require')
+          : runAsNode(undefined, () => realModule.createRequire(importer).resolve(specifier, options)),
+      main: this.#instances[entry],
+      cache: this.#instances,
+      extensions: loadableExtensions,
+    })
+  }
+}
+
+/** Tools that load a project's files look here for the extensions that they may use. */
+const loadableExtensions = Object.fromEntries(['.js', '.json', '.ts'].map((extension) => [extension, () => {}]))
+
+/** Native code could change real files. A package for which it is an optional accelerator catches this error, and uses JavaScript. */
+function createAddonError(file: string): UserError {
+  const problem = `${findPackageName(file) ?? file} is a native addon, whose I/O cannot be simulated`
+  return new UserError('impure', `checkCluster: ${problem}; use a JavaScript package in this test, or test the code with checkRaces`)
+}
+
+/** Returns text that changes when the current node sets a variable, starts a timer or I/O, or draws a random number. */
+function fingerprintEffects(): string {
+  const node = currentNode()
+  return JSON.stringify([process.env, node?.simulator.scheduledCount, node?.random.position, node?.entropy.position])
+}
+
+/** Returns the namespace that Node gives to an ES module which imports CommonJS. */
+function createNamespace(exports: Untyped): object {
+  const namespace = Object.defineProperty({ default: exports }, '__esModule', { value: true })
+  for (const name of Object.getOwnPropertyNames(Object(exports)))
+    if (!Object.hasOwn(namespace, name))
+      Object.defineProperty(namespace, name, { get: () => exports[name], enumerable: {}.propertyIsEnumerable.call(exports, name) })
+  return namespace
+}

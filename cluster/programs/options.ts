@@ -1,0 +1,84 @@
+/** The option `programs` of `checkCluster`. */
+import { badOption } from '../../core/errors.ts'
+import { countRule, type OptionRules, validateOptions } from '../../core/option-rules.ts'
+import { type ClusterFaultKind, defaultFaults } from '../engine/plan.ts'
+import type { NodeRole } from '../engine/simulator.ts'
+
+/** Environment variables. `undefined` removes an inherited one. */
+export type ProgramEnvironment = Readonly<Record<string, string | number | boolean | undefined>>
+
+/** A Node.js program, which runs on one or more nodes. */
+export interface ClusterProgram {
+  /** The main file, relative to the test file or else to the working directory. A program without one only makes calls. */
+  readonly entry?: string | URL
+  /** The number of nodes; 1 by default. Several nodes of `orders` are named `orders-0`, `orders-1` and so on. */
+  readonly count?: number
+  /** Variables to add to `process.env`, or a function of the node's index in the program that returns them. */
+  readonly env?: ProgramEnvironment | ((index: number) => ProgramEnvironment)
+  /** The command-line arguments. */
+  readonly args?: readonly string[]
+  /** The faults that never affect the program's nodes or their connections, such as `['crash']` for an in-memory broker. */
+  readonly spare?: readonly ClusterFaultKind[]
+  /** The packages that each start evaluates afresh, because their variables hold state. */
+  readonly isolate?: readonly string[]
+}
+
+export type ClusterPrograms = Readonly<Record<string, ClusterProgram>>
+
+const faultKinds: readonly string[] = [...defaultFaults, 'skew']
+
+const rules: OptionRules<ClusterProgram> = {
+  entry: { expected: 'a path or a file URL', fits: (value) => typeof value === 'string' || Object(value).protocol === 'file:' },
+  count: countRule,
+  env: { expected: 'an object of strings, or a function that returns one', fits: (env) => typeof env === 'function' || isEnvironment(env) },
+  args: { expected: 'a list of strings', fits: isStringList },
+  spare: {
+    expected: `a list of faults (${faultKinds.join(', ')})`,
+    fits: (value) => isStringList(value) && value.every((kind) => faultKinds.includes(kind)),
+  },
+  isolate: { expected: 'a list of package names', fits: isStringList },
+}
+
+function isStringList(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every((element) => typeof element === 'string')
+}
+
+export function isEnvironment(value: unknown): value is ProgramEnvironment {
+  const isRecord = Object.prototype.toString.call(value) === '[object Object]'
+  return isRecord && Object.values(value as object).every((member) => Object(member) !== member)
+}
+
+/** @throws UserError `bad-option` */
+export function validatePrograms(programs: ClusterPrograms, maxNodes: number): void {
+  const fail = (problem: string): never => {
+    throw badOption(`checkCluster: ${problem}`)
+  }
+  for (const [name, program] of Object.entries(programs)) {
+    if (!/^[a-z][\w.-]*$/i.test(name) || name === 'localhost')
+      fail(`the program name ${JSON.stringify(name)} cannot be its host name; use letters, digits, dots and hyphens, as in "orders"`)
+    if (name in []) fail(`a program cannot be named ${name}, because nodes.${name} is a member of every array; rename it`)
+    if (typeof program === 'string') fail(`programs.${name} must be an object; write { entry: ${JSON.stringify(program)} }`)
+    validateOptions('checkCluster', program, rules, badOption, `programs.${name}`)
+    if (program.entry === undefined && (program.env ?? program.args ?? program.isolate) !== undefined)
+      fail(`programs.${name} has no entry; give the path of its main file`)
+  }
+  if (Object.values(programs).every(({ entry }) => entry === undefined)) fail('no program has an entry; give the path of a main file')
+  const nodes = Object.values(programs).reduce((sum, { count = 1 }) => sum + count, 0)
+  if (nodes > maxNodes) fail(`the programs have ${nodes} nodes; lower their counts to at most ${maxNodes} in all`)
+  const numbered = listRoles(programs).flatMap(({ program, host }) => (host === program ? [] : [host]))
+  const hosts = [...Object.keys(programs), ...numbered].map((host) => host.toLowerCase())
+  const repeated = hosts.find((host, index) => hosts.indexOf(host) !== index)
+  if (repeated !== undefined) fail(`two programs have the host name ${repeated}; rename one`)
+}
+
+/** Returns the role of each node, by ID. */
+export function listRoles(programs: ClusterPrograms): NodeRole[] {
+  return Object.entries(programs).flatMap(([program, { entry, count = 1, spare = [] }]) =>
+    Array.from({ length: count }, (_, index) => ({
+      program,
+      host: count === 1 ? program : `${program}-${index}`,
+      // A node without code has no state to lose.
+      spared: entry === undefined ? [...spare, 'crash' as const] : spare,
+    })),
+  )
+}

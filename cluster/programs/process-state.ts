@@ -1,0 +1,89 @@
+/** Gives each start of a program its own environment, arguments, process ID and global variables. */
+import os from 'node:os'
+import type { Patches } from '../../runtime/patches.ts'
+import type { Incarnation } from '../engine/simulator.ts'
+import { currentNode, simulateMethods } from '../sandbox/context.ts'
+import type { ProgramEnvironment } from './options.ts'
+
+/** The members of `process` that differ between programs. */
+type ProcessFields = Pick<NodeJS.Process, 'env' | 'argv' | 'pid'> & { send: undefined }
+
+interface ProcessState {
+  readonly fields: ProcessFields
+  /** The properties of `globalThis` that the project's modules have assigned. */
+  readonly globals: Record<PropertyKey, unknown>
+}
+
+/** These variables would tell a program that it is a test, or lead it to a host outside the cluster. */
+const uninheritedPattern = /^(VITEST(_.*)?|JEST_WORKER_ID|NODE_TEST_.*|(npm_config_)?((https?|all)_)?proxy|NODE_USE_ENV_PROXY)$/i
+/** The members of `process` that packages such as graceful-fs and signal-exit wrap whenever they are evaluated. */
+const wrappedMembers = ['cwd', 'chdir', 'emit', 'reallyExit'] as const
+
+/** Returns the environment of a node: that of the test, with the node's host name and the program's variables. */
+export function createEnvironment(host: string, variables: ProgramEnvironment): NodeJS.ProcessEnv {
+  const inherited = Object.entries(process.env).filter(([name, value]) => !uninheritedPattern.test(name) && !isSetByRunner(name, value))
+  const merged = Object.entries({ ...Object.fromEntries(inherited), HOSTNAME: host, ...variables })
+  return Object.fromEntries(merged.flatMap(([name, value]) => (value === undefined || value === null ? [] : [[name, String(value)]])))
+}
+
+function isSetByRunner(name: string, value: string | undefined): boolean {
+  if (name === 'NODE_ENV') return value === 'test'
+  return process.env['VITEST'] !== undefined && ['TEST', 'MODE', 'BASE_URL', 'DEV', 'PROD', 'SSR'].includes(name)
+}
+
+export class ProcessStates {
+  /** A stand-in for `globalThis`. Its assignments are visible, also as bare names, only until the current node stops. */
+  readonly projectGlobals: object
+  readonly #patches: Patches
+  readonly #states: WeakMap<Incarnation, ProcessState> = new WeakMap()
+  /** By node ID. The object outlives a restart, because a package may have saved it. */
+  readonly #environments: NodeJS.ProcessEnv[] = []
+  readonly #dividedGlobals: Set<PropertyKey> = new Set()
+  readonly #unwrapped: Record<string, unknown>
+
+  constructor(patches: Patches) {
+    this.#patches = patches
+    for (const name of ['env', 'argv', 'pid', 'send']) this.#divide(process, name, ({ fields }) => fields)
+    simulateMethods(patches, os, { hostname: ({ simulator, id }) => simulator.roles?.[id]?.host ?? 'localhost' })
+    this.#unwrapped = Object.fromEntries(wrappedMembers.map((name) => [name, Reflect.get(process, name)]))
+    this.projectGlobals = new Proxy(globalThis, {
+      get: (target, name) => Reflect.get(target, name),
+      set: (target, name, value) => {
+        if (!this.#dividedGlobals.has(name)) this.#divide(target, name, ({ globals }) => globals)
+        this.#dividedGlobals.add(name)
+        return Reflect.set(target, name, value)
+      },
+    })
+  }
+
+  start(node: Incarnation, environment: NodeJS.ProcessEnv, args: readonly string[]): void {
+    const env = this.#environments[node.id] ?? {}
+    this.#environments[node.id] = env
+    for (const name in env) if (!(name in environment)) delete env[name]
+    Object.assign(env, environment)
+    // `send` would reach the test runner's parent process.
+    const fields = { env, argv: [process.execPath, ...args], pid: 1000 * (node.id + 1) + node.restarts, send: undefined }
+    this.#states.set(node, { fields, globals: {} })
+  }
+
+  /** Removes the wrappers of a run's packages, which would otherwise pile up. */
+  endRun(): void {
+    Object.assign(process, this.#unwrapped)
+  }
+
+  /** Gives a property a separate value for each node, in the object that `select` returns. Other code keeps the present value. */
+  #divide(target: object, name: PropertyKey, select: (state: ProcessState) => object): void {
+    const outside = { [name]: Reflect.get(target, name) }
+    const findHolder = (): object => {
+      const state = this.#states.get(currentNode() as Incarnation)
+      return state === undefined ? outside : select(state)
+    }
+    this.#patches.define(target, name, {
+      get: () => {
+        const holder = findHolder()
+        return Reflect.get(Object.hasOwn(holder, name) ? holder : outside, name)
+      },
+      set: (value) => Reflect.set(findHolder(), name, value),
+    })
+  }
+}

@@ -1,0 +1,95 @@
+/** Runs ordinary Node.js programs as the nodes of a cluster. A node is the exports of its program's entry. */
+import { realpathSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { badOption } from '../../core/errors.ts'
+import { suggest } from '../../core/names.ts'
+import type { Patches } from '../../runtime/patches.ts'
+import type { Incarnation, NodeRole } from '../engine/simulator.ts'
+import type { NodeHost, RunOutside } from '../node-host.ts'
+import type { ClusterNodeContext } from '../options.ts'
+import { followPromises } from '../sandbox/sandbox.ts'
+import { ModuleCompiler } from './module-compiler.ts'
+import { ModuleRegistry } from './module-registry.ts'
+import { type ClusterPrograms, isEnvironment, listRoles } from './options.ts'
+import { createEnvironment, ProcessStates } from './process-state.ts'
+import { findSource, isFile } from './resolve.ts'
+
+/** The settings of one node, and the modules that its starts share. */
+interface ProgramNode {
+  readonly program: string
+  readonly entry: string | undefined
+  readonly environment: NodeJS.ProcessEnv
+  readonly args: readonly string[]
+  readonly isolate: readonly string[]
+  registry?: ModuleRegistry
+}
+
+export class ProgramHost implements NodeHost {
+  readonly defaultRuns: number = 5000
+  readonly roles: readonly NodeRole[]
+  readonly #nodes: readonly ProgramNode[]
+  readonly #compiler: ModuleCompiler = new ModuleCompiler()
+  #processes!: ProcessStates
+
+  /** @param folders the folders in which to look for an entry, in order */
+  constructor(programs: ClusterPrograms, folders: readonly string[]) {
+    this.roles = listRoles(programs)
+    this.#nodes = this.roles.map(({ program, host }, id) => {
+      const { entry, env = {}, args = [], isolate = [] } = programs[program] ?? {}
+      const variables = typeof env === 'function' ? env(id - this.roles.findIndex((role) => role.program === program)) : env
+      if (!isEnvironment(variables)) throw badOption(`checkCluster: programs.${program}.env must return an object of strings`)
+      const file = entry === undefined ? undefined : locateEntry(program, entry, folders)
+      return { program, entry: file, environment: createEnvironment(host, variables), args, isolate }
+    })
+  }
+
+  get sharesPackages(): boolean {
+    return this.#nodes.some(({ registry }) => registry?.sharesPackages)
+  }
+
+  install(patches: Patches): void {
+    // A missing import or a syntax error is not a failure of the system under test.
+    for (const { entry } of this.#nodes) if (entry !== undefined) this.#compiler.compile(entry)
+    this.#compiler.mapStacks(patches)
+    this.#processes = new ProcessStates(patches)
+    followPromises(patches)
+  }
+
+  start(_context: ClusterNodeContext, node: Incarnation, _runOutside: RunOutside, isExact: boolean): unknown {
+    const settings = this.#nodes[node.id] as ProgramNode
+    const { entry, environment, args, isolate } = settings
+    this.#processes.start(node, environment, entry === undefined ? [] : [entry, ...args])
+    if (entry === undefined) return {}
+    if (isExact) return this.#createRegistry(entry, 'all').start()
+    settings.registry ??= this.#createRegistry(entry, isolate)
+    return settings.registry.start()
+  }
+
+  async endRun(): Promise<void> {
+    this.#processes.endRun()
+  }
+
+  listWarnings(): string[] {
+    const loaded = this.#compiler.listPackages()
+    const warnings = this.#nodes.flatMap(({ program, isolate }) =>
+      isolate
+        .filter((name) => !loaded.includes(name))
+        .map((name) => `programs.${program}.isolate lists ${name}, which was never loaded${suggest(name, loaded)}`),
+    )
+    return [...new Set(warnings)]
+  }
+
+  #createRegistry(entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {
+    const { projectGlobals } = this.#processes
+    return new ModuleRegistry({ compiler: this.#compiler, entry, isolated, projectGlobals })
+  }
+}
+
+function locateEntry(program: string, entry: string | URL, folders: readonly string[]): string {
+  const path = String(entry).startsWith('file:') ? fileURLToPath(entry) : String(entry)
+  const candidates = [...new Set(folders.map((folder) => resolve(folder, path)))]
+  const file = candidates.find(isFile) ?? findSource(candidates)
+  if (file === undefined) throw badOption(`checkCluster: programs.${program}.entry is not a file; there is no ${candidates.join(' or ')}`)
+  return realpathSync(file)
+}
