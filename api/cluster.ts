@@ -85,7 +85,8 @@ export async function checkCluster(given: object): Promise<ClusterResult> {
   return result
 }
 
-async function createHost({ programs, start, driver, maelstrom }: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
+async function createHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
+  const { programs, start, driver, maelstrom, loseUnsyncedWrites = false } = options
   if ([programs, start, driver, maelstrom].filter(Boolean).length !== 1)
     throw badOption('checkCluster: the kind of node is unclear; give exactly one of programs, start, driver and maelstrom')
   if (start) return { defaultRuns: 5000, start: (context) => start(context) }
@@ -99,7 +100,7 @@ async function createHost({ programs, start, driver, maelstrom }: GivenOptions, 
   }
   const { ProgramHost } = await import('../cluster/programs/program-host.ts')
   const folders = callerFiles.map((file) => dirname(file.startsWith('file:') ? fileURLToPath(file) : file))
-  return new ProgramHost(programs ?? {}, [...folders, process.cwd()])
+  return new ProgramHost(programs ?? {}, [...folders, process.cwd()], loseUnsyncedWrites)
 }
 
 /** Loads the renderers on demand, since a pass does not need them. */

@@ -13,7 +13,7 @@
 import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
-import { type Plugin, type PluginContext, rolldown } from 'rolldown'
+import { type Plugin, type PluginContext, type RolldownOutput, rolldown } from 'rolldown'
 import { getOrMake } from '../core/get-or-make.ts'
 import { frameFolders } from '../core/package-folders.ts'
 import { addNotices, formatNoticeComment, formatNotices, locatePackage, packageListFile } from './notices.ts'
@@ -44,11 +44,14 @@ const inlined = ['zod', 'get-tsconfig', 'import-meta-resolve']
 /** Node scans a CommonJS file for named exports if an ES module imports it. For lodash, that takes longer than running it. */
 const lodashWrapper = 'core/lodash.cjs'
 const zodFolder = join('node_modules', 'zod', sep)
-/** The libraries that a module in `folder` requires on demand. Each package holds several builds, of which we need one, which has no imports. */
+/** The libraries that a module in `folder` requires on demand. `build` is a file of the package without imports; otherwise we make one. */
 const vendored = [
   { name: 'csv-parse', specifier: 'csv-parse/sync', build: 'dist/cjs/sync.cjs', folder: 'histories/formats' },
   { name: 'bson', specifier: 'bson', build: 'lib/bson.cjs', folder: 'races/adapters/mongodb' },
+  { name: 'memfs', specifier: 'memfs', folder: 'cluster/files' },
 ]
+/** The dependencies of vendored libraries that serve only functions which we never call. */
+const unusedDependencies = ['@jsonjoy.com/fs-print', '@jsonjoy.com/fs-snapshot']
 
 if (!existsSync(join(dist, 'cli/main.d.ts'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
 
@@ -62,14 +65,11 @@ const files: OutputFiles = new Map([
   ...(await bundle('esm', [...esmEntries, ...programs], '')),
   ...(await bundle('cjs', cjsEntries, 'cjs/')),
   ...collectDeclarations(),
-  ...vendored.map(({ name, build, folder }) => {
-    const source = locatePackage(name)
-    return [`${folder}/${name}.cjs`, formatNoticeComment([source]) + readFileSync(join(source, build), 'utf8')] as const
-  }),
   [lodashWrapper, "const lodash = require('lodash')\nmodule.exports = lodash\n"],
   ['cjs/package.json', '{ "type": "commonjs" }\n'],
   ...['page.js', 'page.css'].map((name) => [`${page}/${name}`, readFileSync(join(dist, page, name), 'utf8')] as const),
 ])
+for (const { name, build, folder } of vendored) files.set(`${folder}/${name}.cjs`, await vendorLibrary(name, build))
 files.set('THIRD-PARTY-NOTICES.txt', `This package contains the following third-party software.\n\n${formatNotices(bundledPackages)}`)
 rmSync(dist, { recursive: true })
 for (const [path, text] of files) {
@@ -133,9 +133,30 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     chunkFileNames: ({ moduleIds }) => `${moduleIds.filter(isOwn).map(areaOf)[0] ?? 'core'}/[name].chunk.js`,
   })
   await build.close()
+  recordPackages(output)
+  return new Map(output.flatMap((file) => (file.type === 'chunk' ? [[prefix + file.fileName, file.code] as const] : [])))
+}
+
+/** Returns a library as one CommonJS file that starts with its notices. */
+async function vendorLibrary(name: string, prebuilt: string | undefined): Promise<string> {
+  const source = locatePackage(name)
+  if (prebuilt !== undefined) return formatNoticeComment([source]) + readFileSync(join(source, prebuilt), 'utf8')
+  const emptyModule = '\0empty'
+  const omitUnused: Plugin = {
+    name: 'omit-unused',
+    resolveId: (id) => (unusedDependencies.includes(id) ? emptyModule : null),
+    load: (id) => (id === emptyModule ? 'module.exports = {}' : null),
+  }
+  const build = await rolldown({ input: name, cwd: root, platform: 'node', tsconfig: false, plugins: [omitUnused, addNotices()] })
+  const { output } = await build.generate({ format: 'cjs', comments: false })
+  await build.close()
+  recordPackages(output)
+  return output[0].code
+}
+
+function recordPackages(output: RolldownOutput['output']): void {
   for (const file of output)
     if (file.type === 'asset' && file.fileName === packageListFile) bundledPackages.push(...JSON.parse(String(file.source)))
-  return new Map(output.flatMap((file) => (file.type === 'chunk' ? [[prefix + file.fileName, file.code] as const] : [])))
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The interface between `checkCluster` and a kind of node: objects or programs in this process, drivers or Maelstrom programs. */
 import type { Patches } from '../runtime/patches.ts'
-import type { Incarnation, NodeRole } from './engine/simulator.ts'
+import type { ClusterSimulator, Incarnation, NodeRole } from './engine/simulator.ts'
+import type { ClusterFiles } from './files/cluster-files.ts'
 import type { ClusterNodeContext } from './options.ts'
 
 /**
@@ -9,12 +10,20 @@ import type { ClusterNodeContext } from './options.ts'
  */
 export type RunOutside = <T>(work: () => T | Promise<T>, apply: (result: T) => void) => void
 
+/** The simulated files of a host's nodes, in each run. */
+export interface HostFiles {
+  /** Returns the third argument of properties: the files of each node, by its host name. */
+  createViews(simulator: ClusterSimulator): Readonly<Record<string, ClusterFiles>>
+  hasStoredData(simulator: ClusterSimulator): boolean
+}
+
 export interface NodeHost {
   readonly defaultRuns: number
   /** The order that the nodes assume, unless the user overrides it. */
   readonly network?: 'unordered' | 'fifo'
   /** By node ID, if the nodes are programs. */
   readonly roles?: readonly NodeRole[]
+  readonly files?: HostFiles
   /** Whether starts that are not exact reuse evaluated packages. */
   readonly sharesPackages?: boolean
   /** Adds the host's patches to those of the sandbox, before the first run. */

@@ -22,6 +22,7 @@ import { formatValue } from '../races/format-value.ts'
 import type { ClusterDisk, Untyped } from './disk.ts'
 import { defaultFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
+import type { ClusterFiles } from './files/cluster-files.ts'
 import { type ClusterProgram, listRoles, validatePrograms } from './programs/options.ts'
 
 /** The identity, network and storage of a node, passed to each `start`. */
@@ -122,8 +123,15 @@ export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>
 /** The nodes that are up, as the exports of their entries. A program's name selects its own, as in `nodes.orders`. */
 export type ProgramNodes<Name extends string> = Untyped[] & Readonly<Record<Name, Untyped[]>>
 
+/** The files of every node, by its host name, as in `files.payments` or `files['orders-0']`. */
+export type ProgramFiles<Name extends string> = Readonly<Record<Name, ClusterFiles> & Record<string, ClusterFiles>>
+
 /** Returns `true` if it holds; otherwise returns `false` or an explanation, or throws. */
-export type ProgramProperty<Name extends string, Result> = (nodes: ProgramNodes<Name>, history: readonly CallEvent[]) => Result
+export type ProgramProperty<Name extends string, Result> = (
+  nodes: ProgramNodes<Name>,
+  history: readonly CallEvent[],
+  files: ProgramFiles<Name>,
+) => Result
 
 /** The name of a program or a host, or a list of names and IDs. */
 export type NodeSelection = string | readonly (string | number)[]

@@ -43,7 +43,10 @@ interface RunningNode {
   started?: { readonly instance: unknown; readonly view: unknown }
 }
 
-type NamedProperty = readonly [name: string, check: ClusterProperty<unknown, unknown>]
+type NamedProperty = readonly [
+  name: string,
+  check: (...args: [...Parameters<ClusterProperty<unknown, unknown>>, files: object | undefined]) => unknown,
+]
 
 export class UserWorkload implements ClusterWorkload {
   readonly simulator: ClusterSimulator
@@ -52,6 +55,8 @@ export class UserWorkload implements ClusterWorkload {
   readonly #mode: RunMode
   readonly #nodes: RunningNode[] = []
   readonly #disks: readonly DiskDevice[]
+  /** The third argument of properties, if the nodes have files. */
+  readonly #files: object | undefined
   readonly #frozenReads: FrozenReads = new FrozenReads()
   /** By link, for a FIFO network. */
   readonly #channels: Map<number, OrderedChannel> = new Map()
@@ -71,6 +76,7 @@ export class UserWorkload implements ClusterWorkload {
     this.#test = test
     this.#mode = mode
     this.#disks = Array.from({ length: simulator.plan.nodes }, () => new DiskDevice(loseUnsyncedWrites, this.#frozenReads))
+    this.#files = test.host.files?.createViews(simulator)
     this.#invariants = Object.entries(always)
     this.#awaited = new Map(
       Object.entries(eventually).map((entry) => [entry, { property: entry[0], message: 'its promise never settles' }]),
@@ -78,7 +84,7 @@ export class UserWorkload implements ClusterWorkload {
   }
 
   get hasStoredData(): boolean {
-    return this.#disks.some(({ contents }) => contents.size > 0)
+    return this.#disks.some(({ contents }) => contents.size > 0) || this.#test.host.files?.hasStoredData(this.simulator) === true
   }
 
   get tookShortcut(): boolean {
@@ -216,7 +222,8 @@ export class UserWorkload implements ClusterWorkload {
     const { probe } = this.#mode
     const views = this.#listViews(property)
     try {
-      const result = check(views, probe?.watch(property, 'history', this.history.events) ?? this.history.events)
+      const history = probe?.watch(property, 'history', this.history.events) ?? this.history.events
+      const result = check(views, history, probe?.watch(property, 'files', this.#files) ?? this.#files)
       if (!isThenable(result)) return this.#interpret(property, result)
       // An asynchronous property can exercise a protocol itself, and still get the same answer every time.
       if (this.simulator.deliveryCount > 0) probe?.markExercised(property)

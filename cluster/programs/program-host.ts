@@ -6,6 +6,7 @@ import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation, NodeRole } from '../engine/simulator.ts'
+import { SimulatedFiles } from '../files/simulated-files.ts'
 import type { NodeHost, RunOutside } from '../node-host.ts'
 import type { ClusterNodeContext } from '../options.ts'
 import { followPromises } from '../sandbox/sandbox.ts'
@@ -28,12 +29,14 @@ interface ProgramNode {
 export class ProgramHost implements NodeHost {
   readonly defaultRuns: number = 5000
   readonly roles: readonly NodeRole[]
+  readonly files: SimulatedFiles
   readonly #nodes: readonly ProgramNode[]
   readonly #compiler: ModuleCompiler = new ModuleCompiler()
   #processes!: ProcessStates
 
   /** @param folders the folders in which to look for an entry, in order */
-  constructor(programs: ClusterPrograms, folders: readonly string[]) {
+  constructor(programs: ClusterPrograms, folders: readonly string[], losesUnsyncedWrites: boolean) {
+    this.files = new SimulatedFiles(losesUnsyncedWrites)
     this.roles = listRoles(programs)
     this.#nodes = this.roles.map(({ program, host }, id) => {
       const { entry, env = {}, args = [], isolate = [] } = programs[program] ?? {}
@@ -53,6 +56,7 @@ export class ProgramHost implements NodeHost {
     for (const { entry } of this.#nodes) if (entry !== undefined) this.#compiler.compile(entry)
     this.#compiler.mapStacks(patches)
     this.#processes = new ProcessStates(patches)
+    this.files.install(patches)
     followPromises(patches)
   }
 
@@ -68,6 +72,7 @@ export class ProgramHost implements NodeHost {
 
   async endRun(): Promise<void> {
     this.#processes.endRun()
+    this.files.throwIfRefused()
   }
 
   listWarnings(): string[] {

@@ -1,0 +1,221 @@
+import { once } from 'node:events'
+import fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import type { Untyped } from '../disk.ts'
+import { RandomStream } from '../engine/random.ts'
+import { listResults, runLives } from './testing/lives.ts'
+
+let root: string
+const at = (name: string): string => join(root, name)
+
+beforeEach(() => {
+  root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'counterpoint-files-')))
+  fs.mkdirSync(at('dir'))
+  fs.writeFileSync(at('a'), 'first\nsecond\n')
+  fs.writeFileSync(at('dir/a'), 'nested')
+  fs.symlinkSync('dir', at('link'))
+})
+afterEach(() => fs.rmSync(root, { recursive: true }))
+
+function readTree(path = root): unknown {
+  const stats = fs.lstatSync(path)
+  if (stats.isSymbolicLink()) return ['link', fs.readlinkSync(path)]
+  if (stats.isFile()) return [stats.size, stats.nlink, fs.readFileSync(path, 'utf8')]
+  return Object.fromEntries(fs.readdirSync(path).map((name) => [name, readTree(join(path, name))]))
+}
+
+async function attempt(body: () => unknown): Promise<unknown> {
+  try {
+    return await body()
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code ?? String(error)
+  }
+}
+
+/** Compares a script's result, and the files that a restart finds, with those of the real file system. */
+async function expectRealBehaviour(script: () => unknown): Promise<void> {
+  const before = readTree()
+  let result: unknown
+  const run = async (): Promise<void> => {
+    result = [await script(), readTree()]
+  }
+  const [restarted] = await listResults([run, readTree])
+  expect(readTree()).toEqual(before)
+  expect(result).toEqual([await script(), readTree()])
+  expect(restarted).toEqual(readTree())
+}
+
+function callInForm(form: string, name: string, args: readonly unknown[]): unknown {
+  const api: Untyped = fs
+  return (form === 'sync' ? api[`${name}Sync`] : form === 'promise' ? api.promises[name] : promisify(api[name]))(...args)
+}
+
+describe('simulated files agree with real ones', () => {
+  it.each([...new Array(20).keys()])('on random calls with seed %i', (seed) =>
+    expectRealBehaviour(async () => {
+      const random = new RandomStream(seed)
+      const drawPath = (): string => at(random.pick(['a', 'b', 'dir', 'dir/a', 'dir/b', 'link', 'link/a', 'link/b', 'b/a', 'b/b']))
+      const results: unknown[] = []
+      for (let i = 0; i < 40; i++) {
+        const [name, ...args] = random.pick<[string, ...unknown[]]>([
+          ['writeFile', drawPath(), `text ${i}`, { flag: random.pick(['w', 'wx', 'r+', 'a', 'r']) }],
+          ['appendFile', drawPath(), Buffer.from(`${i}`)],
+          ['readFile', drawPath(), 'utf8'],
+          ['truncate', drawPath(), random.below(9)],
+          ['mkdir', drawPath(), { recursive: random.chance(0.5) }],
+          ['symlink', at('dir'), at('b')],
+          ['rm', at(random.pick(['dir', 'a'])), { recursive: true, force: true }],
+          ...['rename', 'rename', 'link', 'copyFile'].map((call): [string, string, string] => [call, drawPath(), drawPath()]),
+          ...['unlink', 'rmdir', 'readdir', 'readlink', 'realpath', 'access'].map((call): [string, string] => [call, drawPath()]),
+        ])
+        // The synchronous `rm` of later versions of Node skips a dangling link.
+        const form = name === 'rm' ? 'promise' : random.pick(['sync', 'callback', 'promise'])
+        const result = await attempt(() => callInForm(form, name, args))
+        // Error codes vary between systems, and those of a recursive `mkdir` even between its forms.
+        const isVague = (process.platform !== 'linux' || name === 'mkdir') && /^E[A-Z]+$/.test(String(result))
+        results.push(`${form} ${name} ${JSON.stringify(args)}: ${isVague ? 'error' : result}`)
+      }
+      return results
+    }),
+  )
+
+  it('on descriptors', () =>
+    expectRealBehaviour(async () => {
+      const fd = await promisify(fs.open)(pathToFileURL(at('a')), fs.constants.O_RDWR)
+      fs.renameSync(at('a'), at('b'))
+      return [
+        await promisify(fs.read)(fd, Buffer.alloc(4), 1, 2, null),
+        await promisify(fs.write)(fd, 'é'),
+        await promisify(fs.writev)(fd, [Buffer.from('x'), new Uint8Array([121])], 20),
+        fs.writeSync(fd, Buffer.from('abcd'), 1, 2, 0),
+        fs.readFileSync(fd, 'hex'),
+        fs.fstatSync(fd) instanceof fs.Stats,
+        fs.closeSync(fd),
+        await promisify(fs.exists)(at('b')),
+        fs.realpathSync.native(at('b')),
+        await promisify(fs.realpath.native)(at('b')),
+        fs.existsSync(''),
+        await attempt(() => fs.writeFileSync(at('b'), undefined as never)),
+      ]
+    }))
+
+  it('on handles and streams', () =>
+    expectRealBehaviour(async () => {
+      await pipeline(fs.createReadStream(at('a'), { start: 1, highWaterMark: 3 }), fs.createWriteStream(at('b'), { flush: true }))
+      await fs.promises.writeFile(at('c'), Readable.from(['x', 'y']))
+      await pipeline(['z'], fs.createWriteStream('', { fd: await fs.promises.open(at('c'), 'a') }))
+      const handle = await fs.promises.open(at('b'), 'a+')
+      const results: unknown[] = [
+        { ...(await handle.write('third')) },
+        { ...(await handle.read({ buffer: Buffer.alloc(3), position: 2 })) },
+      ]
+      for await (const line of handle.readLines({ start: 0, autoClose: false })) results.push(line)
+      await Promise.all([handle.truncate(7), handle.close()])
+      return [results, handle.fd, await attempt(() => handle.sync()), await text((await fs.promises.open(at('b'))).createReadStream())]
+    }))
+
+  it('on trees', () =>
+    expectRealBehaviour(async () => {
+      fs.cpSync(at('dir'), at('copy/one'), { recursive: true })
+      await fs.promises.cp(at('dir'), at('copy/two'), { recursive: true, filter: async (path) => path !== at('dir/a') })
+      await fs.promises.rm(at('link'), { recursive: true })
+      const names: string[] = []
+      for await (const entry of await fs.promises.opendir(root)) names.push(`${entry.name} ${entry.isFile()}`)
+      const entries = fs.readdirSync(root, { recursive: true, withFileTypes: true })
+      return [
+        names.sort(),
+        fs.readdirSync(root, { recursive: true }).sort(),
+        entries.map((entry) => `${entry.parentPath} ${entry.name} ${entry.isDirectory()}`).sort(),
+        await attempt(() => fs.rmSync(at('copy'))),
+      ]
+    }))
+
+  it('on watchers', () =>
+    expectRealBehaviour(async () => {
+      const watcher = fs.watch(at('a'))
+      fs.appendFileSync(at('a'), 'more')
+      return once(watcher, 'change').finally(() => watcher.close())
+    }))
+})
+
+describe('real files', () => {
+  const listFunctions = (): Untyped[] =>
+    [fs, fs.promises].flatMap((api) =>
+      Object.entries(api).flatMap(([name, value]) => (/^(?!watch)[a-z]/.test(name) && typeof value === 'function' ? value : [])),
+    )
+  const readState = (): unknown => [readTree(), ...['', 'a', 'dir'].map((name) => fs.statSync(at(name)).ctimeMs)]
+
+  async function callWithManyArguments(call: Untyped, fd: number): Promise<void> {
+    for (const first of [at('a'), at('dir'), at('new'), fd])
+      for (const rest of [[], [at('other')], ['w'], [0o700], [1, 1], [{ recursive: true }], [at('other'), { recursive: true }]])
+        for (const callback of [[], [() => {}]])
+          await attempt(async () => (await call(first, ...rest, ...callback))?.on?.('error', () => {}).write?.('x'))
+  }
+
+  it('are changed by no function of node:fs', async () => {
+    const fd = fs.openSync(at('a'), 'r+')
+    onTestFinished(() => fs.closeSync(fd))
+    const before = readState()
+    const callAll = async (): Promise<string> => {
+      // Without a callback, a failure of `close` is an uncaught exception.
+      for (const call of listFunctions()) if (call !== fs.close) await callWithManyArguments(call, fd)
+      return 'done'
+    }
+    expect(await listResults([callAll])).toEqual(['done'])
+    expect(readState()).toEqual(before)
+  })
+
+  it.each(['writeFile', 'appendFile', 'rename', 'copyFile', 'cp', 'symlink'])('are not changed by a saved %s', async (name) => {
+    const before = readState()
+    const api: Untyped = fs
+    for (const saved of [api[`${name}Sync`], promisify(api[name]), api.promises[name]]) {
+      const outcome = await attempt(() => listResults([() => saved(at('a'), at('other'))]))
+      // Some functions only call others, which are patched.
+      expect(['impure', [undefined]]).toContainEqual(outcome)
+    }
+    await fs.promises.readFile(at('a'))
+    expect(readState()).toEqual(before)
+  })
+
+  it('are not reached by an unknown function, which is refused by name', async () => {
+    const api = Object.assign(fs, { shred: () => {} })
+    onTestFinished(() => void Reflect.deleteProperty(fs, 'shred'))
+    await expect(runLives([() => attempt(api.shred)])).rejects.toThrow('node 0 called fs.shred, which is not simulated')
+  })
+})
+
+it('repeats times, inode numbers, descriptors and temporary names', async () => {
+  const observe = (): unknown => {
+    fs.mkdirSync('/var/lib/app', { recursive: true })
+    const folder = fs.mkdtempSync('/var/lib/app/')
+    return [folder, fs.openSync(folder, 'r'), fs.statSync(folder), fs.statSync(at('a'))]
+  }
+  const first = await listResults([observe])
+  fs.utimesSync(at('a'), 1, 1)
+  expect(await listResults([observe])).toEqual(first)
+})
+
+it('logs writes to the standard descriptors, and discards those to /dev/null', async () => {
+  const print = async (): Promise<void> => {
+    fs.writeSync(1, 'one\n')
+    await promisify(fs.write)(2, Buffer.from('two\n'))
+    fs.appendFileSync('/dev/stdout', 'three')
+    fs.writeFileSync('/dev/null', 'four')
+  }
+  expect((await runLives([print]))[0]?.outputs).toEqual(['one', 'two', 'three'])
+})
+
+it('interleaves the system calls of concurrent writes', async () => {
+  const race = async (): Promise<string> => {
+    await Promise.all(['long', 'S'].map((data) => fs.promises.writeFile('race', data)))
+    return fs.readFileSync('race', 'utf8')
+  }
+  expect(await listResults([race], { runs: 50 })).toEqual(['S', 'Song', 'long'])
+})

@@ -1,0 +1,105 @@
+/** Fills a volume with stored files as they are looked up, much as a kernel fills its caches from a disk. */
+import { getOrMake } from '../../core/get-or-make.ts'
+import { type Core, type Inode, type Link, wrapCall } from './memfs.ts'
+import type { StoredFile } from './stored-file.ts'
+
+export class Overlay {
+  /** The stored counterpart of each inode. The user of the volume adds the files that it creates. */
+  readonly files: Map<Inode, StoredFile> = new Map()
+  readonly #core: Core
+  /** The inodes of revealed files, which hard links share. */
+  readonly #inodes: Map<StoredFile, Inode> = new Map()
+  /** The real files that have not been opened, and of which only the size is known. */
+  readonly #unread: Set<Inode> = new Set()
+
+  constructor(core: Core, root: StoredFile) {
+    this.#core = core
+    core.root.setNode(this.#createInode(root))
+    this.#attachFolder(core.root, root)
+    wrapCall(core, 'openLink', (open) => (link, ...rest) => {
+      if (this.#unread.has(link.node)) this.#loadContents(link.node)
+      return open(link, ...rest)
+    })
+  }
+
+  #attachFolder(link: Link, folder: StoredFile): void {
+    const reveal = (name: string): void => {
+      const file = folder.findEntry(name)
+      if (file === null) return
+      const inode = getOrMake(this.#inodes, file, () => this.#createInode(file))
+      const child = keepAttributes(link.node, () => keepAttributes(inode, () => link.createChild(name, inode)))
+      if (inode.isDirectory()) this.#attachFolder(child, file)
+    }
+    link.children = new LazyEntries(link.children, reveal, () => folder.listCandidates())
+  }
+
+  #createInode(file: StoredFile): Inode {
+    const { ino, mode, nlink, target, real, edits } = file
+    const inode = this.#core.createNode(mode)
+    const mtime = new Date(file.mtimeMs)
+    Object.assign(inode, { ino, mode, nlink, symlink: target, btime: new Date(file.birthtimeMs), atime: mtime, mtime, ctime: mtime })
+    this.files.set(inode, file)
+    if (edits.length > 0) this.#loadContents(inode)
+    else if (real !== undefined && inode.isFile()) {
+      this.#unread.add(inode)
+      inode.getSize = () => real.size
+    }
+    return inode
+  }
+
+  #loadContents(inode: Inode): void {
+    const file = this.files.get(inode) as StoredFile
+    keepAttributes(inode, () => {
+      inode.setBuffer(file.readInitialContents())
+      for (const edit of file.edits) {
+        if ('size' in edit) inode.truncate(edit.size)
+        else inode.write(edit.bytes, 0, edit.bytes.length, edit.position)
+      }
+    })
+    if (this.#unread.delete(inode)) Reflect.deleteProperty(inode, 'getSize')
+  }
+}
+
+/** Hides the moment at which a file is revealed, which depends on the properties too. */
+function keepAttributes<T>(inode: Inode, body: () => T): T {
+  const { nlink, mtime, ctime } = inode
+  const result = body()
+  // The other setters change `ctime`, so it comes last.
+  Object.assign(inode, { nlink, mtime, ctime })
+  return result
+}
+
+/** The entries of a stored folder. `entries()` lists only the revealed ones, which is all that memfs needs to update after a rename. */
+class LazyEntries extends Map<string, Link | undefined> {
+  /** The names for which this map overrides the stored folder. */
+  readonly #known: Set<string> = new Set()
+  readonly #reveal: (name: string) => void
+  readonly #listCandidates: () => string[]
+
+  constructor(initial: Link['children'], reveal: (name: string) => void, listCandidates: () => string[]) {
+    super()
+    this.#reveal = reveal
+    this.#listCandidates = listCandidates
+    for (const [name, link] of initial) this.set(name, link)
+  }
+
+  override get(name: string): Link | undefined {
+    if (!this.#known.has(name)) this.#reveal(name)
+    this.#known.add(name)
+    return super.get(name)
+  }
+
+  override set(name: string, link: Link | undefined): this {
+    this.#known.add(name)
+    return super.set(name, link)
+  }
+
+  override keys(): MapIterator<string> {
+    for (const name of this.#listCandidates()) this.get(name)
+    return [...super.keys()].sort().values()
+  }
+
+  override *[Symbol.iterator](): MapIterator<[string, Link | undefined]> {
+    for (const name of this.keys()) if (this.has(name)) yield [name, this.get(name)]
+  }
+}
