@@ -1,6 +1,6 @@
 /**
  * Routes simulated sockets. Tests usually give each node its own port on one host, or the same port on hosts of their own, and both work:
- * an address belongs to the node that has bound it.
+ * an address belongs to the node that has bound it. Programs also have host names, and no other name reaches them.
  */
 import type { AddressInfo } from 'node:net'
 import { getSystemErrorMap } from 'node:util'
@@ -25,13 +25,23 @@ export function normalizeHost(host: string): string {
   return host === '' || host === '::' ? anyHost : host === 'localhost' || host === '::1' ? loopback : host
 }
 
-function ownAddress({ id }: Incarnation): string {
-  return `10.0.0.${id + 1}`
+export function isLocalHost(host: string): boolean {
+  return [loopback, anyHost].includes(normalizeHost(host))
+}
+
+export function addressOf(node: number): string {
+  return `10.0.0.${node + 1}`
+}
+
+/** Returns the IDs of the nodes that have a host name. As in DNS, case does not matter, and URLs do not preserve it. */
+export function listNamedNodes({ roles = [] }: ClusterSimulator, name: string): number[] {
+  const wanted = name.toLowerCase()
+  return roles.flatMap(({ host, program }, id) => (host.toLowerCase() === wanted || program.toLowerCase() === wanted ? [id] : []))
 }
 
 /** Returns the address from which a socket's traffic to `target` appears to come. */
 export function sourceAddress({ node, host, port }: PortBinding<unknown>, target: string): AddressInfo {
-  const address = host !== anyHost ? host : [loopback, anyHost].includes(normalizeHost(target)) ? loopback : ownAddress(node)
+  const address = host !== anyHost ? host : isLocalHost(target) ? loopback : addressOf(node.id)
   return { address, family: 'IPv4', port }
 }
 
@@ -42,7 +52,7 @@ export function targetAddress(port: number, target: string): AddressInfo {
 }
 
 /** Returns whether an address is a broadcast or multicast address. */
-function isGroupAddress(host: string): boolean {
+export function isGroupAddress(host: string): boolean {
   return /^2(2[4-9]|3\d)\.|\.255$|^ff..:/.test(host)
 }
 
@@ -66,6 +76,11 @@ export function createSocketError(syscall: string, code: string, address?: strin
   const problem = syscall === 'listen' ? `${code}: ${description}` : code
   const message = `${syscall} ${problem} ${address ?? ''}${port ? `:${port}` : ''}`.trimEnd()
   return Object.assign(new Error(message), { errno, code, syscall }, address && { address }, port && { port })
+}
+
+export function createLookupError(hostname: string, syscall = 'getaddrinfo', code = 'ENOTFOUND'): Error {
+  const errno = syscall === 'getaddrinfo' ? systemErrors.get('EAI_NONAME')?.errno : undefined
+  return Object.assign(new Error(`${syscall} ${code} ${hostname}`), { errno, code, syscall, hostname })
 }
 
 /** The bound ports of one transport protocol. */
@@ -92,23 +107,51 @@ export class PortTable<Socket> {
     const host = normalizeHost(target)
     const open = this.#listOpen(node, port)
     if (isGroupAddress(host)) return open.map(({ socket }) => socket as Socket)
-    const reachesAnyHost = host === anyHost || host === ownAddress(node)
+    const reachesAnyHost = host === anyHost || host === addressOf(node.id) || node.simulator.roles !== undefined
     const binding = open.findLast((one) => one.host === host) ?? open.findLast((one) => reachesAnyHost || one.host === anyHost)
     return binding === undefined ? [] : [binding.socket as Socket]
   }
 
   /** Returns the IDs of the nodes that an address reaches: at most one, unless it is a broadcast or multicast address. */
   route(sender: Incarnation, port: number, target: string): number[] {
+    const owners = this.listOwners(sender, port, target)
+    if (owners.length <= 1 || isGroupAddress(target)) return owners
+    const open = this.#listBindings(sender.simulator, port).filter(({ node, socket }) => node.isAlive && socket !== null)
+    const listening = owners.filter((id) => open.some(({ node }) => node.id === id))
+    return [sender.random.pick(listening.length > 0 ? listening : owners)]
+  }
+
+  /** Returns the IDs of the nodes among which `route` chooses. */
+  listOwners(sender: Incarnation, port: number, target: string): number[] {
+    const { simulator } = sender
+    const { roles } = simulator
     const host = normalizeHost(target)
-    const bindings = [...(this.#runs.get(sender.simulator)?.get(port)?.values() ?? [])].flat()
+    const bindings = this.#listBindings(simulator, port)
     const listNodes = (matches: (binding: PortBinding<Socket>) => boolean): number[] => [
       ...new Set(bindings.filter(matches).map(({ node }) => node.id)),
     ]
     if (isGroupAddress(host)) return listNodes(() => true)
+    const named = listNamedNodes(simulator, host)
+    if (named.length > 0) return listNodes(({ node }) => named.includes(node.id))
     const exact = listNodes((binding) => binding.host === host)
-    if (exact.length === 0 && /^10\.0\.0\.\d+$/.test(host)) return listNodes(({ node }) => ownAddress(node) === host)
+    if (exact.length === 0 && /^10\.0\.0\.\d+$/.test(host)) return listNodes(({ node }) => addressOf(node.id) === host)
+    if (roles !== undefined) {
+      const ids = isLocalHost(host) ? listNodes(() => true) : exact
+      if (ids.includes(sender.id)) return [sender.id]
+      return new Set(ids.map((id) => roles[id]?.program)).size === 1 ? ids : []
+    }
     const ids = exact.length > 0 ? exact : listNodes((binding) => [binding.host, host].includes(anyHost))
     return ids.length <= 1 ? ids : ids.filter((id) => id === sender.id && host === loopback)
+  }
+
+  /** Returns the bindings of a run that are open, or were when their nodes stopped. */
+  listListeners(simulator: ClusterSimulator): PortBinding<Socket>[] {
+    const ports = [...(this.#runs.get(simulator)?.keys() ?? [])]
+    return ports.flatMap((port) => this.#listBindings(simulator, port)).filter(({ socket }) => socket !== null)
+  }
+
+  #listBindings(simulator: ClusterSimulator, port: number): PortBinding<Socket>[] {
+    return [...(this.#runs.get(simulator)?.get(port)?.values() ?? [])].flat()
   }
 
   #listOpen(node: Incarnation, port: number): PortBinding<Socket>[] {

@@ -5,15 +5,16 @@
  * the peer sees the stream end or a reset. Writes may arrive merged or split, as they do in TCP.
  */
 import { AsyncResource } from 'node:async_hooks'
-import http from 'node:http'
-import { type AddressInfo, Server, Socket } from 'node:net'
-import { getOrMake } from '../../core/get-or-make.ts'
+import { type AddressInfo, isIP, Server, Socket } from 'node:net'
 import type { Patches } from '../../runtime/patches.ts'
 import type { OrderedChannel } from '../engine/network.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import {
+  createLookupError,
   createSocketError,
   createUsageError,
+  isLocalHost,
+  listNamedNodes,
   normalizeHost,
   type PortBinding,
   PortTable,
@@ -22,7 +23,9 @@ import {
   targetAddress,
 } from './addresses.ts'
 import { simulateMethods } from './context.ts'
+import { releaseParser } from './http.ts'
 import { listenOnce } from './udp.ts'
+import type { UnboundAddresses } from './unbound-addresses.ts'
 
 /** Larger writes arrive in pieces. This is the usual maximum segment size on Ethernet. */
 const segmentBytes = 1460
@@ -30,7 +33,6 @@ const segmentBytes = 1460
 const maxTimeoutMs = 2 ** 31 - 1
 const ports = new PortTable<Listener>()
 const idleTimers = new WeakMap<Socket, NodeJS.Timeout>()
-const agents = new WeakMap<Incarnation, http.Agent>()
 
 type WriteCallback = (error?: Error | null) => void
 
@@ -68,15 +70,14 @@ interface AddressPair {
   readonly remote: Partial<AddressInfo>
 }
 
-export function simulateTcp(patches: Patches): void {
+export function simulateTcp(patches: Patches, unbound: UnboundAddresses): void {
   simulateMethods(patches, Server.prototype as ServerInternals, { listen })
-  simulateMethods(patches, Socket.prototype, { connect, setTimeout: setIdleTimeout })
-  // The global agent would share its pooled connections between nodes and runs.
-  simulateMethods(patches, http.globalAgent, {
-    addRequest(node, request: object, ...args: unknown[]) {
-      const agent = getOrMake(agents, node, () => new http.Agent({ keepAlive: true }))
-      Reflect.apply(Reflect.get(agent, 'addRequest'), agent, [Object.assign(request, { agent }), ...args])
+  simulateMethods(patches, Socket.prototype, {
+    connect(node, ...args: unknown[]) {
+      // `net.connect` passes its normalized arguments as one array.
+      return connect.call(this, node, unbound, args.flat())
     },
+    setTimeout: setIdleTimeout,
   })
 }
 
@@ -136,9 +137,7 @@ function listen(this: ServerInternals, node: Incarnation, ...args: unknown[]): S
   return this
 }
 
-function connect(this: Socket, node: Incarnation, ...given: unknown[]): Socket {
-  // `net.connect` passes its normalized arguments as one array.
-  const args = given.flat()
+function connect(this: Socket, node: Incarnation, unbound: UnboundAddresses, args: unknown[]): Socket {
   listenOnce(this, 'connect', args)
   const endpoint = parseEndpoint(args)
   const { port, path, localAddress, localPort } = endpoint
@@ -149,7 +148,7 @@ function connect(this: Socket, node: Incarnation, ...given: unknown[]): Socket {
   // Like the real method, this revives a closed socket.
   if (this.destroyed) callSocketMethod(this, '_undestroy')
   const client = new ConnectionEnd(Object.assign(this, { connecting: true, write: Socket.prototype.write }), node, { local, remote })
-  const refuse = (): void => client.abort('connect', 'ECONNREFUSED', path ?? remote.address, remote.port)
+  const refuse = (): void => client.abort(createSocketError('connect', 'ECONNREFUSED', path ?? remote.address, remote.port))
   const deliver = (receiver: Incarnation): void => {
     const [listener] = ports.find(receiver, port, host)
     if (listener === undefined) refuse()
@@ -157,12 +156,18 @@ function connect(this: Socket, node: Incarnation, ...given: unknown[]): Socket {
   }
   node.schedule(0, `connects to port ${port}`, () => {
     if (client.isClosed) return
-    const [to] = ports.route(node, port, host)
+    const [to] = unbound.route(ports, node, port, host, path)
     if (to !== undefined) node.simulator.transmit({ from: node.id, to, content: 'SYN', channel: client.channel, deliver, lose: refuse })
-    else if (path) client.abort('connect', 'ENOENT', path)
+    else if (path) client.abort(createSocketError('connect', 'ENOENT', path))
+    else if (isUnknownName(node, host)) client.abort(createLookupError(host))
     else refuse()
   })
   return this
+}
+
+/** Only programs have a fixed set of names. Other nodes may bind any name later. */
+function isUnknownName({ simulator }: Incarnation, host: string): boolean {
+  return simulator.roles !== undefined && !isIP(host) && !isLocalHost(host) && listNamedNodes(simulator, host).length === 0
 }
 
 /** As in Node, the server's events have the context of `listen`, but those of the accepted socket have none. */
@@ -237,6 +242,7 @@ class ConnectionEnd {
       // Node adds the buffered data to this for `bytesWritten`.
       _bytesDispatched: { get: () => this.#bytesSent, configurable: true },
     })
+    node.simulator.observer.onStop(() => releaseParser(socket))
     node.onStop(() => {
       if (!this.#isClosed && node.random.chance(0.5)) this.#sendReset()
       else this.#sendFin()
@@ -260,11 +266,12 @@ class ConnectionEnd {
     })
   }
 
-  /** Breaks this end at once, so that no later data arrives, and tells its node in an event of its own. */
-  abort(syscall: string, code: string, address?: string, port?: number): void {
+  /** Breaks this end at once, so that no later data arrives, and tells its node in an event of its own. The default error is a reset. */
+  abort(error?: NodeJS.ErrnoException): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#schedule(1, `socket fails with ${code}`, () => this.#socket.destroy(createSocketError(syscall, code, address, port)))
+    const cause: NodeJS.ErrnoException = error ?? createSocketError('read', 'ECONNRESET')
+    this.#schedule(1, `socket fails with ${cause.code}`, () => this.#socket.destroy(cause))
   }
 
   #schedule(delayMs: number, text: string, event: () => void): void {
@@ -327,7 +334,7 @@ class ConnectionEnd {
   #sendReset(): void {
     this.#transmit('RST', (peer) => {
       if (peer.#hasReceivedFin) peer.#isPipeBroken = peer.#isClosed = true
-      else peer.abort('read', 'ECONNRESET')
+      else peer.abort()
     })
   }
 
@@ -352,7 +359,7 @@ class ConnectionEnd {
     const peer = this.#peer
     if (peer === null) return
     const reset = (): void => {
-      for (const end of [this, peer]) end.abort('read', 'ECONNRESET')
+      for (const end of [this, peer]) end.abort()
     }
     const deliver = (): void => {
       if (!peer.#isClosed) peer.#scope.runInAsyncScope(receive, undefined, peer)

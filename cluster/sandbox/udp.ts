@@ -15,6 +15,7 @@ import {
   targetAddress,
 } from './addresses.ts'
 import { simulateMethods } from './context.ts'
+import type { UnboundAddresses } from './unbound-addresses.ts'
 
 const maxDatagramBytes = 65_507
 /** The size of a socket's buffers in Linux, which also doubles any size that is set. */
@@ -46,12 +47,14 @@ const ignoredOptions = [
   ...['setMulticastInterface', 'setMulticastLoopback', 'setMulticastTTL', 'setBroadcast', 'setTTL'],
 ]
 
-export function simulateUdp(patches: Patches): void {
+export function simulateUdp(patches: Patches, unbound: UnboundAddresses): void {
   simulateMethods(patches, Socket.prototype, {
     ...fillRecord(ignoredOptions, () => {}),
     ...fillRecord(['getSendQueueSize', 'getSendQueueCount'], () => 0),
     bind,
-    send,
+    send(node, data: unknown, ...args: unknown[]) {
+ send.call(this, node, unbound, data, args)
+},
     connect(node, ...args: unknown[]) {
       const port = parsePort(args[0], 1)
       if (peers.has(this)) throw createUsageError('ERR_SOCKET_DGRAM_IS_CONNECTED', 'Already connected')
@@ -141,7 +144,7 @@ function requireBinding(socket: Socket, node: Incarnation): PortBinding<Socket> 
 }
 
 /** The arguments after the data are `[offset, length,] [port, address,] [callback]`. */
-function send(this: Socket, caller: Incarnation, data: unknown, ...args: unknown[]): void {
+function send(this: Socket, caller: Incarnation, unbound: UnboundAddresses, data: unknown, args: unknown[]): void {
   const binding = requireBinding(this, caller)
   const { node } = binding
   const callback = typeof args.at(-1) === 'function' ? (args.pop() as (error: Error | null, bytes?: number) => void) : () => {}
@@ -166,7 +169,7 @@ function send(this: Socket, caller: Incarnation, data: unknown, ...args: unknown
     }
   }
   const transmit = (): void => {
-    for (const to of ports.route(node, port, address)) node.simulator.transmit({ from: node.id, to, content: bytes, deliver })
+    for (const to of unbound.route(ports, node, port, address)) node.simulator.transmit({ from: node.id, to, content: bytes, deliver })
   }
   // At the start of a run, the other nodes have yet to bind their ports.
   if (node.simulator.nowMs > 0) transmit()
@@ -185,7 +188,7 @@ function send(this: Socket, caller: Incarnation, data: unknown, ...args: unknown
 
 function acceptsSender(socket: Socket, receiver: Incarnation, sender: PortBinding<Socket>): boolean {
   const peer = peers.get(socket)
-  return peer === undefined || (peer.port === sender.port && ports.route(receiver, peer.port, peer.address).includes(sender.node.id))
+  return peer === undefined || (peer.port === sender.port && ports.listOwners(receiver, peer.port, peer.address).includes(sender.node.id))
 }
 
 function toBytes(part: unknown): Uint8Array {
