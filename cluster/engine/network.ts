@@ -20,32 +20,43 @@ export interface MessageFate {
   isDisturbed: boolean
 }
 
+/** Returns whether a kind of fault affects neither a node nor its links. */
+type SparedTest = (node: number, kind: ClusterFaultKind) => boolean
+
 export class LinkFaults {
   /** The faults in progress, each with its actual node and start time. */
   readonly active: Set<PlannedFault> = new Set()
   readonly #plan: ClusterPlan
+  readonly #isSpared: SparedTest
   readonly #onEffect: (fault: PlannedFault) => void
   /** By link, the time of the last message, and the stream for the messages of that instant. */
   readonly #links: { readonly sentMs: number; readonly random: RandomStream }[] = []
 
   /** @param onEffect called whenever a fault affects a message */
-  constructor(plan: ClusterPlan, onEffect: (fault: PlannedFault) => void) {
+  constructor(plan: ClusterPlan, isSpared: SparedTest, onEffect: (fault: PlannedFault) => void) {
     this.#plan = plan
+    this.#isSpared = isSpared
     this.#onEffect = onEffect
   }
 
-  decide(from: number, to: number, nowMs: number, channel: OrderedChannel | undefined): MessageFate {
+  /** @param mayVanish whether the message belongs to a connection that can die silently */
+  decide(from: number, to: number, nowMs: number, channel: OrderedChannel | undefined, mayVanish: boolean): MessageFate {
+    // The links of properties are fast and reliable.
+    if (from < 0 || to < 0) return { arrivalMs: nowMs + 1 / ticksPerMs, duplicateMs: null, lostTo: null, isDisturbed: false }
     const random = this.#streamOf(from * this.#plan.nodes + to, nowMs)
     const arrivalMs = nowMs + drawDelay(this.#plan.latencyMs, random)
     const fate: MessageFate = { arrivalMs, duplicateMs: null, lostTo: null, isDisturbed: false }
     for (const fault of this.active) {
       const { kind, amountMs } = fault
-      const isExempt = (from === to && kind !== 'delay') || (kind === 'duplicate' && channel !== undefined)
-      if (isExempt || !affectsLink(fault, from, to, this.#plan.nodes) || !random.chance(fault.rate)) continue
+      const isExempt = (from === to && kind !== 'delay') || (kind === 'duplicate' && channel !== undefined) || (kind === 'halfOpen' && !mayVanish)
+      if (isExempt || this.#isSpared(from, kind) || this.#isSpared(to, kind)) continue
+      if (!affectsLink(fault, from, to, this.#plan.nodes) || !random.chance(fault.rate)) continue
       if (kind === 'delay') fate.arrivalMs += drawDelay(amountMs, random)
       else if (kind === 'duplicate') fate.duplicateMs = nowMs + drawDelay(random.pick([this.#plan.latencyMs, amountMs]), random)
       else if (kind === 'partition' && channel?.retransmits) fate.arrivalMs += fault.atMs + fault.durationMs - nowMs
       else fate.lostTo = kind
+      // The sender retransmits in vain, and is reset only when the path works again.
+      if (kind === 'halfOpen') fate.arrivalMs += fault.atMs + fault.durationMs - nowMs
       fate.isDisturbed = true
       this.#onEffect(fault)
     }

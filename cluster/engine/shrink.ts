@@ -42,13 +42,18 @@ export async function shrinkPlan<Run extends PlanRun>(
     for (let range = ranges.next(); !range.done; range = ranges.next(currentSteps().length))
       await attempt(currentSteps().toSpliced(range.value.from, range.value.to - range.value.from), seeds)
     for (const index of currentSteps().keys())
-      for (const simplify of [halveGap, halveDuration]) while (await attempt(simplify(currentSteps(), index), seeds));
+      for (const simplify of [announceCrash, halveGap, halveDuration]) while (await attempt(simplify(currentSteps(), index), seeds));
   }
   return best
 }
 
 export function listEffectiveSteps({ effectiveSteps }: ClusterSimulator): CallOrFault[] {
   return sortBy([...effectiveSteps], ({ atMs }) => atMs)
+}
+
+function announceCrash(steps: readonly CallOrFault[], index: number): CallOrFault[] | null {
+  const step = steps[index] as CallOrFault
+  return step.kind === 'crash' && step.isSilent ? steps.with(index, { ...step, isSilent: undefined }) : null
 }
 
 /** Halves the time before a step, and moves the later steps with it. Returns `null` if it is short already. */

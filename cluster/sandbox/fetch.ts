@@ -195,7 +195,7 @@ class Exchange {
   #limit(phase: keyof typeof limitsMs, limitMs: number = limitsMs[phase]): void {
     this.#cancelTimeout?.()
     if (this.#isOver || !limitMs) return
-    this.#cancelTimeout = this.#node.schedule(limitMs, `${phase.toLowerCase()} timeout of fetch`, () =>
+    this.#cancelTimeout = this.#node.startSystemTimer(limitMs, `${phase.toLowerCase()} timeout of fetch`, () =>
       this.#fail(createUndiciError(`${phase}TimeoutError`, `UND_ERR_${phase.toUpperCase()}_TIMEOUT`, `${phase} Timeout Error`)),
     )
   }

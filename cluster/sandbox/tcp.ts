@@ -3,10 +3,13 @@
  *
  * A connection is a reliable byte stream until it breaks. A partition or a delay holds its data back, and a drop resets it. After a crash,
  * the peer sees the stream end or a reset. Writes may arrive merged or split, as they do in TCP.
+ *
+ * The fault `halfOpen` closes one end without telling the other, which finds out only when it sends something or a keep-alive probe fails.
  */
 import { AsyncResource } from 'node:async_hooks'
 import { type AddressInfo, isIP, Server, Socket } from 'node:net'
 import type { Patches } from '../../runtime/patches.ts'
+import type { LoggedSegment } from '../engine/log.ts'
 import type { OrderedChannel } from '../engine/network.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import {
@@ -24,6 +27,7 @@ import {
 } from './addresses.ts'
 import { simulateMethods } from './context.ts'
 import { releaseParser } from './http.ts'
+import { StreamDecoder } from './stream-decoder.ts'
 import { listenOnce } from './udp.ts'
 import type { UnboundAddresses } from './unbound-addresses.ts'
 
@@ -31,9 +35,12 @@ import type { UnboundAddresses } from './unbound-addresses.ts'
 const segmentBytes = 1460
 /** Node shortens a longer idle timeout to this. */
 const maxTimeoutMs = 2 ** 31 - 1
+/** Linux sends the first keep-alive probe after two hours by default. Node gives up after ten probes, a second apart. */
+const keepAlive = { defaultDelayMs: 7_200_000, probingMs: 10_000 } as const
 const ports = new PortTable<Listener>()
 const idleTimers = new WeakMap<Socket, NodeJS.Timeout>()
 
+type BufferedWrite = { readonly chunk: string; readonly encoding: BufferEncoding }
 type WriteCallback = (error?: Error | null) => void
 
 /** A server with the members on which Node's own `close`, `address` and `getConnections` work, and the options of its constructor. */
@@ -45,6 +52,9 @@ interface ServerInternals extends Server {
   readonly allowHalfOpen: boolean
   readonly pauseOnConnect: boolean
   readonly highWaterMark: number
+  readonly keepAlive: boolean
+  /** In seconds. */
+  readonly keepAliveInitialDelay: number
 }
 
 interface Listener {
@@ -157,7 +167,8 @@ function connect(this: Socket, node: Incarnation, unbound: UnboundAddresses, arg
   node.schedule(0, `connects to port ${port}`, () => {
     if (client.isClosed) return
     const [to] = unbound.route(ports, node, port, host, path)
-    if (to !== undefined) node.simulator.transmit({ from: node.id, to, content: 'SYN', channel: client.channel, deliver, lose: refuse })
+    const segment = createSegment('SYN')
+    if (to !== undefined) node.simulator.transmit({ from: node.id, to, content: null, segment, channel: client.channel, deliver, lose: refuse })
     else if (path) client.abort(createSocketError('connect', 'ENOENT', path))
     else if (isUnknownName(node, host)) client.abort(createLookupError(host))
     else refuse()
@@ -176,6 +187,7 @@ function acceptConnection({ server, scope }: Listener, node: Incarnation, client
   const socket = Object.assign(new Socket(options), { server })
   const end = new ConnectionEnd(socket, node, addresses)
   end.accept(client)
+  if (server.keepAlive) socket.setKeepAlive(true, 1000 * server.keepAliveInitialDelay)
   if (server._connections >= (server.maxConnections ?? Number.POSITIVE_INFINITY)) {
     const { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily } = socket
     scope.runInAsyncScope(() => server.emit('drop', { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily }))
@@ -196,6 +208,17 @@ function callSocketMethod(socket: Socket, name: '_undestroy' | '_writeGeneric' |
   Reflect.apply(Reflect.get(Socket.prototype, name), socket, args)
 }
 
+function createSegment(label: string): LoggedSegment {
+  return { label, messages: [], isDiscarded: false }
+}
+
+/** Returns the idle time before the first keep-alive probe, which Node records even without a handle, or `null` if there are none. */
+function readKeepAliveMs(socket: Socket): number | null {
+  const read = (name: string): number =>
+    Reflect.get(socket, Object.getOwnPropertySymbols(socket).find(({ description }) => description === name) ?? name)
+  return read('kSetKeepAlive') ? 1000 * read('kSetKeepAliveInitialDelay') || keepAlive.defaultDelayMs : null
+}
+
 /** One end of a connection. It implements the stream methods of its socket. */
 class ConnectionEnd {
   readonly channel: OrderedChannel = { lastArrivalMs: 0, retransmits: true }
@@ -204,9 +227,18 @@ class ConnectionEnd {
   readonly #node: Incarnation
   /** The asynchronous context of the socket's events. */
   readonly #scope: AsyncResource = new AsyncResource('SimulatedSocket')
+  /** See `ClusterPlan.sockets`. */
+  readonly #sendsEveryWrite: boolean
+  /** `null` if the run has no log. */
+  readonly #decoder: StreamDecoder | null
   #peer: ConnectionEnd | null = null
   /** The data of the last segment, which later writes of the same event may join. */
-  #segment: { readonly event: number; readonly chunks: Buffer[] } | null = null
+  #segment: { readonly event: number; readonly chunks: Buffer[]; readonly logged: LoggedSegment } | null = null
+  /** Whether the peer is gone, and has not told this end. */
+  #isOrphaned = false
+  /** Whether a segment from this end has vanished, so that the later ones cannot be delivered. */
+  #hasGap = false
+  #cancelKeepAlive: (() => void) | undefined
   #isClosed = false
   #hasSentFin = false
   #hasReceivedFin = false
@@ -218,11 +250,13 @@ class ConnectionEnd {
   constructor(socket: Socket, node: Incarnation, { local, remote }: AddressPair) {
     this.#socket = socket
     this.#node = node
+    this.#sendsEveryWrite = node.simulator.useSockets() === 1
+    this.#decoder = node.simulator.log && new StreamDecoder()
     // A destroyed socket knows its peer only if it was asked while it was open.
     let knownRemote: AddressPair['remote'] = {}
     Object.assign(socket, {
       _read: () => {},
-      _writev: null,
+      _writev: this.#sendsEveryWrite ? null : (writes: BufferedWrite[], done: WriteCallback) => this.#write(true, writes, 'utf8', done),
       _write: this.#write.bind(this, false),
       _writeGeneric: this.#write.bind(this),
       _final: (done: WriteCallback) => this.#shutDown(done),
@@ -231,6 +265,11 @@ class ConnectionEnd {
       _getpeername: () => {
         if (!socket.pending) knownRemote = remote
         return knownRemote
+      },
+      setKeepAlive: (...args: [boolean?, number?]) => {
+        Socket.prototype.setKeepAlive.apply(socket, args)
+        if (this.#isOrphaned) this.#orphan()
+        return socket
       },
       ref: () => socket,
       unref: () => socket,
@@ -244,7 +283,9 @@ class ConnectionEnd {
     })
     node.simulator.observer.onStop(() => releaseParser(socket))
     node.onStop(() => {
-      if (!this.#isClosed && node.random.chance(0.5)) this.#sendReset()
+      if (node.hasVanished) {
+ if (this.#peer !== null) this.#peer.#orphan()
+} else if (!this.#isClosed && node.random.chance(0.5)) this.#sendReset()
       else this.#sendFin()
       this.#isClosed = true
     })
@@ -257,7 +298,7 @@ class ConnectionEnd {
   /** Completes the handshake as the server. */
   accept(client: ConnectionEnd): void {
     this.#peer = client
-    this.#transmit('SYN-ACK', () => {
+    this.#transmit(createSegment('SYN-ACK'), false, () => {
       client.#peer = this
       Object.assign(client.#socket, { connecting: false })
       idleTimers.get(client.#socket)?.refresh()
@@ -271,7 +312,21 @@ class ConnectionEnd {
     if (this.#isClosed) return
     this.#isClosed = true
     const cause: NodeJS.ErrnoException = error ?? createSocketError('read', 'ECONNRESET')
-    this.#schedule(1, `socket fails with ${cause.code}`, () => this.#socket.destroy(cause))
+    this.#schedule(1, `socket fails with ${cause.code}`, () => {
+      Object.assign(this.#node.simulator.log?.at(-1) ?? {}, { isNotable: true })
+      this.#socket.destroy(cause)
+    })
+  }
+
+  /** Leaves this end without a peer. Keep-alive probes are simulated only from now on, since they have no effect until they fail. */
+  #orphan(): void {
+    this.#isOrphaned = true
+    this.#cancelKeepAlive?.()
+    const delayMs = readKeepAliveMs(this.#socket)
+    if (delayMs === null || this.#isClosed) return
+    this.#cancelKeepAlive = this.#node.startSystemTimer(delayMs + keepAlive.probingMs, 'keep-alive probes fail', () =>
+      this.abort(createSocketError('read', 'ETIMEDOUT')),
+    )
   }
 
   #schedule(delayMs: number, text: string, event: () => void): void {
@@ -279,15 +334,16 @@ class ConnectionEnd {
   }
 
   /** During the handshake, Node's version of this method and of `#shutDown` waits, and then calls ours again. */
-  #write(isVector: false, chunk: string, encoding: BufferEncoding, done: WriteCallback): void {
-    if (this.#socket.connecting) callSocketMethod(this.#socket, '_writeGeneric', isVector, chunk, encoding, done)
+  #write(isVector: boolean, data: string | BufferedWrite[], encoding: BufferEncoding, done: WriteCallback): void {
+    if (this.#socket.connecting) callSocketMethod(this.#socket, '_writeGeneric', isVector, data, encoding, done)
     else if (this.#socket.destroyed) done(createUsageError('ERR_SOCKET_CLOSED', 'Socket is closed'))
     else if (this.#isPipeBroken) done(createSocketError('write', 'EPIPE'))
     else {
-      const bytes = Buffer.from(chunk, encoding)
+      const writes = Array.isArray(data) ? data : [{ chunk: data, encoding }]
+      const bytes = Buffer.concat(writes.map((write) => Buffer.from(write.chunk, write.encoding)))
       Object.assign(this.#socket, { _pendingData: null })
       this.#bytesSent += bytes.length
-      if (!this.#isClosed && this.#node.beginEffect()) this.#sendData(bytes)
+      if (!this.#isClosed && (bytes.length > 0 || this.#sendsEveryWrite) && this.#node.beginEffect()) this.#sendData(bytes)
       done()
     }
   }
@@ -305,14 +361,17 @@ class ConnectionEnd {
     const event = this.#node.simulator.eventCount
     if (this.#segment?.event === event && this.#node.random.chance(0.5)) {
       this.#segment.chunks.push(bytes)
-      // The data arrives with the earlier segment, but still appears in the log.
-      this.#transmit(bytes, () => {})
+      if (bytes.length > 0) this.#decoder?.push(bytes, this.#segment.logged, event)
+      if (this.#sendsEveryWrite) this.#transmit(createSegment('ACK'), true, () => {})
       return
     }
     for (let at = 0; at < bytes.length; at += segmentBytes) {
-      const chunks = [bytes.subarray(at, at + segmentBytes)]
-      this.#segment = { event, chunks }
-      this.#transmit(chunks[0], (peer) => {
+      const piece = bytes.subarray(at, at + segmentBytes)
+      const chunks = [piece]
+      const logged = createSegment('part of a message')
+      this.#segment = { event, chunks, logged }
+      this.#decoder?.push(piece, logged, event)
+      this.#transmit(logged, true, (peer) => {
         idleTimers.get(peer.#socket)?.refresh()
         const data = Buffer.concat(chunks)
         peer.#bytesRead += data.length
@@ -324,15 +383,15 @@ class ConnectionEnd {
   #sendFin(): void {
     if (this.#hasSentFin || this.#isClosed) return
     this.#hasSentFin = true
-    this.#transmit('FIN', (peer) => {
+    this.#transmit(createSegment('FIN'), true, (peer) => {
       peer.#hasReceivedFin = true
       peer.#socket.push(null)
       peer.#socket.read(0)
     })
   }
 
-  #sendReset(): void {
-    this.#transmit('RST', (peer) => {
+  #sendReset(mayVanish = true): void {
+    this.#transmit(createSegment('RST'), mayVanish, (peer) => {
       if (peer.#hasReceivedFin) peer.#isPipeBroken = peer.#isClosed = true
       else peer.abort()
     })
@@ -347,6 +406,7 @@ class ConnectionEnd {
 
   #destroy(error: Error | null, done: WriteCallback): void {
     clearTimeout(idleTimers.get(this.#socket))
+    this.#cancelKeepAlive?.()
     this.#sendFin()
     this.#isClosed = true
     Object.assign(this.#socket, { connecting: false })
@@ -355,20 +415,29 @@ class ConnectionEnd {
     this.#schedule(0, 'socket closes', () => this.#socket.emit('close', Boolean(error)))
   }
 
-  #transmit(content: unknown, receive: (peer: ConnectionEnd) => void): void {
+  /** @param mayVanish false for an answer, which the peer's retransmissions would provoke again */
+  #transmit(segment: LoggedSegment, mayVanish: boolean, receive: (peer: ConnectionEnd) => void): void {
     const peer = this.#peer
     if (peer === null) return
-    const reset = (): void => {
-      for (const end of [this, peer]) end.abort()
+    const lose = (): void => {
+      this.abort()
+      if (!(mayVanish && this.#hasGap)) peer.abort()
+    }
+    const vanish = (): void => {
+      if (!this.#hasGap) peer.#orphan()
+      this.#hasGap = true
+      this.abort()
     }
     const deliver = (): void => {
-      if (!peer.#isClosed) peer.#scope.runInAsyncScope(receive, undefined, peer)
-      else if (content !== 'FIN' && content !== 'RST') {
+      segment.isDiscarded = peer.#isClosed || (mayVanish && this.#hasGap)
+      if (!segment.isDiscarded) peer.#scope.runInAsyncScope(receive, undefined, peer)
+      else if (peer.#isClosed && segment.label !== 'RST' && (segment.label !== 'FIN' || this.#isOrphaned)) {
         // The reset follows whatever the peer sent before it closed.
         peer.#peer = this
-        peer.#sendReset()
+        peer.#sendReset(false)
       }
     }
-    this.#node.simulator.transmit({ from: this.#node.id, to: peer.#node.id, content, channel: this.channel, deliver, lose: reset })
+    const { simulator, id } = this.#node
+    simulator.transmit({ from: id, to: peer.#node.id, content: null, segment, channel: this.channel, deliver, lose, ...(mayVanish && { vanish }) })
   }
 }

@@ -1,0 +1,88 @@
+/** Stops nodes from using the parts of Node that are not simulated, before those have any effect, and says what to do instead. */
+import childProcess from 'node:child_process'
+import http2 from 'node:http2'
+import { Socket } from 'node:net'
+import tls from 'node:tls'
+import workerThreads from 'node:worker_threads'
+import { UserError } from '../../core/errors.ts'
+import { fillRecord } from '../../core/groups.ts'
+import { Patches } from '../../runtime/patches.ts'
+import type { Incarnation } from '../engine/simulator.ts'
+import { currentNode, simulateMethods } from './context.ts'
+import { realProcess } from './process.ts'
+
+type Constructor = new (...args: never[]) => object
+
+const remedies = {
+  tls: 'in this test, use http:// or ws:// and the address of a node, which may stand in for an outside service',
+  parallel: 'in this test, do that work in the node itself, or in another node',
+  sqlite: 'use ":memory:", which a crash erases, or test the code that uses the database with checkRaces',
+} as const
+
+export const http2Session = { what: 'an HTTP/2 or gRPC connection', remedy: 'use HTTP/1.1 or WebSocket in this test' } as const
+
+/** The error's stack leads to the code that started the I/O. */
+export function describeEscape({ simulator, id }: Incarnation, what: string, remedy?: string): UserError {
+  const general =
+    simulator.roles === undefined
+      ? 'run the nodes as programs, which have files, or use send, disk, sockets, fetch or a stub, and import modules in the option load'
+      : 'replace it with a stub in this test'
+  const problem = `${simulator.nameOf(id)} started real I/O (${what}), which Counterpoint does not simulate`
+  return new UserError('impure', `checkCluster: ${problem}; ${remedy ?? general}`)
+}
+
+/** @param onEscape receives each error before it is thrown to the node, which may catch it */
+export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEscape: (error: UserError) => void): void {
+  const refuse = (node: Incarnation, what: string, remedy?: string): never => {
+    const error = describeEscape(node, what, remedy)
+    onEscape(error)
+    throw error
+  }
+  const refuseMethods = (target: object, names: readonly string[], what: string, remedy?: string): void =>
+    simulateMethods(patches, target, fillRecord(names, (node: Incarnation) => refuse(node, what, remedy)))
+
+  // A simulated socket has its own versions of these.
+  refuseMethods(Socket.prototype, ['_write', '_writev'], 'a socket that it did not open')
+  refuseMethods(childProcess, ['spawnSync', 'execSync', 'execFileSync'], 'a child process', remedies.parallel)
+  refuseMethods(childProcess.ChildProcess.prototype, ['spawn'], 'a child process', remedies.parallel)
+  watchConstructor(patches, workerThreads, 'Worker', (node) => refuse(node, 'a worker thread', remedies.parallel))
+  // Every TLS socket, of a client or a server, is constructed with this method.
+  refuseMethods(tls.TLSSocket.prototype, ['_wrapHandle', 'connect'], 'a TLS connection', remedies.tls)
+  simulateMethods(patches, tls, {
+    connect: (node, first?: tls.ConnectionOptions) => refuse(node, `a TLS connection${first?.host ? ` to ${first.host}` : ''}`, remedies.tls),
+  })
+  refuseMethods(http2, ['connect'], http2Session.what, http2Session.remedy)
+  const sqlite = loadSqlite()
+  if (sqlite !== undefined)
+    watchConstructor(patches, sqlite, 'DatabaseSync', (node, [path]) => {
+      if (/^$|:memory:|mode=memory/.test(String(path))) return
+      if (node.simulator.roles !== undefined) refuse(node, `the native file access of node:sqlite to ${String(path)}`, remedies.sqlite)
+      warnings.add('A node used real I/O (node:sqlite). Its file is shared by all nodes and runs, and no fault affects it; use disk.')
+    })
+}
+
+/** Calls `onConstruct` before a node creates an instance of an exported class. */
+function watchConstructor<Name extends string>(
+  patches: Patches,
+  module: Record<NoInfer<Name>, Constructor>,
+  name: Name,
+  onConstruct: (node: Incarnation, args: unknown[]) => void,
+): void {
+  const construct: ProxyHandler<Constructor>['construct'] = (target, args, newTarget) => {
+    const node = currentNode()
+    if (node !== undefined) onConstruct(node, args)
+    return Reflect.construct(target, args, newTarget)
+  }
+  patches.replace(module, name, (original) => new Proxy(original, { construct }))
+}
+
+/** Loads `node:sqlite`, if Node has it, without the warning that it is experimental. */
+function loadSqlite(): { DatabaseSync: Constructor } | undefined {
+  const patches = new Patches()
+  patches.replace(realProcess, 'emitWarning', () => () => {})
+  try {
+    return realProcess.getBuiltinModule('node:sqlite') as { DatabaseSync: Constructor } | undefined
+  } finally {
+    patches.restore()
+  }
+}
