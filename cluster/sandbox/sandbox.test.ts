@@ -4,6 +4,7 @@ import dgram from 'node:dgram'
 import fs from 'node:fs'
 import net from 'node:net'
 import timers from 'node:timers/promises'
+import { Worker } from 'node:worker_threads'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkBriefly, findFailure, observeRuns } from '../testing/check.ts'
 
@@ -84,7 +85,8 @@ it.each([
   ['a file system call', () => fs.promises.stat('.')],
   ['a child process', () => childProcess.execSync('true')],
   ['a socket that it did not open', () => new net.Socket().write('query')],
-  ['fetch', () => fetch('data:,')],
+  ['a child process', () => childProcess.spawn('true')],
+  ['a worker thread', () => new Worker('', { eval: true })],
   ['an asynchronous crypto', () => crypto.pbkdf2('a', 'b', 1, 8, 'sha256', () => {})],
   ['a real timer', () => savedSetTimeout(throwError, 1)],
 ])('rejects %s, even if the node catches the error', async (what, use) => {

@@ -10,6 +10,7 @@ import os from 'node:os'
 import timers from 'node:timers/promises'
 import { inspect, isDeepStrictEqual, promisify, types } from 'node:util'
 import zlib from 'node:zlib'
+import { fetchSnippets } from './fetch-snippets.ts'
 import { socketSnippets } from './socket-snippets.ts'
 
 export type Snippets = Readonly<Record<string, () => unknown>>
@@ -267,7 +268,7 @@ function raceTimeout(work: Promise<unknown>): Promise<string> {
 
 /** Returns the result of a snippet as JSON text. */
 export async function runSnippet(title: string): Promise<string> {
-  const snippet = { ...longSnippets, ...timeSnippets, ...randomSnippets, ...threadSnippets, ...socketSnippets }[title]
+  const snippet = { ...longSnippets, ...timeSnippets, ...randomSnippets, ...threadSnippets, ...socketSnippets, ...fetchSnippets }[title]
   if (snippet === undefined) throw new Error(`unknown snippet: ${title}`)
   return JSON.stringify(await snippet())
 }

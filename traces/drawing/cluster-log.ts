@@ -1,23 +1,29 @@
 /** Converts the log of a simulated cluster to a trace that the text diagram and the HTML report can draw. */
-import { formatMs, type LoggedMessage, type LoggedStep } from '../../cluster/engine/log.ts'
+import { formatMs, type LoggedMessage } from '../../cluster/engine/log.ts'
 import type { ClusterSimulator, ClusterViolation } from '../../cluster/engine/simulator.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { Json } from '../../core/json.ts'
 import { plural } from '../../core/text/quantities.ts'
 import type { StepRecord, TraceDocument } from '../document/format.ts'
+import { listMessageSteps, type MessageStep } from './cluster-messages.ts'
 import { type Drawable, storedDrawable } from './drawable.ts'
 
 type DocumentStep = TraceDocument['steps'][number]
 
 /** @param maxSteps the most steps to draw. Those farthest from any call, fault or violation are omitted. */
-export function drawClusterLog({ plan, log, violation, nowMs }: ClusterSimulator, maxSteps: number): Drawable {
+export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): Drawable {
+  const { plan, log, violation, nowMs } = simulator
   const { property, message } = violation as ClusterViolation
   const endsInViolation = log?.at(-1)?.atMs === nowMs
-  const all = omitIdleSteps(log ?? [], endsInViolation)
+  const all = listMessageSteps(log ?? [], endsInViolation, plan.nodes)
+  const hasPropertyLane = all.some(({ sent }) => sent.some(({ from, to }) => Math.max(from, to) === plan.nodes))
+  const lanes = [...new Array(plan.nodes + Number(hasPropertyLane)).keys()]
+  const names = simulator.roles || hasPropertyLane ? lanes.map((lane) => simulator.nameOf(lane < plan.nodes ? lane : -1)) : []
+  const roles = names.map((name) => ({ name, count: 1, isNumbered: false }))
   const shown = selectSteps(all, maxSteps, endsInViolation)
-  const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : [step.sent, step.received ?? step.lost ?? []].flat())))
+  const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : [step.sent, step.taken].flat())))
   const steps: DocumentStep[] = []
-  let omitted: LoggedStep[] = []
+  let omitted: MessageStep[] = []
   for (const step of [...all, null]) {
     if (step !== null && !shown.has(step)) {
       omitted.push(step)
@@ -25,10 +31,9 @@ export function drawClusterLog({ plan, log, violation, nowMs }: ClusterSimulator
     }
     if (omitted.length > 0) steps.push(createStep(`… ${plural(omitted.length, 'step')} omitted`, null, omitted, []))
     if (step !== null)
-      steps.push(createStep(`at ${formatMs(step.atMs)}${step.text && `, ${step.text}`}`, step.node, [step], listOperations(step, undrawn)))
+      steps.push(createStep(`at ${formatMs(step.atMs)}${step.text && `, ${step.text}`}`, step.node, [step], listOperations(step, undrawn, names)))
     omitted = []
   }
-  const lanes = [...new Array(plan.nodes).keys()]
   const accumulators = [...lanes.map((node) => `net.inbox[${node}]`), 'console', 'disk', 'result', 'sent', 'received']
   const cells = all.some(({ state }) => state !== undefined) ? lanes : []
   const firstStateOf = (lane: number): Json => all.find(({ node, state }) => node === lane && state !== undefined)?.state ?? null
@@ -43,41 +48,25 @@ export function drawClusterLog({ plan, log, violation, nowMs }: ClusterSimulator
     kind: 'always',
     message,
     initial: Object.fromEntries([...cells.map((node) => [`node[${node}]`, firstStateOf(node)]), ...accumulators.map((name) => [name, []])]),
-    drawing: { sentence: '', isFair: false, roles: [], lanes, types: Object.fromEntries(accumulators.map((name) => [name, 'bag'])) },
+    drawing: { sentence: '', isFair: false, roles, lanes, types: Object.fromEntries(accumulators.map((name) => [name, 'bag'])) },
     steps,
   }) as Drawable
-  return { ...drawn, hidesState: true }
-}
-
-/** Removes the timers and starts that had no visible effect. */
-function omitIdleSteps(log: readonly LoggedStep[], endsInViolation: boolean): LoggedStep[] {
-  const states = new Map<number | null, string>()
-  return log.filter(({ node, text, isLandmark, sent, outputs, state }, i) => {
-    const previous = states.get(node)
-    if (state !== undefined) states.set(node, JSON.stringify(state))
-    return (
-      text === '' ||
-      isLandmark ||
-      sent.length + outputs.length > 0 ||
-      previous !== states.get(node) ||
-      (endsInViolation && i === log.length - 1)
-    )
-  })
+  return { ...drawn, hidesState: true, spellsOutLanes: roles.length > 0 }
 }
 
 /** Prefers the steps that follow a call or fault, and those that lead up to a result or, if `endsInViolation`, to the end. */
-function selectSteps(steps: readonly LoggedStep[], maxSteps: number, endsInViolation: boolean): Set<LoggedStep> {
+function selectSteps(steps: readonly MessageStep[], maxSteps: number, endsInViolation: boolean): Set<MessageStep> {
   const landmarks = [...steps.keys()].filter((i) => steps[i]?.isLandmark)
   const distanceOf = (i: number): number =>
     Math.min((steps.length - 1 - i) * (endsInViolation ? 0.3 : 8), ...landmarks.map((at) => (i >= at ? i - at : 2 * (at - i))))
   const nearest = sortBy([...steps.keys()], distanceOf).slice(0, maxSteps)
-  return new Set(nearest.map((i) => steps[i] as LoggedStep))
+  return new Set(nearest.map((i) => steps[i] as MessageStep))
 }
 
 function createStep(
   action: string,
   lane: number | null,
-  covered: readonly LoggedStep[],
+  covered: readonly MessageStep[],
   operations: StepRecord['operations'],
 ): DocumentStep {
   const writes = Object.fromEntries(covered.flatMap(({ node, state }) => (state === undefined ? [] : [[`node[${node}]`, state]])))
@@ -85,7 +74,7 @@ function createStep(
 }
 
 /** @param undrawn the messages whose sending or arrival is omitted, and which the other step therefore lists in full */
-function listOperations({ received, lost, sent, outputs }: LoggedStep, undrawn: ReadonlySet<LoggedMessage>): StepRecord['operations'] {
+function listOperations({ node, taken, sent, outputs }: MessageStep, undrawn: ReadonlySet<LoggedMessage>, names: readonly string[]): StepRecord['operations'] {
   const transfer = (kind: 'send' | 'take', { from, to, content }: LoggedMessage): StepRecord['operations'][number] => ({
     kind,
     slot: `net.inbox[${to}]`,
@@ -93,14 +82,12 @@ function listOperations({ received, lost, sent, outputs }: LoggedStep, undrawn: 
     argument: { from, message: content },
   })
   return [
-    ...[received ?? lost ?? []].flat().map((message) => transfer('take', message)),
-    ...(received && undrawn.has(received)
-      ? [{ kind: 'send', slot: 'received', operation: 'add', argument: received.content } as const]
-      : []),
+    ...taken.map((message) => transfer('take', message)),
+    ...taken.filter((message) => node !== null && undrawn.has(message)).map(({ content }) => ({ kind: 'send', slot: 'received', operation: 'add', argument: content }) as const),
     ...outputs.map(([slot, argument]) => ({ kind: 'send', slot, operation: 'add', argument }) as const),
     ...sent.map((message) =>
       undrawn.has(message)
-        ? ({ kind: 'operate', slot: 'sent', operation: `to ${message.to}:`, argument: message.content } as const)
+        ? ({ kind: 'operate', slot: 'sent', operation: `to ${names[message.to] ?? message.to}:`, argument: message.content } as const)
         : transfer('send', message),
     ),
   ]

@@ -69,6 +69,11 @@ export class Lanes {
     return lines.map((line) => [span(line.map((text) => text.slice(0, this.#gap - 1).padEnd(this.#gap)).join(''), 'bold')])
   }
 
+  /** Returns a line for each lane, in which the lane begins with its full name. */
+  staggeredHeader(name: (node: number) => string): StyledText[] {
+    return this.#nodes.map((node, i) => [span(laneLines[0].padEnd(this.#gap).repeat(i), 'dim'), span(name(node), 'bold')])
+  }
+
   row({ acting = null, sign = '●', arrow, cut }: RowOptions = {}): StyledText {
     const cells = Array.from({ length: this.width }, (): Span => span(' '))
     for (const [i, node] of this.#nodes.entries())

@@ -69,7 +69,8 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   ]
   lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(timeline.parties)), width, 1))
   const seen = Object.entries(symbols).filter(([symbol]) => rows.some((row) => row.some(({ text }) => text.includes(symbol))))
-  const legend = [...(rows.length > 0 && seen.length > 0 && timeline.nodes.length > 0 ? timeline.parties.legend() : []), ...seen]
+  const hasAbbreviations = rows.length > 0 && seen.length > 0 && timeline.nodes.length > 0 && !drawn.spellsOutLanes
+  const legend = [...(hasAbbreviations ? timeline.parties.legend() : []), ...seen]
   const meanings = legend.map(([symbol, meaning]) => [span(`${symbol} ${meaning}`, 'dim')])
   lines.push([], ...packLines(meanings, width, '   ').flatMap((line) => wrap(line, { width, indent: 2 })))
   const { real } = trace
@@ -179,7 +180,7 @@ function inFlightFormatter(parties: Parties): (message: DrawnMessage, i: number,
 }
 
 function renderDiagram(
-  { trace, isFair, execution, hidesState }: Drawable,
+  { trace, isFair, execution, hidesState, spellsOutLanes }: Drawable,
   timeline: TraceTimeline,
   width: number,
 ): { rows: StyledText[]; symbols: Readonly<Record<string, string>> } {
@@ -222,7 +223,7 @@ function renderDiagram(
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, timeline.steps.length, isFair), 'bold')], { width, indent: 6 }))
   if (lanes.width === 0) return { rows, symbols: {} }
-  const names = lanes.header((lane) => (lane === environment ? { role: '', number: 'env' } : timeline.parties.shortNameOf(lane)))
+  const names = spellsOutLanes ? lanes.staggeredHeader((lane) => (lane === environment ? 'env' : timeline.parties.nameOf(lane))) : lanes.header((lane) => (lane === environment ? { role: '', number: 'env' } : timeline.parties.shortNameOf(lane)))
   const word = timeline.parties.areNodes ? 'node' : ''
   const header = names.map((line, i): StyledText => [span(`${(i === 0 ? word : '').padStart(margin)}  `, 'dim'), ...line])
   return {
