@@ -2,7 +2,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { z } from 'zod'
 import { badOption } from '../core/errors.ts'
-import { type ClusterPlan, defaultFaults } from './engine/plan.ts'
+import { type ClusterPlan, selectableFaults } from './engine/plan.ts'
 
 const prefix = 'c1.'
 const maxPlanBytes = 2 ** 20
@@ -15,7 +15,7 @@ const dictionary = Buffer.from(
 const [count, amount] = [z.int().nonnegative(), z.number().nonnegative()]
 const callSchema = z.object({ kind: z.literal('call'), name: z.string(), node: count, atMs: amount, value: count })
 const faultSchema = z.object({
-  kind: z.enum([...defaultFaults, 'skew']),
+  kind: z.enum([...selectableFaults, 'skew']),
   node: count,
   atMs: amount,
   durationMs: amount,
@@ -26,13 +26,27 @@ const faultSchema = z.object({
   direction: z.enum(['both', 'out', 'in']),
   rate: amount,
   amountMs: z.number(),
+  isSilent: z.boolean().optional(),
 })
 const planSchema = z
-  .object({ seed: count, nodes: count, latencyMs: amount, quietMs: amount.positive(), steps: z.array(z.union([callSchema, faultSchema])) })
+  .object({
+    seed: count,
+    nodes: count,
+    latencyMs: amount,
+    quietMs: amount.positive(),
+    steps: z.array(z.union([callSchema, faultSchema])),
+    // Strings without a version are older than version 2, or their runs use no sockets.
+    sockets: z.literal([1, 2]).default(1),
+  })
   .refine(({ nodes, steps }) => steps.every(({ node }) => node < nodes))
 
 export function encodePlan(plan: ClusterPlan): string {
-  return prefix + deflateRawSync(JSON.stringify(plan), { dictionary }).toString('base64url')
+  return (
+    prefix +
+    deflateRawSync(JSON.stringify({ ...plan, sockets: plan.sockets === 1 ? undefined : plan.sockets }), { dictionary }).toString(
+      'base64url',
+    )
+  )
 }
 
 /** @throws UserError `bad-option` if the text is not a complete replay string */

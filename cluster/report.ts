@@ -19,7 +19,7 @@ export class ClusterError extends Error {
   /** @internal @hidden */
   constructor({ run, runs, notes }: FailedRun, diagram: string) {
     const { property, message, cause, evidence } = run.simulator.violation as ClusterViolation
-    const replay = encodePlan(run.simulator.plan)
+    const replay = encodePlan(run.simulator.replayPlan)
     const paragraphs = [
       `${property} is violated${message === '' ? '' : `: ${message}`}`.trimEnd().split('\n').map(visible).join('\n  '),
       describeSteps(run).join('\n'),

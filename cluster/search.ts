@@ -7,7 +7,7 @@ import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { formatMs, type LoggedStep } from './engine/log.ts'
-import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan } from './engine/plan.ts'
+import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan, selectableFaults } from './engine/plan.ts'
 import { RandomStream } from './engine/random.ts'
 import { addRun, createSample, describeSample, type RunSample } from './engine/sample.ts'
 import { shrinkPlan } from './engine/shrink.ts'
@@ -91,7 +91,8 @@ class ClusterSearch {
 
   constructor(test: ClusterTest, deadlines: Deadlines, isExact: boolean) {
     const { nodes = test.host.roles?.length ?? 3, calls = {}, network, linearizable, clockSkewMs } = test.options
-    const { faults = defaultFaults.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
+    const kinds: readonly ClusterFaultKind[] = test.host.roles === undefined ? defaultFaults : selectableFaults
+    const { faults = kinds.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
     this.#test = test
     this.#nodes = nodes
     this.#calls = Object.entries(calls).map(([name, call]) => ({
@@ -269,7 +270,7 @@ class ClusterSearch {
       if (ok > 0) continue
       const cause = this.#errors.get(name)
       const reason = cause === undefined ? 'it never returned' : `its last error was ${String(cause)}`
-      const remedy = fail + info === 0 ? 'raise runs' : `${reason}; fix the call or the nodes`
+      const remedy = fail + info === 0 ? 'raise runs' : reason + this.#advise('fix the call or the nodes')
       const message = `the call ${name} never succeeded in ${plural(fail + info, 'attempt')}, so it was not tested: ${remedy}`
       throw Object.assign(badOption(`checkCluster: ${message}`), { cause })
     }
@@ -283,7 +284,13 @@ class ClusterSearch {
     if (this.#sample.messages > 0 || properties.some((name) => !untested.has(name)) || (hasLocalWork && needsNoNetwork)) return
     const reasons = [...untested].map(([name, reason]) => `${name} was not tested (${reason})`).join(', ') || 'there is no call or property'
     const remedy = 'connect the nodes to send and onMessage or to sockets, and give calls that change what the properties read'
-    throw badOption(`checkCluster: nothing was tested: the nodes exchanged no message, and ${reasons}; ${remedy}`)
+    throw badOption(`checkCluster: nothing was tested: the nodes exchanged no message, and ${reasons}${this.#advise(remedy)}`)
+  }
+
+  /** Returns the end of an error message: a remedy, or the unbound addresses, which are then the likelier cause. */
+  #advise(remedy: string): string {
+    const findings = this.#test.sandbox.unbound.explain()
+    return findings.length === 0 ? `; ${remedy}` : `. ${findings.join(' ')}`
   }
 
   async #findUnchanged(): Promise<string[]> {

@@ -5,10 +5,22 @@ import { formatCount } from '../../core/text/quantities.ts'
 import { sideOf } from './network.ts'
 import type { PlannedFault } from './plan.ts'
 
+/** A TCP segment. Its connection may change it until the run ends. */
+export interface LoggedSegment {
+  /** The description of a segment without messages, such as `SYN` or `part of POST /charge`. */
+  label: string
+  /** The HTTP and WebSocket messages that end in the segment, or the writes of any other protocol. */
+  readonly messages: ({ readonly text: string } | { readonly data: Json })[]
+  /** Whether the segment reached its node, but no open socket. */
+  isDiscarded: boolean
+}
+
 export interface LoggedMessage {
   readonly from: number
   readonly to: number
   readonly content: Json
+  /** If present, it replaces `content`. */
+  readonly segment?: LoggedSegment | undefined
 }
 
 /** One event, and everything that its node did in response. */
@@ -19,6 +31,8 @@ export interface LoggedStep {
   text: string
   /** Whether the step begins or ends a call or a fault. Abridged diagrams keep the steps around these. */
   isLandmark: boolean
+  /** Whether the step is drawn even if it has no visible effect. */
+  isNotable?: boolean
   readonly received?: LoggedMessage
   readonly lost?: LoggedMessage
   readonly sent: LoggedMessage[]
@@ -44,12 +58,14 @@ export function describeFault(fault: PlannedFault, names: NodeNames): string {
   const { rate, amountMs, effects, lagMs } = fault
   const node = names.nameOf(fault.node)
   const messages = `${rate === 1 ? 'all' : `${100 * rate}% of the`} messages${describeLinks(fault, names)}`
+  const silence = fault.isSilent ? ' without closing its connections' : ''
   const what = match(fault.kind)
-    .with('crash', () => `${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}, and is down`)
+    .with('crash', () => `${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}${silence}, and is down`)
     .with('pause', () => `${node} ${effects > 0 && lagMs === 0 ? 'finishes its handler, and ' : ''}is paused`)
     .with('skew', () => `the clock of ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
     .with('partition', () => `a partition blocks ${messages.replace('all', 'new')}`)
     .with('drop', () => `${messages} are dropped`)
+    .with('halfOpen', () => `connections die silently, without a close or an error for the receiver, losing ${messages}`)
     .with('duplicate', () => `${messages} are duplicated`)
     .with('delay', () => `${messages} are up to ${formatMs(amountMs)} late`)
     .exhaustive()

@@ -48,7 +48,8 @@ export class LinkFaults {
     const fate: MessageFate = { arrivalMs, duplicateMs: null, lostTo: null, isDisturbed: false }
     for (const fault of this.active) {
       const { kind, amountMs } = fault
-      const isExempt = (from === to && kind !== 'delay') || (kind === 'duplicate' && channel !== undefined) || (kind === 'halfOpen' && !mayVanish)
+      const isExempt =
+        (from === to && kind !== 'delay') || (kind === 'duplicate' && channel !== undefined) || (kind === 'halfOpen' && !mayVanish)
       if (isExempt || this.#isSpared(from, kind) || this.#isSpared(to, kind)) continue
       if (!affectsLink(fault, from, to, this.#plan.nodes) || !random.chance(fault.rate)) continue
       if (kind === 'delay') fate.arrivalMs += drawDelay(amountMs, random)

@@ -8,7 +8,9 @@ import { sortBy } from '../../core/collections.ts'
 import type { RandomStream } from './random.ts'
 
 export const defaultFaults = ['drop', 'duplicate', 'delay', 'partition', 'crash', 'pause'] as const
-export type ClusterFaultKind = (typeof defaultFaults)[number] | 'skew'
+/** The faults that an option can list, which are also the defaults for programs. */
+export const selectableFaults = [...defaultFaults, 'halfOpen'] as const
+export type ClusterFaultKind = (typeof selectableFaults)[number] | 'skew'
 
 export interface PlannedCall {
   readonly kind: 'call'
@@ -40,6 +42,8 @@ export interface PlannedFault {
   readonly rate: number
   /** The maximum delay of a message or its duplicate, or the signed error of a clock. */
   readonly amountMs: number
+  /** Whether a crash leaves the node's connections half-open, as a loss of power does. */
+  readonly isSilent?: boolean | undefined
 }
 
 export type CallOrFault = PlannedCall | PlannedFault
@@ -52,6 +56,11 @@ export interface ClusterPlan {
   /** The minimum time for which the run continues after its last step has ended. */
   readonly quietMs: number
   readonly steps: readonly CallOrFault[]
+  /**
+   * The version of the simulated sockets; the latest by default. In version 1, every write is a segment and an effect, even if it is corked
+   * or merged, and WebSocket masks come from the node's `entropy`.
+   */
+  readonly sockets?: 1 | 2
 }
 
 /** The time scales of one plan. */
@@ -212,6 +221,7 @@ class PlanBuilder {
       direction: random.pick(['both', 'both', 'both', 'out', 'in'] as const),
       rate: kind === 'partition' ? 1 : random.pick([0.3, 0.5, 0.8, 1]),
       amountMs: kind === 'skew' ? random.pick([-1, 1]) * Math.ceil(clockSkewMs * random.pick([1, random.next()])) : this.#drawDuration(),
+      ...(kind === 'crash' && this.#choices.faults.includes('halfOpen') && random.chance(0.5) && { isSilent: true }),
     }
   }
 

@@ -10,7 +10,7 @@ import { Heap } from '../../core/heap.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import type { RandomSource } from '../../runtime/randomness.ts'
-import { describeFault, formatMs, type LoggedMessage, type LoggedStep } from './log.ts'
+import { describeFault, formatMs, type LoggedMessage, type LoggedSegment, type LoggedStep } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
 import { type CallOrFault, type ClusterFaultKind, type ClusterPlan, endOf, type PlannedCall, type PlannedFault } from './plan.ts'
 import { mixHash, RandomStream } from './random.ts'
@@ -60,11 +60,14 @@ export interface Transmission {
   readonly to: number
   /** The value to show in reports. */
   readonly content: unknown
+  readonly segment?: LoggedSegment
   readonly channel?: OrderedChannel | undefined
   /** Called for each copy that reaches a running node. */
   readonly deliver: (receiver: Incarnation) => void
   /** Called instead if a copy is dropped or its receiver is down, at the time at which it would have arrived. */
   readonly lose?: () => void
+  /** Called instead if the fault `halfOpen` strikes. Without this function, that fault spares the message. */
+  readonly vanish?: () => void
 }
 
 interface ScheduledEvent {
@@ -98,6 +101,8 @@ export class Incarnation implements VirtualClock, RandomSource {
   /** The source of `crypto`. It is separate because libraries refill pools of random bytes at times that depend on earlier runs. */
   readonly entropy: RandomStream
   isAlive = true
+  /** Whether the node has crashed without closing its connections. */
+  hasVanished = false
   readonly #stopListeners: (() => void)[] = []
 
   constructor(simulator: ClusterSimulator, id: number, restarts: number) {
@@ -137,6 +142,25 @@ export class Incarnation implements VirtualClock, RandomSource {
   startTimer(delayMs: number, fire: () => void): () => void {
     this.simulator.observeTimer(delayMs)
     return this.schedule(delayMs, this.simulator.log === null ? '' : `timeout of ${formatMs(delayMs)}`, fire)
+  }
+
+  /**
+   * Like `schedule`, for a timeout of Node or the kernel, such as that of `fetch`. It says nothing about the protocol's time scales, but
+   * recovery may have to wait for it.
+   */
+  startSystemTimer(delayMs: number, text: string, fire: () => void): () => void {
+    const { systemTimers, nowMs } = this.simulator
+    const timer = { owner: this, startMs: nowMs, dueMs: nowMs + delayMs }
+    let hasFired = false
+    const cancel = this.schedule(delayMs, text, () => {
+      hasFired = true
+      fire()
+    })
+    if (this.id !== environment) systemTimers.add(timer)
+    return () => {
+      if (!hasFired) systemTimers.delete(timer)
+      cancel()
+    }
   }
 
   /** Schedules an event that a crash cancels, and returns a function that cancels it too. */
@@ -197,6 +221,8 @@ export class ClusterSimulator {
   readonly effectiveSteps: Set<CallOrFault> = new Set()
   /** By the binary logarithm of a delay, the longest such timer that a node has started. */
   readonly timersMs: number[] = []
+  /** The timers of `startSystemTimer` that are pending or have fired. */
+  readonly systemTimers: Set<{ readonly owner: Incarnation; readonly startMs: number; readonly dueMs: number }> = new Set()
   readonly #settings: SimulatorSettings
   readonly #machines: readonly Machine[]
   readonly #links: LinkFaults
@@ -215,6 +241,7 @@ export class ClusterSimulator {
   #healedMs: number
   #unrecovered: ClusterViolation | null = null
   #isOver = false
+  #usesSockets = false
   /** The time at which half of `maxEvents` had run. */
   #halfLimitMs = 0
   #workload!: ClusterWorkload
@@ -231,13 +258,24 @@ export class ClusterSimulator {
       skewMs: 0,
       held: [],
     }))
-    this.#links = new LinkFaults(plan, (fault) => this.effectiveSteps.add(fault))
+    this.#links = new LinkFaults(plan, this.isSpared.bind(this), (fault) => this.effectiveSteps.add(fault))
     this.#healedMs = Math.max(0, ...plan.steps.map(endOf))
   }
 
   /** The number of events that have been scheduled so far. */
   get scheduledCount(): number {
     return this.#events.length
+  }
+
+  /** The plan to store in a replay string. It names the version of the sockets if the run depends on it. */
+  get replayPlan(): ClusterPlan {
+    return this.#usesSockets ? { ...this.plan, sockets: this.useSockets() } : this.plan
+  }
+
+  /** Records that the run depends on `ClusterPlan.sockets`, and returns that version. */
+  useSockets(): 1 | 2 {
+    this.#usesSockets = true
+    return this.plan.sockets ?? 2
   }
 
   /** Runs the plan until a property is violated or the cluster has recovered. */
@@ -279,11 +317,11 @@ export class ClusterSimulator {
 
   /** Puts a message on the network, and returns whether it is duplicated. */
   transmit(transmission: Transmission): boolean {
-    const { from, to, channel } = transmission
-    const { arrivalMs, duplicateMs, lostTo, isDisturbed } = this.#links.decide(from, to, this.nowMs, channel)
+    const { from, to, channel, vanish } = transmission
+    const { arrivalMs, duplicateMs, lostTo, isDisturbed } = this.#links.decide(from, to, this.nowMs, channel, vanish !== undefined)
     if (isDisturbed) this.#healedMs = Math.max(this.#healedMs, arrivalMs, duplicateMs ?? 0)
-    this.#scheduleArrival(transmission, arrivalMs, lostTo !== null)
-    if (duplicateMs !== null) this.#scheduleArrival(transmission, duplicateMs, false)
+    this.#scheduleArrival(transmission, arrivalMs, lostTo)
+    if (duplicateMs !== null) this.#scheduleArrival(transmission, duplicateMs, null)
     return duplicateMs !== null
   }
 
@@ -384,13 +422,19 @@ export class ClusterSimulator {
     else this.#at(step.atMs, () => this.#beginFault(step))
   }
 
-  #scheduleArrival({ from, to, content, deliver, lose }: Transmission, atMs: number, isLost: boolean): void {
-    const logged: LoggedMessage | null = this.log && { from, to, content: snapshotValue(content) }
+  #scheduleArrival(
+    { from, to, content, segment, deliver, lose, vanish }: Transmission,
+    atMs: number,
+    lostTo: ClusterFaultKind | null,
+  ): void {
+    const logged: LoggedMessage | null = this.log && { from, to, content: snapshotValue(content), segment }
     if (logged !== null) this.log?.at(-1)?.sent.push(logged)
-    this.enqueue(atMs, to, from, null, (receiver) => {
-      if (isLost || receiver === undefined) {
+    this.enqueue(atMs, to, from, null, (node) => {
+      const receiver = to === environment ? this.observer : node
+      if (lostTo !== null || receiver === undefined) {
         if (logged !== null) this.beginStep(environment, '', { lost: logged })
-        lose?.()
+        if (lostTo === 'halfOpen') vanish?.()
+        else lose?.()
         return
       }
       if (logged !== null) this.beginStep(to, '', { received: logged })
@@ -405,7 +449,12 @@ export class ClusterSimulator {
     const isOfNode = kind === 'crash' || kind === 'pause' || kind === 'skew'
     if (isOfNode && this.isSpared(node, kind)) return
     if (isOfNode && (!machine.incarnation.isAlive || machine.isPaused || (kind === 'skew' && machine.skewMs !== 0))) return
+    if (fault.isSilent && this.isSpared(node, 'halfOpen')) {
+      this.#beginFault({ ...fault, isSilent: undefined })
+      return
+    }
     this.#logFault(fault)
+    if (fault.isSilent) machine.incarnation.hasVanished = true
     if (kind === 'crash') machine.incarnation.stop()
     else if (kind === 'pause') machine.isPaused = true
     else if (kind === 'skew') machine.skewMs = fault.amountMs
@@ -456,13 +505,28 @@ export class ClusterSimulator {
     })
   }
 
-  #pollRecovery(limitMs: number): void {
+  /** @param graceMs the time by which system timers extend the limit. It is fixed when the limit is reached, so that retries end. */
+  #pollRecovery(limitMs: number, graceMs?: number): void {
     this.#unrecovered = this.#workload.checkRecovery()
     const waitedMs = this.nowMs - this.#healedMs
+    const extensionMs = graceMs ?? (waitedMs >= limitMs ? this.#measureGrace() : undefined)
+    const leftMs = limitMs + (extensionMs ?? 0) - waitedMs
     if (this.#unrecovered === null) this.#isOver = true
-    else if (waitedMs >= limitMs) this.#failRecovery(this.#unrecovered)
+    else if (leftMs <= 0) this.#failRecovery(this.#unrecovered)
     // The intervals grow slowly and share no period with the nodes, so a condition that holds only part of the time is seen.
-    else this.#at(this.nowMs + Math.min(Math.ceil(waitedMs / 16), limitMs - waitedMs), () => this.#pollRecovery(limitMs))
+    else this.#at(this.nowMs + Math.min(Math.ceil(waitedMs / 16), leftMs), () => this.#pollRecovery(limitMs, extensionMs))
+  }
+
+  /** Returns the time from the last call and fault to the last system timer, unless the user has limited the time for recovery. */
+  #measureGrace(): number {
+    if (this.#settings.settleMs !== undefined) return 0
+    let graceMs = 0
+    for (const { owner, startMs, dueMs } of this.systemTimers) {
+      // A recent timer belongs to a request that is merely in progress.
+      const isStalled = dueMs <= this.nowMs || startMs <= (this.#healedMs + this.nowMs) / 2
+      if (owner.isAlive && isStalled) graceMs = Math.max(graceMs, dueMs - this.#healedMs)
+    }
+    return graceMs
   }
 
   #failRecovery(violation: ClusterViolation): void {
@@ -474,7 +538,7 @@ export class ClusterSimulator {
   #stopAtEventLimit(): void {
     const enoughMs = this.#settings.settleMs ?? Math.min(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? patience.minMs))
     const recentMs = this.nowMs - this.#halfLimitMs
-    if (this.#unrecovered !== null && this.nowMs - this.#healedMs >= enoughMs) this.#failRecovery(this.#unrecovered)
+    if (this.#unrecovered !== null && this.nowMs - this.#healedMs >= enoughMs + this.#measureGrace()) this.#failRecovery(this.#unrecovered)
     else if (recentMs * stormEventsPerMs < this.eventCount / 2) {
       const load = `the nodes handled ${formatCount(this.eventCount / 2)} events within ${formatMs(recentMs + 1)}`
       this.fail({ property: 'maxEvents', message: `${load}; look for a message storm, or raise maxEvents` })

@@ -1,23 +1,20 @@
 /** Runs ordinary asynchronous code as a simulated node: installs the patches, waits until the code is idle, and notices what escapes. */
 import { createHook } from 'node:async_hooks'
-import childProcess from 'node:child_process'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { Socket } from 'node:net'
-import { TLSSocket } from 'node:tls'
 import { promiseHooks } from 'node:v8'
 import { UserError } from '../../core/errors.ts'
-import { fillRecord } from '../../core/groups.ts'
 import { installClocks } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { currentNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
+import { simulateNetwork } from './network.ts'
 import { emitUncaught, realProcess, simulateProcess } from './process.ts'
-import { simulateTcp } from './tcp.ts'
 import { simulateTimers } from './timers.ts'
-import { simulateUdp } from './udp.ts'
+import { UnboundAddresses } from './unbound-addresses.ts'
+import { describeEscape, http2Session, refuseUnsupported } from './unsupported.ts'
 
 const { nextTick } = realProcess
 
@@ -91,6 +88,7 @@ function nameOf({ simulator, id }: Incarnation): string {
 export class Sandbox {
   /** Complete sentences about real I/O that does not disturb the order of events. */
   readonly warnings: Set<string> = new Set()
+  readonly unbound: UnboundAddresses = new UnboundAddresses(this.warnings)
   /** The first real I/O that makes runs meaningless. */
   #escape: UserError | null = null
   /** The number of `process.nextTick` calls by nodes. */
@@ -103,9 +101,13 @@ export class Sandbox {
     installRandomness(patches, currentNode)
     watchRealIo(patches, () => this.#findObserver())
     patches.onRestore(syncBuiltinESMExports)
-    for (const simulate of [simulateTimers, simulateProcess, simulateUdp, simulateTcp]) simulate(patches)
+    for (const simulate of [simulateTimers, simulateProcess]) simulate(patches)
+    simulateNetwork(patches, this.unbound)
+    refuseUnsupported(patches, this.warnings, (error) => {
+      this.#escape ??= error
+    })
     this.#watchResources(patches)
-    this.#watchFunctions(patches)
+    this.#watchFiles(patches)
     catchNodeErrors(patches)
     syncBuiltinESMExports()
   }
@@ -147,6 +149,7 @@ export class Sandbox {
       if (node === undefined) return
       if (type === 'PROMISE') resource[creator] = node
       else if (type === 'TickObject') this.#guardTick(node, resource)
+      else if (type === 'HTTP2SESSION') this.#escape ??= describeEscape(node, http2Session.what, http2Session.remedy)
       // The handle of a `dgram.Socket` has no descriptor until it is bound, but must still be closed.
       else if (type === 'UDPWRAP') this.#deferred.push(() => resource.close())
     }
@@ -191,30 +194,14 @@ export class Sandbox {
       return
     }
     this.#deferred.push(timer.cancel)
+    const remedy = node.simulator.roles === undefined ? 'in the option load' : 'in a program instead of the test'
     this.#escape ??= new UserError(
       'impure',
-      `checkCluster: ${nameOf(node)} started a real timer, because ${file} saved a timer function before the check; import that module in the option load`,
+      `checkCluster: ${nameOf(node)} started a real timer, because ${file} saved a timer function before the check; import that module ${remedy}`,
     )
   }
 
-  #watchFunctions(patches: Patches): void {
-    const refuse = (node: Incarnation, what: string): never => {
-      this.#escape ??= describeEscape(node, what)
-      throw this.#escape
-    }
-    simulateMethods(patches, globalThis, { fetch: (node) => refuse(node, 'fetch') })
-    // A simulated socket has its own versions of these.
-    simulateMethods(
-      patches,
-      Socket.prototype,
-      fillRecord(['_write', '_writev'], (node: Incarnation) => refuse(node, 'a socket that it did not open')),
-    )
-    simulateMethods(
-      patches,
-      childProcess,
-      fillRecord(['spawnSync', 'execSync', 'execFileSync'], (node: Incarnation) => refuse(node, 'a child process')),
-    )
-    simulateMethods(patches, TLSSocket.prototype, { connect: (node) => refuse(node, 'a TLS connection') })
+  #watchFiles(patches: Patches): void {
     for (const name of ['readFileSync', 'writeFileSync', 'appendFileSync', 'writeSync'] as const) {
       const original = fs[name]
       const warn = (_: Incarnation, ...args: unknown[]): unknown => {
@@ -228,12 +215,6 @@ export class Sandbox {
       simulateMethods(patches, fs, { [name]: warn })
     }
   }
-}
-
-/** The error's stack leads to the code that started the I/O. */
-function describeEscape(node: Incarnation, what: string): UserError {
-  const remedy = 'use send, disk, node:net, node:http, node:dgram or a stub instead, and import modules in the option load'
-  return new UserError('impure', `checkCluster: ${nameOf(node)} started real I/O (${what}), which cannot be simulated; ${remedy}`)
 }
 
 /** Turns the uncaught errors of nodes into violations, before the test runner's listeners see them. */

@@ -168,7 +168,8 @@ function connect(this: Socket, node: Incarnation, unbound: UnboundAddresses, arg
     if (client.isClosed) return
     const [to] = unbound.route(ports, node, port, host, path)
     const segment = createSegment('SYN')
-    if (to !== undefined) node.simulator.transmit({ from: node.id, to, content: null, segment, channel: client.channel, deliver, lose: refuse })
+    if (to !== undefined)
+      node.simulator.transmit({ from: node.id, to, content: null, segment, channel: client.channel, deliver, lose: refuse })
     else if (path) client.abort(createSocketError('connect', 'ENOENT', path))
     else if (isUnknownName(node, host)) client.abort(createLookupError(host))
     else refuse()
@@ -284,8 +285,8 @@ class ConnectionEnd {
     node.simulator.observer.onStop(() => releaseParser(socket))
     node.onStop(() => {
       if (node.hasVanished) {
- if (this.#peer !== null) this.#peer.#orphan()
-} else if (!this.#isClosed && node.random.chance(0.5)) this.#sendReset()
+        if (this.#peer !== null) this.#peer.#orphan()
+      } else if (!this.#isClosed && node.random.chance(0.5)) this.#sendReset()
       else this.#sendFin()
       this.#isClosed = true
     })
@@ -438,6 +439,15 @@ class ConnectionEnd {
       }
     }
     const { simulator, id } = this.#node
-    simulator.transmit({ from: id, to: peer.#node.id, content: null, segment, channel: this.channel, deliver, lose, ...(mayVanish && { vanish }) })
+    simulator.transmit({
+      from: id,
+      to: peer.#node.id,
+      content: null,
+      segment,
+      channel: this.channel,
+      deliver,
+      lose,
+      ...(mayVanish && { vanish }),
+    })
   }
 }

@@ -53,8 +53,8 @@ export function simulateUdp(patches: Patches, unbound: UnboundAddresses): void {
     ...fillRecord(['getSendQueueSize', 'getSendQueueCount'], () => 0),
     bind,
     send(node, data: unknown, ...args: unknown[]) {
- send.call(this, node, unbound, data, args)
-},
+      send.call(this, node, unbound, data, args)
+    },
     connect(node, ...args: unknown[]) {
       const port = parsePort(args[0], 1)
       if (peers.has(this)) throw createUsageError('ERR_SOCKET_DGRAM_IS_CONNECTED', 'Already connected')

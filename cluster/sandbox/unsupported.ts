@@ -39,7 +39,11 @@ export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEsc
     throw error
   }
   const refuseMethods = (target: object, names: readonly string[], what: string, remedy?: string): void =>
-    simulateMethods(patches, target, fillRecord(names, (node: Incarnation) => refuse(node, what, remedy)))
+    simulateMethods(
+      patches,
+      target,
+      fillRecord(names, (node: Incarnation) => refuse(node, what, remedy)),
+    )
 
   // A simulated socket has its own versions of these.
   refuseMethods(Socket.prototype, ['_write', '_writev'], 'a socket that it did not open')
@@ -49,7 +53,8 @@ export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEsc
   // Every TLS socket, of a client or a server, is constructed with this method.
   refuseMethods(tls.TLSSocket.prototype, ['_wrapHandle', 'connect'], 'a TLS connection', remedies.tls)
   simulateMethods(patches, tls, {
-    connect: (node, first?: tls.ConnectionOptions) => refuse(node, `a TLS connection${first?.host ? ` to ${first.host}` : ''}`, remedies.tls),
+    connect: (node, first?: tls.ConnectionOptions) =>
+      refuse(node, `a TLS connection${first?.host ? ` to ${first.host}` : ''}`, remedies.tls),
   })
   refuseMethods(http2, ['connect'], http2Session.what, http2Session.remedy)
   const sqlite = loadSqlite()

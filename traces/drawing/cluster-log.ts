@@ -31,7 +31,9 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): D
     }
     if (omitted.length > 0) steps.push(createStep(`… ${plural(omitted.length, 'step')} omitted`, null, omitted, []))
     if (step !== null)
-      steps.push(createStep(`at ${formatMs(step.atMs)}${step.text && `, ${step.text}`}`, step.node, [step], listOperations(step, undrawn, names)))
+      steps.push(
+        createStep(`at ${formatMs(step.atMs)}${step.text && `, ${step.text}`}`, step.node, [step], listOperations(step, undrawn, names)),
+      )
     omitted = []
   }
   const accumulators = [...lanes.map((node) => `net.inbox[${node}]`), 'console', 'disk', 'result', 'sent', 'received']
@@ -74,7 +76,11 @@ function createStep(
 }
 
 /** @param undrawn the messages whose sending or arrival is omitted, and which the other step therefore lists in full */
-function listOperations({ node, taken, sent, outputs }: MessageStep, undrawn: ReadonlySet<LoggedMessage>, names: readonly string[]): StepRecord['operations'] {
+function listOperations(
+  { node, taken, sent, outputs }: MessageStep,
+  undrawn: ReadonlySet<LoggedMessage>,
+  names: readonly string[],
+): StepRecord['operations'] {
   const transfer = (kind: 'send' | 'take', { from, to, content }: LoggedMessage): StepRecord['operations'][number] => ({
     kind,
     slot: `net.inbox[${to}]`,
@@ -83,7 +89,9 @@ function listOperations({ node, taken, sent, outputs }: MessageStep, undrawn: Re
   })
   return [
     ...taken.map((message) => transfer('take', message)),
-    ...taken.filter((message) => node !== null && undrawn.has(message)).map(({ content }) => ({ kind: 'send', slot: 'received', operation: 'add', argument: content }) as const),
+    ...taken
+      .filter((message) => node !== null && undrawn.has(message))
+      .map(({ content }) => ({ kind: 'send', slot: 'received', operation: 'add', argument: content }) as const),
     ...outputs.map(([slot, argument]) => ({ kind: 'send', slot, operation: 'add', argument }) as const),
     ...sent.map((message) =>
       undrawn.has(message)

@@ -223,7 +223,9 @@ function renderDiagram(
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, timeline.steps.length, isFair), 'bold')], { width, indent: 6 }))
   if (lanes.width === 0) return { rows, symbols: {} }
-  const names = spellsOutLanes ? lanes.staggeredHeader((lane) => (lane === environment ? 'env' : timeline.parties.nameOf(lane))) : lanes.header((lane) => (lane === environment ? { role: '', number: 'env' } : timeline.parties.shortNameOf(lane)))
+  const names = spellsOutLanes
+    ? lanes.staggeredHeader((lane) => (lane === environment ? 'env' : timeline.parties.nameOf(lane)))
+    : lanes.header((lane) => (lane === environment ? { role: '', number: 'env' } : timeline.parties.shortNameOf(lane)))
   const word = timeline.parties.areNodes ? 'node' : ''
   const header = names.map((line, i): StyledText => [span(`${(i === 0 ? word : '').padStart(margin)}  `, 'dim'), ...line])
   return {
