@@ -20,7 +20,7 @@ import type { HistoryEvent } from '../properties/history.ts'
 import { isSpec, type Spec } from '../properties/spec.ts'
 import { formatValue } from '../races/format-value.ts'
 import type { ClusterDisk, Untyped } from './disk.ts'
-import { defaultFaults } from './engine/plan.ts'
+import { selectableFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
 import type { ClusterFiles } from './files/cluster-files.ts'
 import { type ClusterProgram, listRoles, validatePrograms } from './programs/options.ts'
@@ -71,8 +71,8 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly eventually?: Readonly<Record<string, ClusterProperty<Node, boolean | string | Promise<boolean | string>>>>
   /** The specification for the calls that have the names of its operations. */
   readonly linearizable?: Spec<Untyped>
-  /** The kinds of fault to inject. Defaults to all that the network allows. */
-  readonly faults?: readonly (typeof defaultFaults)[number][]
+  /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` only for programs. */
+  readonly faults?: readonly (typeof selectableFaults)[number][]
   /** With `fifo`, the messages that one node sends to another are never reordered or duplicated. They can still be lost. */
   readonly network?: 'unordered' | 'fifo'
   /**
@@ -212,8 +212,8 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
   if (programs !== undefined) validatePrograms(programs, maxNodes)
   if (programs !== undefined && options.nodes !== undefined) fail('nodes does not apply to programs; give each program a count')
   for (const fault of faults ?? [])
-    if (!defaultFaults.includes(fault))
-      fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, defaultFaults)}`)
+    if (!selectableFaults.includes(fault))
+      fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, selectableFaults)}`)
   if (loseUnsyncedWrites && faults?.includes('crash') === false) fail('loseUnsyncedWrites needs crashes; add "crash" to faults')
   for (const name of programs ? (['load', 'network'] as const) : (['load', 'clockSkewMs', 'loseUnsyncedWrites'] as const))
     if (options.start === undefined && options[name] !== undefined) fail(`${name} applies only to nodes that start creates; remove it`)

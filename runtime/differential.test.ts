@@ -46,7 +46,8 @@ async function runInCluster(title: string) {
   const results: string[] = []
   const start = async () => results.push(await runSnippet(title))
   const { warnings } = await observeRuns({ nodes: 1, faults: [], start, durationMs: 60_000 })
-  expect(warnings).toEqual([])
+  // One snippet connects to a missing path on purpose.
+  expect(warnings.filter((warning) => !(title.startsWith('Unix') && warning.startsWith('No node has bound')))).toEqual([])
   return results
 }
 

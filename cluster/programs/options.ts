@@ -1,7 +1,7 @@
 /** The option `programs` of `checkCluster`. */
 import { badOption } from '../../core/errors.ts'
 import { countRule, type OptionRules, validateOptions } from '../../core/option-rules.ts'
-import { type ClusterFaultKind, defaultFaults } from '../engine/plan.ts'
+import { type ClusterFaultKind, selectableFaults } from '../engine/plan.ts'
 import type { NodeRole } from '../engine/simulator.ts'
 
 /** Environment variables. `undefined` removes an inherited one. */
@@ -25,7 +25,7 @@ export interface ClusterProgram {
 
 export type ClusterPrograms = Readonly<Record<string, ClusterProgram>>
 
-const faultKinds: readonly string[] = [...defaultFaults, 'skew']
+const faultKinds: readonly string[] = [...selectableFaults, 'skew']
 
 const rules: OptionRules<ClusterProgram> = {
   entry: { expected: 'a path or a file URL', fits: (value) => typeof value === 'string' || Object(value).protocol === 'file:' },
