@@ -37,6 +37,8 @@ export interface NodeHost {
   inspect?(node: unknown): unknown
   /** Returns complete sentences about the host's options that had no effect, and about what it could not simulate. */
   listWarnings?(): string[]
+  /** Returns a promise if the event has started real work, for which the next event must wait. */
+  finishEvent?(): Promise<unknown> | undefined
   endRun?(): Promise<void>
   close?(): Promise<void>
 }

@@ -2,7 +2,9 @@ import assert from 'node:assert'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { checkCluster } from '../api/cluster.ts'
+import { clock } from '../core/clock.ts'
 import { growOnlySet, register } from '../properties/index.ts'
 import type { ClusterNodeContext, ClusterOptions } from './options.ts'
 import { checkBriefly, findFailure, observeRuns } from './testing/check.ts'
@@ -292,4 +294,28 @@ it.each([
   [{ driver: 'true' }, 'give exactly one of programs, start, driver and maelstrom'],
 ])('rejects the options %o', async (options, message) => {
   await expect(checkBriefly({ ...relay, ...(options as object) })).rejects.toThrow(message)
+})
+
+describe('the default time limit', () => {
+  const options = { nodes: 1, quiet: true, start: () => ({}), calls: { idle: () => {} } }
+
+  it('stops the search after 30 s without a warning, unless runs is given', async () => {
+    let nowMs = 0
+    vi.spyOn(clock, 'now').mockImplementation(() => nowMs)
+    onTestFinished(() => void vi.restoreAllMocks())
+    const beforeRun = () => (nowMs += 1000)
+    const limited = await checkCluster({ ...options, beforeRun })
+    expect(limited).toMatchObject({ runs: 24, warnings: [], summary: expect.stringContaining('stopped after 30 s') })
+    expect(await checkCluster({ ...options, beforeRun, runs: 50 })).toMatchObject({ runs: 50 })
+  })
+})
+
+it('lets an invariant change the values that it reads from a disk', async () => {
+  const { warnings } = await checkBriefly({
+    nodes: 1,
+    start: ({ disk }) => disk.set('log', [1, 2]),
+    calls: { idle: () => {} },
+    always: { endsInTwo: ([disk]) => disk?.get('log').pop() === 2 },
+  })
+  expect(warnings).toEqual([])
 })

@@ -172,7 +172,9 @@ export class UserWorkload implements ClusterWorkload {
 
   async #finishEvent(node: Incarnation): Promise<void> {
     while (this.#outsideWork.length > 0 && this.simulator.violation === null) await this.#outsideWork.shift()?.()
-    if (this.#mode.turnsAfterEvents || listensForErrors(node)) await nextTurn()
+    const work = this.#test.host.finishEvent?.()
+    if (work !== undefined) await work
+    if (this.#mode.turnsAfterEvents || work !== undefined || listensForErrors(node)) await nextTurn()
   }
 
   #createView(node: Incarnation, instance: unknown): unknown {

@@ -1,7 +1,12 @@
 /** Gives each start of a program its own environment, arguments, process ID and global variables. */
+import fs from 'node:fs'
 import os from 'node:os'
+import { resolve } from 'node:path'
+import { parseEnv } from 'node:util'
+import { UserError } from '../../core/errors.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
+import { createSocketError } from '../sandbox/addresses.ts'
 import { currentNode, simulateMethods } from '../sandbox/context.ts'
 import type { ProgramEnvironment } from './options.ts'
 
@@ -31,6 +36,27 @@ function isSetByRunner(name: string, value: string | undefined): boolean {
   return process.env['VITEST'] !== undefined && ['TEST', 'MODE', 'BASE_URL', 'DEV', 'PROD', 'SSR'].includes(name)
 }
 
+/** Replaces the methods that would act on the real process, or on another one. */
+function simulateProcessMethods(patches: Patches): void {
+  simulateMethods(patches, os, { hostname: ({ simulator, id }) => simulator.roles?.[id]?.host ?? 'localhost' })
+  simulateMethods(patches, process, {
+    abort: () => process.exit(1),
+    // A node has one process. Signal 0 asks whether a process, such as the owner of a lock file, is alive.
+    kill: (_, pid: number, signal?: string | number) => {
+      if (Number(pid) !== process.pid) throw createSocketError('kill', 'ESRCH')
+      return signal === 0 || process.exit(1)
+    },
+    chdir: ({ simulator, id }, folder: string) => {
+      if (resolve(folder) === process.cwd()) return
+      const problem = `${simulator.nameOf(id)} calls process.chdir, but all nodes share the working directory`
+      throw new UserError('impure', `checkCluster: ${problem}; run the test in ${resolve(folder)}`)
+    },
+    loadEnvFile: (_, path: string | URL = '.env') => {
+      Object.assign(process.env, { ...parseEnv(fs.readFileSync(path, 'utf8')), ...process.env })
+    },
+  })
+}
+
 export class ProcessStates {
   /** A stand-in for `globalThis`. Its assignments are visible, also as bare names, only until the current node stops. */
   readonly projectGlobals: object
@@ -44,7 +70,7 @@ export class ProcessStates {
   constructor(patches: Patches) {
     this.#patches = patches
     for (const name of ['env', 'argv', 'pid', 'send']) this.#divide(process, name, ({ fields }) => fields)
-    simulateMethods(patches, os, { hostname: ({ simulator, id }) => simulator.roles?.[id]?.host ?? 'localhost' })
+    simulateProcessMethods(patches)
     this.#unwrapped = Object.fromEntries(wrappedMembers.map((name) => [name, Reflect.get(process, name)]))
     this.projectGlobals = new Proxy(globalThis, {
       get: (target, name) => Reflect.get(target, name),

@@ -10,6 +10,7 @@ import { SimulatedFiles } from '../files/simulated-files.ts'
 import type { NodeHost, RunOutside } from '../node-host.ts'
 import type { ClusterNodeContext } from '../options.ts'
 import { followPromises } from '../sandbox/sandbox.ts'
+import { Computations } from './computations.ts'
 import { ModuleCompiler } from './module-compiler.ts'
 import { ModuleRegistry } from './module-registry.ts'
 import { type ClusterPrograms, isEnvironment, listRoles } from './options.ts'
@@ -32,6 +33,7 @@ export class ProgramHost implements NodeHost {
   readonly files: SimulatedFiles
   readonly #nodes: readonly ProgramNode[]
   readonly #compiler: ModuleCompiler = new ModuleCompiler()
+  #computations!: Computations
   #processes!: ProcessStates
 
   /** @param folders the folders in which to look for an entry, in order */
@@ -57,6 +59,7 @@ export class ProgramHost implements NodeHost {
     this.#compiler.mapStacks(patches)
     this.#processes = new ProcessStates(patches)
     this.files.install(patches)
+    this.#computations = new Computations(patches)
     followPromises(patches)
   }
 
@@ -68,6 +71,10 @@ export class ProgramHost implements NodeHost {
     if (isExact) return this.#createRegistry(entry, 'all').start()
     settings.registry ??= this.#createRegistry(entry, isolate)
     return settings.registry.start()
+  }
+
+  finishEvent(): Promise<unknown> | undefined {
+    return this.#computations.finishEvent()
   }
 
   async endRun(): Promise<void> {

@@ -1,0 +1,119 @@
+import { pbkdf2Sync } from 'node:crypto'
+import { describe, expect, it } from 'vitest'
+import { type ClusterProgramOptions, checkCluster } from '../../api/cluster.ts'
+import { createProject } from '../testing/project.ts'
+
+const check = <Name extends string>(options: ClusterProgramOptions<Name>) => checkCluster({ runs: 20, quiet: true, ...options })
+
+/** Returns the results of the calls of `run`, which `main.mjs` exports. */
+async function listResults(files: Record<string, string>, settings = {}) {
+  const results = new Set<string>()
+  const programs = { app: { entry: createProject(files)('main.mjs'), ...settings } }
+  await check({ programs, runs: 8, calls: { run: async (node) => void results.add(JSON.stringify(await node.run())) } })
+  return [...results].sort().map((text) => JSON.parse(text))
+}
+
+describe('a crash', () => {
+  const remembering = (entry: string, settings = {}): ClusterProgramOptions<'app'> => ({
+    programs: { app: { entry, ...settings } },
+    calls: { add: (node, item) => node.items.add(item) && item },
+    always: { remembers: ({ app }, history) => history.every(({ type, value }) => type !== 'ok' || app[0].items.has(value)) },
+  })
+  const store = { 'node_modules/store/index.js': 'exports.items = new Set()' }
+
+  it.each([
+    ['a module', { 'main.mjs': `export * from './state.cjs'`, 'state.cjs': 'exports.items = new Set()' }, {}],
+    ['a global', { 'main.mjs': 'globalThis.savedItems ??= new Set(); export const items = savedItems' }, {}],
+    ['a listed package', { 'main.mjs': `export * from 'store'`, ...store }, { isolate: ['store'] }],
+    ['a package that is not listed', { 'main.mjs': `export * from 'store'`, ...store }, {}],
+  ])('empties the variables of %s, also in a replay', async (_, files, settings) => {
+    const options = { ...remembering(createProject(files)('main.mjs'), settings), faults: ['crash'] as const }
+    const error = await check(options).catch((thrown) => thrown)
+    expect(error.message).toMatch(/remembers is violated.*add\(\d+\) on app returns.*app crashes/s)
+    await expect(check({ ...options, replay: error.replay })).rejects.toThrow('remembers is violated')
+    expect(globalThis).not.toHaveProperty('savedItems')
+  })
+
+  it('spares a program', async () => {
+    const entry = createProject({ 'main.mjs': 'export const items = new Set()' })('main.mjs')
+    const { faults } = await check(remembering(entry, { spare: ['crash'] }))
+    expect(faults.crash).toBe(0)
+    expect(faults.pause).toBeGreaterThan(0)
+  })
+
+  it('causes no false alarm by leaving a shared package locked', async () => {
+    const locate = createProject({
+      'main.mjs': `import lock from 'mutex'; await lock(); export { lock }`,
+      'node_modules/mutex/index.js': `let last = Promise.resolve()
+        module.exports = () => (last = last.then(() => new Promise((done) => setTimeout(done, 20))))`,
+    })
+    const run = (isolate: string[]) =>
+      check({ programs: { app: { entry: locate('main.mjs'), isolate } }, calls: { lock: (node) => node.lock() } })
+    expect((await run([])).summary).toContain('A package keeps state')
+    expect((await run(['mutex'])).summary).not.toContain('A package keeps state')
+  })
+})
+
+describe('a program', () => {
+  it('has its own environment, also in packages', async () => {
+    const files = {
+      'main.mjs': `import os from 'node:os'; import 'configure'; import read from 'read'
+        process.env.STARTS = Number(process.env.STARTS ?? 0) + 1
+        export const run = () => [os.hostname(), process.argv[2], ...['INDEX', 'STARTS', 'CONFIGURED', 'VITEST'].map(read)]`,
+      'node_modules/configure/index.js': `process.env.CONFIGURED = 'yes'`,
+      'node_modules/read/index.js': `const { env } = require('process'); module.exports = (name) => String(env[name])`,
+    }
+    expect(await listResults(files, { count: 2, args: ['-v'], env: (index: number) => ({ INDEX: index }) })).toEqual([
+      ['app-0', '-v', '0', '1', 'yes', 'undefined'],
+      ['app-1', '-v', '1', '1', 'yes', 'undefined'],
+    ])
+    expect(process.env).not.toHaveProperty('STARTS')
+  })
+
+  it('runs the functions that a property calls, also after await', async () => {
+    const entry = createProject({ 'main.mjs': 'export const store = { async name() { await null; return process.env.HOSTNAME } }' })(
+      'main.mjs',
+    )
+    const { untested } = await check({
+      programs: { a: { entry }, b: { entry, count: 2 } },
+      runs: 2,
+      eventually: { named: async ({ b }) => (await Promise.all(b.map((node) => node.store.name()))).join() === 'b-0,b-1' },
+      always: { observed: () => true },
+    })
+    expect(untested).toEqual(['named'])
+  })
+
+  it('hashes and compresses asynchronously', async () => {
+    const main = `import { pbkdf2 } from 'node:crypto'; import zlib from 'node:zlib'; import { promisify } from 'node:util'
+      export const run = async () => [
+        (await promisify(pbkdf2)('a', 'b', 1, 4, 'sha1')).toString('hex'),
+        (await crypto.subtle.digest('SHA-256', Buffer.from('a'))).byteLength,
+        (await promisify(zlib.gunzip)(await promisify(zlib.gzip)(Buffer.alloc(40_000)))).length,
+        await promisify(zlib.gunzip)('damaged').catch(({ code }) => code),
+      ]`
+    expect(await listResults({ 'main.mjs': main })).toEqual([
+      [pbkdf2Sync('a', 'b', 1, 4, 'sha1').toString('hex'), 32, 40_000, 'Z_DATA_ERROR'],
+    ])
+  })
+
+  it.each(['unhandledRejection', 'uncaughtException'])('survives an error if it listens for %s and does not exit', async (event) => {
+    const createFiles = (listener: string) => ({
+      'main.mjs': `process.on('${event}', ${listener}); export const run = () => (Promise.reject(new Error('planted')), 1)`,
+    })
+    expect(await listResults(createFiles('console.log'))).toEqual([1])
+    await expect(listResults(createFiles('() => process.exit(3)'))).rejects.toThrow('app calls process.exit(3)')
+  })
+})
+
+it.each([
+  [{ programs: { a: { entry: './absent.js' } } }, /programs.a.entry is not a file; there is no .*programs.absent.js or /],
+  [{ programs: { a: 'a.js' } }, 'write { entry: "a.js" }'],
+  [{ programs: { a: { entri: 'a.js' } } }, 'entry'],
+  [{ programs: { keys: { entry: 'a.js' } } }, 'cannot be named keys'],
+  [{ programs: { a: { entry: 'a.js', count: 2 }, 'a-1': {} } }, 'two programs have the host name a-1'],
+  [{ programs: { a: { entry: 'a.js', count: 1e9 } } }, 'at most 64'],
+  [{ programs: { a: { entry: 'a.js' } }, nodes: 2 }, 'give each program a count'],
+  [{ programs: { a: { entry: 'a.js' } }, calls: { get: { nodes: 'b', run() {} } } }, 'calls.get.nodes must name programs (a)'],
+])('rejects %j', async (options, message) => {
+  await expect(check(options as never)).rejects.toThrow(message)
+})
