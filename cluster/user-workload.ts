@@ -63,8 +63,8 @@ export class UserWorkload implements ClusterWorkload {
   readonly #invariants: readonly NamedProperty[]
   /** The `eventually` properties that have not held yet, each with its last violation. */
   readonly #awaited: Map<NamedProperty, ClusterViolation>
-  /** The asynchronous properties whose evaluation for the probe has not settled. */
-  readonly #probing: Set<NamedProperty> = new Set()
+  /** By asynchronous property, the time before which the probe does not evaluate it again. */
+  readonly #nextProbeMs: Map<NamedProperty, number> = new Map()
   readonly #outsideWork: (() => Promise<void>)[] = []
   /** A mistake in the options that was noticed inside a node, where an exception would be blamed on the node. */
   #misuse: unknown
@@ -157,12 +157,12 @@ export class UserWorkload implements ClusterWorkload {
   async #executeWithProbe(node: Incarnation, event: () => void, probe: PropertyProbe): Promise<void> {
     const observe = (): void => {
       for (const property of this.#awaited.keys()) {
-        if (!probe.isWatching(property[0]) || this.#probing.has(property)) continue
+        if (!probe.isWatching(property[0]) || this.simulator.nowMs < (this.#nextProbeMs.get(property) ?? 0)) continue
         const result = this.#evaluate(property)
         if (!isThenable(result)) continue
         // The events of one evaluation must not start further ones.
-        this.#probing.add(property)
-        result.then(() => this.simulator.observer.schedule(this.simulator.nowMs / 16, '', () => this.#probing.delete(property)))
+        this.#nextProbeMs.set(property, Number.POSITIVE_INFINITY)
+        result.then(() => this.#nextProbeMs.set(property, 1.05 * this.simulator.nowMs + 1))
       }
     }
     await this.#test.sandbox.run(node, event, this.#checkInvariants)
