@@ -9,7 +9,7 @@ import type { RandomStream } from './random.ts'
 
 export const defaultFaults = ['drop', 'duplicate', 'delay', 'partition', 'crash', 'pause'] as const
 /** The faults that an option can list, which are also the defaults for programs. */
-export const selectableFaults = [...defaultFaults, 'halfOpen'] as const
+export const selectableFaults: readonly [...typeof defaultFaults, 'halfOpen'] = [...defaultFaults, 'halfOpen']
 export type ClusterFaultKind = (typeof selectableFaults)[number] | 'skew'
 
 export interface PlannedCall {
