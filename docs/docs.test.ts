@@ -22,7 +22,7 @@ interface Snippet {
 }
 
 const snippets = pages.flatMap((page): Snippet[] =>
-  [...readFileSync(join(root, page), 'utf8').matchAll(/^```(?:ts|js|edn|jsonl) file=(\S+)\n(.*?)^```$/gms)].map(
+  [...readFileSync(join(root, page), 'utf8').matchAll(/^```(?:ts|js|edn|jsonl|csv) file=(\S+)\n(.*?)^```$/gms)].map(
     ([, file = '', text = '']) => ({
       page,
       file,

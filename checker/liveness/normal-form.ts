@@ -95,6 +95,7 @@ export function oversizedFormulaError(label: string, excess: string): UserError 
 }
 
 const manyCases = 64
+/** The number of cases above which a formula is rejected as too large. */
 const maxCases = 4096
 
 /** Creates simplified, interned formulas. */

@@ -113,6 +113,7 @@ export class Tableau {
   }
 }
 
+/** The limits on the branches of one step, and on all nodes. A formula that exceeds one is rejected. */
 const maxSuccessors = 1024
 const maxNodes = 65_536
 

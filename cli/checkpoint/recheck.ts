@@ -11,6 +11,7 @@ import { pick } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
+/** The limits of the repeated search. A change that affects only later states goes unnoticed. */
 const maxStates = 20_000
 const timeMs = 2000
 

@@ -52,6 +52,7 @@ export interface WorkerContext {
 const pollMs = 250
 /** The interval at which locks are extended and files are compared. A new submitter also triggers this. */
 const upkeepMs = 1000
+/** The duration of a job's lock. If its worker dies, the next check for stalled jobs after this time restarts it. */
 const lockMs = 10_000
 const stalledCheckMs = 5000
 /** How long a submitter's lease must be missing before its jobs are cancelled. It may only have been evicted, or lost in a restart. */

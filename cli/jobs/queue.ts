@@ -75,6 +75,7 @@ export interface Failed {
 /** A job fails after this many workers have died while running it. */
 export const maxTries = 3
 
+/** The time after its last announcement at which a submitter or worker counts as gone. */
 const leaseMs = 15_000
 const dataMs = 60_000
 
