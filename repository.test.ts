@@ -90,7 +90,7 @@ const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
   (name in manifest.optionalDependencies && /^(servers|traces\/replay|cli\/jobs)\//.test(file)) ||
   // The build bundles these and the report page's dependencies.
-  ['zod', 'csv-parse', 'bson', 'get-tsconfig'].includes(name) ||
+  ['zod', 'csv-parse', 'bson', 'get-tsconfig', 'import-meta-resolve', 'memfs'].includes(name) ||
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
   (name in (manifest.peerDependencies ?? {}) && /^(api|traces)$/.test(dirname(file)) && file.includes(`/${name}`))
 const files = listFiles('.')

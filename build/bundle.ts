@@ -51,7 +51,7 @@ const vendored = [
   { name: 'memfs', specifier: 'memfs', folder: 'cluster/files' },
 ]
 /** The dependencies of vendored libraries that serve only functions which we never call. */
-const unusedDependencies = ['@jsonjoy.com/fs-print', '@jsonjoy.com/fs-snapshot']
+const unusedDependencies = ['@jsonjoy.com/fs-print', '@jsonjoy.com/fs-snapshot', 'glob-to-regex.js']
 
 if (!existsSync(join(dist, 'cli/main.d.ts'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
 

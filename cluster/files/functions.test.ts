@@ -163,12 +163,14 @@ describe('real files', () => {
     const fd = fs.openSync(at('a'), 'r+')
     onTestFinished(() => fs.closeSync(fd))
     const before = readState()
-    const callAll = async (): Promise<string> => {
+    let isDone = false
+    const callAll = async (): Promise<void> => {
       // Without a callback, a failure of `close` is an uncaught exception.
       for (const call of listFunctions()) if (call !== fs.close) await callWithManyArguments(call, fd)
-      return 'done'
+      isDone = true
     }
-    expect(await listResults([callAll])).toEqual(['done'])
+    await runLives([callAll]).catch((error) => expect(error.message).toContain('which is not simulated'))
+    expect(isDone).toBe(true)
     expect(readState()).toEqual(before)
   })
 

@@ -55,9 +55,6 @@ export const promiseFunctions: FileFunctions = {
     const remove = runAsPromise.bind(null, mount, 'rm', [resolve(String(path)), wholeTree])
     return { path, remove, [Symbol.asyncDispose]: remove }
   },
-  async *glob(mount, ...args) {
-    yield* await runAsPromise<unknown[]>(mount, 'glob', args)
-  },
   async *watch(mount, path, options) {
     const watcher = watch(mount, path, options)
     try {

@@ -24,9 +24,9 @@ interface FileOptions {
   readonly withFileTypes?: boolean
 }
 
-/** The functions that memfs provides as they are. */
+/** The functions that memfs provides as they are. Its `glob` needs a package without a licence text, which we cannot bundle. */
 const delegated = [
-  ...['access', 'exists', 'read', 'readv', 'readlink', 'realpath', 'opendir', 'glob', 'statfs'],
+  ...['access', 'exists', 'read', 'readv', 'readlink', 'realpath', 'opendir', 'statfs'],
   ...['write', 'ftruncate', 'copyFile', 'cp', 'rename', 'link', 'symlink', 'unlink'],
   ...['chmod', 'chown', 'utimes'].flatMap((name) => [name, `f${name}`, `l${name}`]),
 ]
