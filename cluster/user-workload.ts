@@ -234,7 +234,9 @@ export class UserWorkload implements ClusterWorkload {
         (cause) => this.#createViolation(property, thrownText(cause), cause),
       )
     } catch (cause) {
-      return this.#createViolation(property, thrownText(cause), cause)
+      const absent = this.simulator.roles?.find(({ program }) => Reflect.get(views, program).length === 0)?.program
+      const hint = absent !== undefined && cause instanceof TypeError ? ` (${absent} is down or starting, so nodes.${absent} is empty)` : ''
+      return this.#createViolation(property, thrownText(cause) + hint, cause)
     }
   }
 
