@@ -3,6 +3,7 @@ import dgram from 'node:dgram'
 import net from 'node:net'
 import { expect, it } from 'vitest'
 import type { ClusterOptions } from '../options.ts'
+import { encodePlan } from '../replay-string.ts'
 import { checkBriefly, findFailure } from '../testing/check.ts'
 
 const host = '127.0.0.1'
@@ -58,4 +59,77 @@ it('keeps a TCP stream whole and in order until it breaks, and tells the sender 
     (await checkBriefly({ ...streamDigits(false), faults: ['partition', 'delay', 'pause'], durationMs: 200 })).faults.partition,
   ).toBeGreaterThan(0)
   expect((await findFailure({ ...streamDigits(false), faults: ['drop'], durationMs: 200, settleMs: 300 })).property).toBe('complete')
+})
+
+/** Node 1 follows the value of node 0, and reconnects when its socket closes. */
+function subscribe(watch: (socket: net.Socket) => unknown): ClusterOptions<{ value: number; publish(value: number): void }> {
+  return {
+    nodes: 2,
+    durationMs: 200,
+    start({ id, disk }) {
+      const sockets: net.Socket[] = []
+      const publish = (value: number) => {
+        node.value = value
+        disk.set('value', value)
+        for (const socket of sockets) socket.write(Buffer.of(value))
+      }
+      const node = { value: disk.get('value') ?? 0, publish }
+      const accept = (socket: net.Socket) => {
+        sockets.push(socket.on('error', () => {}).resume())
+        socket.write(Buffer.of(node.value))
+      }
+      const connect = () => {
+        const socket = net.connect(7000, host).on('error', () => {})
+        watch(socket.on('data', (bytes) => Object.assign(node, { value: bytes.at(-1) })).on('close', () => setTimeout(connect, 100)))
+      }
+      if (id === 0) net.createServer(accept).listen(7000)
+      else connect()
+      return node
+    },
+    calls: { publish: { nodes: [0], run: (node, value) => node.publish(value) } },
+    eventually: { current: ([publisher, subscriber]) => publisher?.value === subscriber?.value },
+  }
+}
+
+it('finds a missing heartbeat only with the fault halfOpen, and replays it', { tags: 'slow' }, async () => {
+  const options = subscribe(() => {})
+  expect((await checkBriefly(options)).faults).not.toHaveProperty('halfOpen')
+  const { message, replay } = await findFailure({ ...options, faults: ['halfOpen'] })
+  expect(message).toMatch(/^current is violated.*connections die silently/s)
+  expect((await findFailure({ ...options, replay })).message).toBe(message)
+})
+
+it('tells the peer of a crash unless the crash is silent', async () => {
+  const crash = { kind: 'crash', node: 0, atMs: 50, durationMs: 10, effects: 0, lagMs: 0 } as const
+  const unused = { links: 'all', offset: 0, direction: 'both', rate: 1, amountMs: 0 } as const
+  const call = { kind: 'call', name: 'publish', node: 0, atMs: 80, value: 1 } as const
+  const check = (isSilent: boolean) => {
+    const replay = encodePlan({ seed: 1, nodes: 2, latencyMs: 1, quietMs: 1, sockets: 2, steps: [{ ...crash, ...unused, isSilent }, call] })
+    return checkBriefly({ ...subscribe(() => {}), replay })
+  }
+  await check(false)
+  await expect(check(true)).rejects.toThrow('node 0 crashes without closing its connections')
+})
+
+it.each<[string, (socket: net.Socket) => unknown]>([
+  ['a heartbeat', (socket) => socket.setTimeout(500).on('timeout', () => socket.write('ping'))],
+  ['setKeepAlive', (socket) => socket.setKeepAlive(true, 1000)],
+  ['setKeepAlive with its default of two hours', (socket) => socket.setKeepAlive(true)],
+])('recovers from half-open connections with %s', async (_, watch) => {
+  expect((await checkBriefly({ ...subscribe(watch), faults: ['halfOpen', 'crash'] })).faults.halfOpen).toBeGreaterThan(0)
+})
+
+it('sends corked writes as one segment, except in a replay string without a socket version', async () => {
+  const start = () => {
+    net.createServer().listen(7000)
+    const socket = net.connect(7000, host, () => {
+      socket.cork()
+      for (const letter of 'abc') socket.write(letter)
+      socket.uncork()
+    })
+  }
+  const handshake = 2
+  const replay = encodePlan({ seed: 1, nodes: 1, latencyMs: 1, quietMs: 100, steps: [] })
+  expect((await checkBriefly({ start, nodes: 1, runs: 1, faults: [] })).messages).toBe(handshake + 1)
+  expect((await checkBriefly({ start, nodes: 1, replay })).messages).toBe(handshake + 3)
 })
