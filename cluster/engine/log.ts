@@ -13,6 +13,8 @@ export interface LoggedSegment {
   readonly messages: ({ readonly text: string } | { readonly data: Json })[]
   /** Whether the segment reached its node, but no open socket. */
   isDiscarded: boolean
+  /** Whether the segment has the last data that its socket has received. */
+  isLastReceived?: boolean
 }
 
 export interface LoggedMessage {

@@ -65,17 +65,33 @@ interface Handler {
   onResponseError?(controller: Controller, error: Error): void
 }
 
-export function simulateFetch(patches: Patches): void {
+/** Returns a function to call before each event, which keeps a node's `setGlobalDispatcher` from affecting the other nodes and runs. */
+export function simulateFetch(patches: Patches): (node: Incarnation) => void {
   // Node loads undici on first use, which must not happen inside a node.
-  if (realGlobal.Response === undefined) return
+  void realGlobal.Response
   const fallback = Reflect.get(realGlobal, dispatcherKeys[0]) ?? {}
-  for (const global of new Set([realGlobal, globalThis]))
-    for (const key of dispatcherKeys) {
-      const original = Reflect.get(global, key)
+  const globals = [...new Set([realGlobal, globalThis])] as object[] as Record<symbol, object | undefined>[]
+  const slots = globals.flatMap((global) =>
+    dispatcherKeys.map((key) => {
+      const original = global[key]
+      const simulated = divertDispatcher(original ?? fallback)
       // The property is not configurable, so it can only be assigned.
-      Reflect.set(global, key, divertDispatcher(original ?? fallback))
+      global[key] = simulated
       patches.onRestore(() => Reflect.set(global, key, original))
+      return { global, key, simulated, byNode: new WeakMap<Incarnation, object | undefined>() }
+    }),
+  )
+  let previous: Incarnation | undefined
+  return (node) => {
+    if (node === previous) return
+    for (const { global, key, simulated, byNode } of slots) {
+      const current = global[key]
+      if (current !== simulated && previous !== undefined) byNode.set(previous, current)
+      const next = byNode.get(node) ?? simulated
+      if (next !== current) global[key] = next
     }
+    previous = node
+  }
 }
 
 /** Returns a dispatcher that is simulated for nodes, and `real` for any other code. */

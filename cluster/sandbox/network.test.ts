@@ -20,7 +20,11 @@ function createServices() {
   const entry = createProject({
     'main.cjs': `require('http').createServer((_, response) => response.end(process.env.NAME)).listen(3000, 'localhost')`,
   })('main.cjs')
-  return { payments: { entry, env: { NAME: 'p' } }, orders: { entry, count: 2, env: (index: number) => ({ NAME: `o${index}` }) }, client: {} }
+  return {
+    payments: { entry, env: { NAME: 'p' } },
+    orders: { entry, count: 2, env: (index: number) => ({ NAME: `o${index}` }) },
+    client: {},
+  }
 }
 
 /** Returns the distinct results of the calls of `ask` on a program, and the warnings of the check. */
@@ -31,14 +35,17 @@ async function collectAnswers(nodes: string, ask: () => Promise<unknown>) {
   return { answers: [...answers].sort(), warnings }
 }
 
-describe('host names', () => {
+describe('host names', { tags: 'slow' }, () => {
   it.each([
     ['client', 'payments', ['p']],
     ['client', 'orders-1', ['o1']],
     ['client', 'orders', ['o0', 'o1']],
     ['payments', 'localhost', ['p']],
   ])('routes a request from %s to %s', async (from, to, answers) => {
-    expect(await collectAnswers(from, () => fetchText(`http://${to}:3000`, { headers: { connection: "close" } }))).toEqual({ answers, warnings: [] })
+    expect(await collectAnswers(from, () => fetchText(`http://${to}:3000`, { headers: { connection: 'close' } }))).toEqual({
+      answers,
+      warnings: [],
+    })
   })
 
   it('resolves a name to the address of its node', async () => {
@@ -119,6 +126,21 @@ describe('HTTP', () => {
     }
     await observeRuns({ ...brief, nodes: 1, start })
     expect(date).toBe('Mon, 01 Jan 2024 00:00:00 GMT')
+  })
+
+  it('keeps the global dispatcher that a node sets to that node', async () => {
+    const answers = new Set<string>()
+    const start = async ({ id }: { id: number }) => {
+      http.createServer((_, response) => response.end('simulated')).listen(7000)
+      const dispatch = () => {
+        throw new Error('own')
+      }
+      if (id === 0) for (const version of [1, 2]) Reflect.set(globalThis, Symbol.for(`undici.globalDispatcher.${version}`), { dispatch })
+      await new Promise((resolve) => setTimeout(resolve, 1))
+      answers.add(`${id} ${await fetchText(`http://${host}:7000`).catch(({ cause }) => cause.message)}`)
+    }
+    await observeRuns({ ...brief, nodes: 2, start })
+    expect([...answers]).toEqual(['0 own', '1 simulated'])
   })
 
   it('frees the runs that end with open connections', { tags: 'slow' }, async () => {

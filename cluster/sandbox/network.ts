@@ -1,4 +1,4 @@
-/** Installs every part of the simulated network. */
+/** Installs the simulated versions of Node's network modules. */
 import crypto from 'node:crypto'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Patches } from '../../runtime/patches.ts'
@@ -6,7 +6,6 @@ import { RandomStream } from '../engine/random.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { simulateMethods } from './context.ts'
 import { simulateDns } from './dns.ts'
-import { simulateFetch } from './fetch.ts'
 import { simulateHttp } from './http.ts'
 import { simulateTcp } from './tcp.ts'
 import { simulateUdp } from './udp.ts'
@@ -17,7 +16,7 @@ const maskPoolBytes = [8192, 16_386]
 const poolStreams = new WeakMap<Incarnation, RandomStream>()
 
 export function simulateNetwork(patches: Patches, unbound: UnboundAddresses): void {
-  for (const simulate of [simulateUdp, simulateTcp, simulateDns, simulateHttp, simulateFetch]) simulate(patches, unbound)
+  for (const simulate of [simulateUdp, simulateTcp, simulateDns, simulateHttp]) simulate(patches, unbound)
   isolateMaskPools(patches)
 }
 

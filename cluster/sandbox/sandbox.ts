@@ -10,6 +10,7 @@ import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { currentNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
+import { simulateFetch } from './fetch.ts'
 import { simulateNetwork } from './network.ts'
 import { emitUncaught, realProcess, simulateProcess } from './process.ts'
 import { simulateTimers } from './timers.ts'
@@ -95,6 +96,7 @@ export class Sandbox {
   #ticks = 0
   /** Checks to run when the current event is over, by which time Node has filled in its requests. */
   readonly #deferred: (() => void)[] = []
+  readonly #selectDispatcher: (node: Incarnation) => void
 
   constructor(patches: Patches) {
     installClocks(patches, currentNode)
@@ -103,6 +105,7 @@ export class Sandbox {
     patches.onRestore(syncBuiltinESMExports)
     for (const simulate of [simulateTimers, simulateProcess]) simulate(patches)
     simulateNetwork(patches, this.unbound)
+    this.#selectDispatcher = simulateFetch(patches)
     refuseUnsupported(patches, this.warnings, (error) => {
       this.#escape ??= error
     })
@@ -137,6 +140,7 @@ export class Sandbox {
           reject(error)
         }
       }
+      this.#selectDispatcher(node)
       setCurrentNode(node)
       runGuarded(node, event)
       nextTick(poll)

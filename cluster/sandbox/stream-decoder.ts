@@ -17,7 +17,8 @@ const controlFrames: Readonly<Record<number, string>> = { [closeOpcode]: 'close'
 interface OpenMessage {
   /** The method and path, the status, or the kind of a control frame. It may be empty. */
   readonly title: string
-  readonly isCompressed: boolean
+  /** The text to show instead of a body that is unreadable, or has random boundaries. */
+  readonly placeholder: string | undefined
   body: Buffer
   segment: LoggedSegment | null
   /** The sender's event that last added to the message. */
@@ -42,7 +43,7 @@ export class StreamDecoder {
   *#parseStream(): Parser {
     for (let title = this.#peekTitle(); title !== undefined; title = this.#peekTitle()) {
       const head = (yield* this.#readUntil('\r\n\r\n')).toLowerCase()
-      this.#begin(title, /^content-encoding: *(?!identity)\S/m.test(head))
+      this.#begin(title, findPlaceholder(head))
       const isResponse = head.startsWith('http/')
       if (/^upgrade: *websocket/m.test(head) && (!isResponse || title === '101')) {
         this.#append(Buffer.from('(WebSocket)'))
@@ -66,7 +67,8 @@ export class StreamDecoder {
   *#parseChunks(): Parser {
     for (;;) {
       const size = Number.parseInt(yield* this.#readUntil('\r\n'), 16) || 0
-      if (this.#message.event !== this.#event) this.#begin(size > 0 ? '' : '(end of the body)', size > 0 && this.#message.isCompressed)
+      if (this.#message.event !== this.#event)
+        this.#begin(size > 0 ? '' : '(end of the body)', size > 0 ? this.#message.placeholder : undefined)
       yield* this.#parseBody(size)
       // The last chunk may have trailers.
       while ((yield* this.#readUntil('\r\n')) !== '');
@@ -94,7 +96,8 @@ export class StreamDecoder {
     const mask = yield* this.#read(sizes & 0x80 ? 4 : 0)
     const payload = Buffer.from((yield* this.#read(length)).map((byte, i) => byte ^ (mask[i % 4] ?? 0)))
     const control = controlFrames[opcode]
-    if (opcode !== 0 || this.#message.title !== '') this.#begin(control ? `WebSocket ${control}` : '', (flags & 0x40) !== 0)
+    if (opcode !== 0 || this.#message.title !== '')
+      this.#begin(control ? `WebSocket ${control}` : '', flags & 0x40 ? '(compressed)' : undefined)
     this.#append(opcode === closeOpcode && length >= 2 ? Buffer.from(`${payload.readUInt16BE()} ${payload.subarray(2)}`) : payload)
   }
 
@@ -103,8 +106,8 @@ export class StreamDecoder {
     return match?.[1] ?? match?.[2]
   }
 
-  #begin(title: string, isCompressed: boolean): void {
-    this.#message = { title, isCompressed, body: Buffer.alloc(0), segment: null, event: this.#event }
+  #begin(title: string, placeholder: string | undefined): void {
+    this.#message = { title, placeholder, body: Buffer.alloc(0), segment: null, event: this.#event }
     this.#append(Buffer.alloc(0))
   }
 
@@ -115,7 +118,7 @@ export class StreamDecoder {
     message.segment?.messages.pop()
     message.segment = this.#segment
     message.event = this.#event
-    const body = message.isCompressed ? '(compressed)' : formatBody(message.body)
+    const body = message.placeholder ?? formatBody(message.body)
     this.#segment.label = `part of ${message.title || 'a message'}`
     this.#segment.messages.push({ text: `${message.title} ${body}`.trim() || '(blank)' })
   }
@@ -137,6 +140,11 @@ export class StreamDecoder {
     const length = this.#unread.indexOf(delimiter)
     return (yield* this.#read(length + delimiter.length)).toString('latin1', 0, length)
   }
+}
+
+function findPlaceholder(head: string): string | undefined {
+  if (/^content-encoding: *(?!identity)\S/m.test(head)) return '(compressed)'
+  return /^content-type: *multipart/m.test(head) ? '(multipart)' : undefined
 }
 
 function formatBody(body: Buffer): string {

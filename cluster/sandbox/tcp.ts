@@ -239,6 +239,7 @@ class ConnectionEnd {
   #isOrphaned = false
   /** Whether a segment from this end has vanished, so that the later ones cannot be delivered. */
   #hasGap = false
+  #lastReceived: LoggedSegment | null = null
   #cancelKeepAlive: (() => void) | undefined
   #isClosed = false
   #hasSentFin = false
@@ -374,6 +375,8 @@ class ConnectionEnd {
       this.#decoder?.push(piece, logged, event)
       this.#transmit(logged, true, (peer) => {
         idleTimers.get(peer.#socket)?.refresh()
+        if (peer.#lastReceived !== null) peer.#lastReceived.isLastReceived = false
+        peer.#lastReceived = Object.assign(logged, { isLastReceived: true })
         const data = Buffer.concat(chunks)
         peer.#bytesRead += data.length
         peer.#socket.push(data)

@@ -27,7 +27,7 @@ function fetchText(url: string, init?: RequestInit): Promise<unknown> {
 
 async function echo(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
   const { method, url, headers } = request
-  const body = await text(request)
+  const body = (await text(request)).replace(/undici-\d+/g, 'boundary')
   if (url === '/moved') response.writeHead(307, { location: '/new?a=1' }).end()
   else response.setHeader('set-cookie', ['a=1', 'b=2']).end(JSON.stringify([method, url, headers['content-length'], body]))
 }
@@ -37,6 +37,12 @@ export const fetchSnippets: Readonly<Record<string, () => Promise<unknown>>> = {
     withServer(echo, (url) => {
       const bodies = [null, 'é'.repeat(3000), new Uint8Array([65]), new URLSearchParams('a=1'), new Blob(['b']), new Response('c').body]
       return Promise.all(bodies.map((body) => fetchText(url, { method: 'POST', body, duplex: 'half' })))
+    }),
+  'fetch uploads a form': () =>
+    withServer(echo, (url) => {
+      const body = new FormData()
+      body.set('file', new Blob(['content']))
+      return fetchText(url, { method: 'POST', body })
     }),
   'fetch follows redirects and returns headers': () =>
     withServer(echo, async (url) => {

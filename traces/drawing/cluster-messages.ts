@@ -62,8 +62,9 @@ function describeHandshake({ received }: LoggedStep): string | undefined {
   return label === 'SYN' ? 'accepts a connection' : label === 'SYN-ACK' ? 'is connected' : undefined
 }
 
+/** A part of a message is essential if the rest never arrives, since the receiver may act on it. */
 function isEssential({ from, to, segment }: LoggedMessage): boolean {
-  return segment === undefined || (segment.messages.length > 0 && from >= 0 && to >= 0)
+  return segment === undefined || ((segment.messages.length > 0 || segment.isLastReceived === true) && from >= 0 && to >= 0)
 }
 
 function listContents({ content, segment }: LoggedMessage): Json[] {
