@@ -118,7 +118,9 @@ function readBlob({ volume }: Mount, path: string, options?: { type?: string }):
 }
 
 /** memfs notifies a watcher inside the call that changes a file, whereas Node does so in a later event. */
-function watch({ volume, node }: Mount, path: string, options?: object, listener?: () => void): EventEmitter & { close(): void } {
+function watch({ volume, node }: Mount, path: string, options?: Untyped, listener?: () => void): EventEmitter & { close(): void } {
+  if ([options?.ignore].flat().some((pattern) => typeof pattern === 'string'))
+    throw new TypeError('fs.watch: a glob in the option ignore is not simulated; use a regular expression or a function')
   const watcher = volume.watch(path, options, listener)
   const emit = watcher.emit.bind(watcher)
   watcher.once('close', () => watcher.removeAllListeners('change'))

@@ -123,6 +123,16 @@ export class Mount {
       return { folder: this.#fileOf(parent.node), name: steps.at(-1) as string }
     }
     this.#storage.journal.addMove(text, this.#fileOf(link.node), from && touchEntry(from), to && touchEntry(to))
+    this.#noteDescendants(link)
+  }
+
+  /** The rename of a folder changes the paths of everything in it. */
+  #noteDescendants({ children }: Link): void {
+    for (const [name, child] of children.entries()) {
+      if (child === undefined || name === '.' || name === '..') continue
+      this.#storage.noteChange(resolve(child.getPath()))
+      this.#noteDescendants(child)
+    }
   }
 
   /** Logs an effect and returns its text, which is empty in a run without a log. Returns `null` if the effect must not last. */

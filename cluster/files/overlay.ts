@@ -1,6 +1,6 @@
 /** Fills a volume with stored files as they are looked up, much as a kernel fills its caches from a disk. */
 import { getOrMake } from '../../core/get-or-make.ts'
-import { type Core, type Inode, type Link, wrapCall } from './memfs.ts'
+import { type Core, createSystemError, type Inode, type Link, wrapCall } from './memfs.ts'
 import type { StoredFile } from './stored-file.ts'
 
 export class Overlay {
@@ -17,7 +17,11 @@ export class Overlay {
     core.root.setNode(this.#createInode(root))
     this.#attachFolder(core.root, root)
     wrapCall(core, 'openLink', (open) => (link, ...rest) => {
-      if (this.#unread.has(link.node)) this.#loadContents(link.node)
+      const { node } = link
+      // A real device or pipe could block, and would differ between runs.
+      const isDevice = !node.isFile() && !node.isDirectory() && !node.isSymlink()
+      if (isDevice && link.getPath() !== '/dev/null') throw createSystemError('ENXIO', 'open', link.getPath())
+      if (this.#unread.has(node)) this.#loadContents(node)
       return open(link, ...rest)
     })
   }

@@ -7,7 +7,7 @@ import { runAsNode } from '../sandbox/context.ts'
 /** A write or a truncation. */
 export type Edit = { readonly position: number; readonly bytes: Buffer } | { readonly size: number }
 
-const { S_IFMT, S_IFDIR, S_IFREG } = fs.constants
+const { S_IFMT, S_IFDIR } = fs.constants
 /** The modification time of every real file: a day before the start of a run. */
 const realTimeMs = Date.UTC(2023, 11, 31)
 /** Real files are numbered from here by a hash of their paths, so that the order in which they are read does not matter. */
@@ -42,10 +42,9 @@ export class StoredFile {
     return root
   }
 
-  /** Devices and pipes read as empty, because a real read could block. */
   readInitialContents(): Buffer {
-    const { real, mode } = this
-    return real === undefined || (mode & S_IFMT) !== S_IFREG ? Buffer.alloc(0) : runAsNode(undefined, () => fs.readFileSync(real.path))
+    const { real } = this
+    return real === undefined ? Buffer.alloc(0) : runAsNode(undefined, () => fs.readFileSync(real.path))
   }
 
   applyEdit(edit: Edit): void {
