@@ -11,7 +11,7 @@ import { createSystemError, loadMemfs } from './memfs.ts'
 import { isConsole, type Mount, syncFlag } from './mount.ts'
 
 type Steps<Result = void> = Generator<void, Result>
-type Operation = (mount: Mount, ...args: Untyped[]) => unknown
+type FileOperation = (mount: Mount, ...args: Untyped[]) => unknown
 
 interface FileOptions {
   readonly encoding?: BufferEncoding | 'buffer' | null
@@ -37,9 +37,12 @@ const consolePaths: ReadonlyMap<unknown, number> = new Map([
 /** The values of `uv_dirent_type_t`, which the constructor of `fs.Dirent` takes. */
 const entryTypes = { file: 1, folder: 2, symlink: 3 } as const
 
-export const operations: Readonly<Record<string, Operation>> = {
+export const operations: Readonly<Record<string, FileOperation>> = {
   ...Object.fromEntries(
-    delegated.map((name): [string, Operation] => [name, ({ volume }, ...args) => Reflect.get(volume, `${name}Sync`).apply(volume, args)]),
+    delegated.map((name): [string, FileOperation] => [
+      name,
+      ({ volume }, ...args) => Reflect.get(volume, `${name}Sync`).apply(volume, args),
+    ]),
   ),
   open,
   close,
@@ -100,7 +103,7 @@ function* listSteps(mount: Mount, name: string, args: readonly unknown[]): Steps
   if (args[0] === '' && name === 'exists') return false
   // memfs would take the empty path for the working directory.
   if (args[0] === '' && name !== 'mkdtemp' && name !== 'realpath') throw createSystemError('ENOENT', name, '')
-  const result = (operations[name] as Operation)(mount, ...args)
+  const result = (operations[name] as FileOperation)(mount, ...args)
   return types.isGeneratorObject(result) ? yield* result as Steps<unknown> : result
 }
 
