@@ -42,6 +42,8 @@ export interface RealTimer {
   readonly findCreator: () => string
   /** Works once the function that started the timer has returned. */
   readonly cancel: () => void
+  /** The callback of an immediate. */
+  readonly onImmediate: (() => unknown) | undefined
   /** Passes the callback of an immediate through a gate. */
   readonly gateImmediate: (gate: ResultGate | undefined) => void
   /** Returns whether this is an immediate that only resolves a promise. */
@@ -149,6 +151,7 @@ function noticeTimer(observer: RealIoObserver, type: string, timer: TimerResourc
     isPending: () => !hasFired && !timer._destroyed,
     findCreator: findTimerCreator,
     cancel: () => (type === 'Immediate' ? realTimers.clearImmediate(timer as never) : timer.close()),
+    onImmediate: timer._onImmediate,
     isYield: () => timer._onImmediate?.name === '' && String(timer._onImmediate).includes('[native code]'),
     gateImmediate: (gate) => {
       if (timer._onImmediate !== undefined) timer._onImmediate = gateCallback(timer._onImmediate, gate)

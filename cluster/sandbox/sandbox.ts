@@ -192,6 +192,12 @@ export class Sandbox {
 
   #refuseTimer(node: Incarnation, timer: RealTimer): void {
     const file = timer.findCreator()
+    // Since Node 24, the stream of a `Blob` continues through a saved `setImmediate`.
+    if (file === 'node:internal/blob' && timer.onImmediate !== undefined) {
+      this.#deferred.push(timer.cancel)
+      node.schedule(0, 'reads a Blob', timer.onImmediate)
+      return
+    }
     if (file.startsWith('node:')) {
       // Node's own housekeeping, such as the interval of an HTTP server.
       if (timer.repeats) this.#deferred.push(timer.cancel)
