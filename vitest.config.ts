@@ -55,8 +55,11 @@ const every = ['*.test.ts', '.ci/*.test.ts', `{${folders.join(',')}}/**/*.test.t
 const slow = ['exhaustive', 'servers', 'browser'] as const
 /** The example projects cannot use our tags, so their tests run with the exhaustive ones. */
 const examples = 'examples/**/+([a-z0-9-]).test.ts'
-/** These files get a process of their own: they reload modules, load nock, or import Vite, which is slow under the CLI's module hooks. */
-const isolated = ['checker/fake-timers.test.ts', 'races/adapters/http/mock-socket.test.ts', 'repository.test.ts']
+/**
+ * These files get a process of their own: they reload modules, load nock, or import Vite, which is slow under the CLI's module hooks.
+ * outlook.test.ts takes several times as long in a process that has run many other tests.
+ */
+const isolated = ['checker/fake-timers.test.ts', 'models/outlook.test.ts', 'races/adapters/http/mock-socket.test.ts', 'repository.test.ts']
 
 /** Run half of each generative test's cases by default, since the fixed seed repeats the same cases in every run. */
 const effort = process.env['EFFORT'] ?? '0.5'

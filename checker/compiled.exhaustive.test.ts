@@ -7,9 +7,10 @@
 import { availableParallelism } from 'node:os'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
+import once from 'lodash/once.js'
 import { describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
-import { effort } from '../core/testing/effort.ts'
+import { effort, isThorough } from '../core/testing/effort.ts'
 import { Machine } from './engine/machine.ts'
 import { Space } from './engine/space.ts'
 import { StatePropertyChecker } from './engine/state-properties.ts'
@@ -23,7 +24,7 @@ import { bfs } from './strategies/bfs.ts'
 import { limits } from './strategies/limits.ts'
 import { forceFingerprintIndex, MemoryJournal } from './testing/memory-journal.ts'
 import { randomModel } from './testing/random-model.ts'
-import { createCheck, eagerCaches, inJavaScript } from './testing/settings.ts'
+import { createCheck, eagerCaches, inJavaScript, smallMemory } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
 import { WasmExternalSet } from './wasm/external-set.ts'
 import { WasmMemorySet } from './wasm/visited-set.ts'
@@ -60,7 +61,7 @@ const settings = [
   { ...workersOnly, workers: 3, roundStates: 1, hasSleepSets: true },
   { ...workersOnly, workers: 3, roundStates: 7, hasSleepSets: false },
   { ...parallel, workers: 3, roundStates: 1, hasSleepSets: true, memorySizes: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
-]
+].map((setting) => ({ ...smallMemory, ...setting }))
 
 describe('the WebAssembly search', () => {
   it.each(settings)('gives the same results as JavaScript: $wasmFrom, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
@@ -77,7 +78,7 @@ describe('the WebAssembly search', () => {
       fc.property(randomModel, ({ model }) => {
         expect(run(model, setting)).toEqual(run(model, inJavaScript))
       }),
-      { numRuns: effort(30) },
+      { numRuns: effort(isThorough ? 30 : 20) },
     )
   })
 
@@ -100,7 +101,7 @@ describe('the WebAssembly search', () => {
           }
           expectSameStates(model, 200)
         }),
-        { numRuns: effort(30) },
+        { numRuns: effort(isThorough ? 30 : 20) },
       )
       expectSameStates(wideModel, 3000)
     },
@@ -174,6 +175,8 @@ it.each([
   expect(run({ ...workersOnly, workers: 4 })).toEqual(run(inJavaScript))
 })
 
+const exploreCountersInJavaScript = once(() => exploreWith(counters, inJavaScript, 100_000))
+
 it.each([
   ['one worker', always, true],
   ['two workers', { ...parallel, workers: 2 }, true],
@@ -185,7 +188,7 @@ it.each([
   ['a memory that ends, and gives the states back', { ...always, memorySizes: [mebibyte, 1.25 * mebibyte] }, false],
 ])('finds the same states and parents as JavaScript with %s', (_, setting, isCompiled) => {
   const found = exploreWith(counters, setting, 100_000)
-  const expected = exploreWith(counters, inJavaScript, 100_000)
+  const expected = exploreCountersInJavaScript()
   expect(found.isCompiled).toBe(isCompiled)
   expect(found.parents.length).toBeGreaterThan(50_000)
   // Compare as strings, because deep equality is slow on this many arrays.

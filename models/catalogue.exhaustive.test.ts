@@ -12,7 +12,7 @@ import { auditTable } from './testing/table-audit.ts'
 
 const isFull = process.env['CATALOGUE'] === 'full'
 /** Larger instances run in `npm run test:nightly`. */
-const statesMax = isThorough ? Number.POSITIVE_INFINITY : 25_000
+const statesMax = isThorough ? Number.POSITIVE_INFINITY : 10_000
 const shouldRun = ({ isSlow = false, distinct = 0 }: Pick<Instance, 'isSlow' | 'distinct'>): boolean =>
   isFull || (!isSlow && distinct <= statesMax)
 const skipped = models.flatMap(({ instances, tables }) => [...instances, ...Object.values(tables)].filter((one) => !shouldRun(one)))

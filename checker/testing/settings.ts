@@ -1,13 +1,20 @@
 /** Engine settings that several tests share. */
 import type { TimeSource } from '../../core/clock.ts'
+import { isThorough } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import type { CheckResult } from '../search/result.ts'
-import { type EngineSettings, withSettings } from '../settings.ts'
+import { defaultSettings, type EngineSettings, withSettings } from '../settings.ts'
 import type { CheckOptions } from '../strategies/check-options.ts'
 
 export const inJavaScript: Partial<EngineSettings> = { wasmFrom: Number.POSITIVE_INFINITY }
 export const inWebAssembly: Partial<EngineSettings> = { wasmFrom: 1, statesPerList: 0 }
+
+/**
+ * For tests of many tiny models. V8 collects all garbage for each WebAssembly memory of the default size, which takes longer than their
+ * search. The nightly run uses the default.
+ */
+export const smallMemory: Partial<EngineSettings> = isThorough ? {} : { memorySizes: [2 ** 22, ...defaultSettings.memorySizes] }
 
 /** Gives small models the cache optimizations that are meant for large ones. */
 export const eagerCaches: Partial<EngineSettings> = {

@@ -7,7 +7,7 @@ import { sampleValues } from '../../checker/language/constants.ts'
 import { planTable } from '../../checker/table-plan.ts'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { seeded } from '../../core/random.ts'
-import { effort } from '../../core/testing/effort.ts'
+import { effort, isThorough } from '../../core/testing/effort.ts'
 import { standardClients } from '../replication/workloads.ts'
 import { workloadNames } from '../transactions/workloads.ts'
 
@@ -84,6 +84,12 @@ interface Attempt extends Required<Variant> {
   readonly property: string
 }
 
+/** The limits of the exhaustive search of an attempt, and of the random search that follows if it is inconclusive. */
+interface Budget {
+  readonly maxStates: number
+  readonly walks: number
+}
+
 export interface TableAudit {
   readonly tried: number
   /** Each broken cell, with the constants that break it. */
@@ -101,7 +107,8 @@ export function auditTable(model: Model, table: string, isFull: boolean): TableA
   const varied = Object.entries(ranges).filter(([name]) => !model.tables[table]?.parameters?.includes(name))
   const attempts = listAttempts(model, table, combine(model, Object.fromEntries(varied)))
   const tried = isFull ? attempts : sortBy(attempts, () => random(2 ** 30)).slice(0, effort(sample))
-  const broken = tried.filter((attempt) => isViolated(model, attempt))
+  const budget = isFull || isThorough ? { maxStates: 5000, walks: 150 } : { maxStates: 1500, walks: 40 }
+  const broken = tried.filter((attempt) => isViolated(model, attempt, budget))
   return { tried: tried.length, broken: broken.map(({ cell, constants }) => `${cell}: ${JSON.stringify(constants)}`) }
 }
 
@@ -126,11 +133,11 @@ function listAttempts(model: Model, table: string, combinations: readonly Consta
   return uniqBy(attempts, ({ property, constants, bugs }) => JSON.stringify([property, constants, bugs]))
 }
 
-function isViolated(model: Model, { property, constants, bugs }: Attempt): boolean {
+function isViolated(model: Model, { property, constants, bugs }: Attempt, { maxStates, walks }: Budget): boolean {
   const options = { constants, bugs, properties: [property], checkPurity: false }
-  const { verdict } = check(model, { ...options, maxStates: 5000 })
+  const { verdict } = check(model, { ...options, maxStates })
   if (verdict !== 'inconclusive') return verdict === 'violated'
-  return check(model, { ...options, strategy: 'random', walks: 150, maxDepth: 150 }).verdict === 'violated'
+  return check(model, { ...options, strategy: 'random', walks, maxDepth: 150 }).verdict === 'violated'
 }
 
 function combine(model: Model, ranges: Ranges): Constants[] {

@@ -12,14 +12,14 @@ import type { CheckOptions } from '../../strategies/check-options.ts'
 import { orbitOf, permutationsOf, type RandomSymmetricModel, randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { type ReferenceResult, referenceExplore } from '../../testing/reference.ts'
 import { replay } from '../../testing/replay.ts'
-import { inWebAssembly } from '../../testing/settings.ts'
+import { inWebAssembly, smallMemory } from '../../testing/settings.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 1)
 const statesMax = 200
 
 describe.each([
   ['in JavaScript', {}],
-  ['in the compiled loop', inWebAssembly],
+  ['in the compiled loop', { ...inWebAssembly, ...smallMemory }],
 ])('symmetry reduction %s', (_, setting) => {
   // Merge the compared parts even in small models.
   const options = withSettings({ ...setting, mergePartsFrom: 3 }, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })

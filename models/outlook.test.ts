@@ -1,4 +1,5 @@
 /** Compares a running search's estimate of the total number of states with the declared sizes of the models. */
+// @module-tag slow
 
 import { expect, it } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
