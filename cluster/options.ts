@@ -112,11 +112,11 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
 export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>> {
   /** Creates a node. It is called again, with the same disk, after each crash. */
   readonly start: (context: ClusterNodeContext) => Node | Promise<Node>
-  /** Called once, before all runs. Import a library here if it saves `Date.now`, timers or `crypto` functions when it is loaded. */
+  /** Called once, before all runs. Import a library here if it saves `Date.now`, timers or `crypto` functions, or use `programs`. */
   readonly load?: () => unknown
   /** Adds a fault that sets a node's `Date` up to this far ahead or behind for a while. */
   readonly clockSkewMs?: number
-  /** Lets a crash lose the writes that no `disk.sync()` has followed. */
+  /** Lets a crash lose the writes that no `disk.sync()` has followed, and lose or tear a program's unsynced changes to files. */
   readonly loseUnsyncedWrites?: boolean
 }
 

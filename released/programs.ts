@@ -15,11 +15,25 @@ const clusterPrograms = Object.entries(protocols).flatMap(([name, { bugs, create
   Object.entries(bugs).map(
     ([bug, property]): FailingProgram => ({
       name: `cluster ${name} ${bug}`,
-      check: (options) => checkCluster({ ...create(bug), quiet: true, ...options }),
+      check: (options) => checkCluster({ ...create(bug), timeMs: 3_600_000, quiet: true, ...options }),
       symptom: new RegExp(property),
     }),
   ),
 )
+
+/** Covers the timing of sockets, `fetch` and files, on which the replay strings of programs depend. */
+const ledgerService: FailingProgram = {
+  name: 'cluster programs ledger',
+  check: (options) =>
+    checkCluster({
+      programs: { ledger: { entry: './fixtures/ledger.mjs' }, client: {} },
+      calls: { add: async (_, entry) => (await fetch(`http://ledger:3000/${entry}`)).status },
+      runs: 1000,
+      quiet: true,
+      ...options,
+    }),
+  symptom: /ledger throws SyntaxError/,
+}
 
 const sendMail = controlled(async () => {}, 'sendMail', { effect: true })
 const markAsSent = controlled(async () => {}, 'markAsSent')
@@ -34,4 +48,4 @@ const faultPrograms = (['crash', 'lostReply', 'duplicate'] as const).map(
   }),
 )
 
-export const failingPrograms: readonly FailingProgram[] = [...clusterPrograms, ...faultPrograms]
+export const failingPrograms: readonly FailingProgram[] = [...clusterPrograms, ledgerService, ...faultPrograms]

@@ -10,9 +10,9 @@ export function observeRuns<Node>(options: ClusterOptions<Node>): Promise<Cluste
   return checkBriefly({ runs: 1, always: { observed: () => true }, ...options })
 }
 
-/** Returns the error of a check that must fail. */
+/** Returns the error of a check that must fail within the default number of runs, however slow the machine is. */
 export function findFailure<Node>(options: ClusterOptions<Node>): Promise<ClusterError> {
-  return checkCluster({ quiet: true, ...options }).then(
+  return checkCluster({ quiet: true, timeMs: 3_600_000, ...options }).then(
     ({ summary }) => Promise.reject(new Error(`the check passed: ${summary}`)),
     (error) => error,
   )
