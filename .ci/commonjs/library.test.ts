@@ -73,6 +73,18 @@ test("a node's unhandled rejection is a violation", async () => {
   await expect(checkCluster({ start })).rejects.toThrow('noFailure is violated: node 0 throws Error: lost')
 })
 
+test('a program loses its file in a crash, unless it replaces the file atomically', async () => {
+  const checkService = (env: Record<string, string>, runs: number) =>
+    checkCluster({
+      programs: { notes: { entry: './notes-service.ts', env }, client: {} },
+      calls: { add: async (_, note) => (await fetch(`http://notes:3000/${note}`)).status },
+      faults: ['crash'],
+      runs,
+    })
+  await expect(checkService({}, 500)).rejects.toThrow('notes throws SyntaxError')
+  expect(await checkService({ ATOMIC: '1' }, 20)).toMatchObject({ warnings: [] })
+})
+
 test('fast-check shrinks a race in a cache', async () => {
   const commands = { read: fc.constant(null), write: fc.integer({ min: 1, max: 9 }) }
   const property = linearizable(register, { initial: 0, commands, system: (schedule) => new RacingCache(schedule(new Map([['x', 0]]))) })
