@@ -9,7 +9,7 @@ import { isJsonObject } from './oracle/outcome.ts'
 import { isRejection } from './oracle/refusal.ts'
 import type { SerialOracle } from './oracle/serial-oracle.ts'
 import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
-import type { Run } from './scheduler/run.ts'
+import type { ManagedRun, OperationTarget } from './scheduler/run.ts'
 
 const missingOpportunities: Readonly<Record<RaceFaultKind, string>> = {
   crash: 'no operation fits it',
@@ -22,13 +22,13 @@ export class SearchCoverage {
   readonly notes: Set<string> = new Set()
   /** Sentences about the schedules that a search leaves out by design. */
   readonly untested: Set<string> = new Set()
-  /** See `Run.assumptions`. */
+  /** Sentences about the unchecked assumptions of the search, which a pass prints as warnings. */
   readonly assumptions: Set<string> = new Set()
   readonly #options: AnyRaceOptions
   readonly #uncontrolled: Set<string> = new Set()
   readonly #unseen: Set<string> = new Set()
   readonly #offeredFaults: Set<RaceFaultKind> = new Set()
-  readonly #reached: Run['reached'] = new Set()
+  readonly #reached: Set<OperationTarget> = new Set()
   #hasSkippedTimer = false
   #hasRequests = false
   #hasSeveralRequests = false
@@ -52,7 +52,7 @@ export class SearchCoverage {
     return Object.fromEntries(Object.entries(this.#options.calls).map(([name, call]) => [name, watch(call)]))
   }
 
-  add(run: Run): void {
+  add(run: ManagedRun): void {
     const { check, observe } = this.#options
     for (const note of run.notes) this.notes.add(note)
     for (const assumption of run.assumptions) this.assumptions.add(assumption)

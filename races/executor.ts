@@ -13,7 +13,8 @@ import { isConflict } from './oracle/refusal.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
 import { SearchCancellation, settlesWithin } from './scheduler/cancellation.ts'
 import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
-import { Run, type RunCall } from './scheduler/run.ts'
+import type { ManagedRun, RunCall } from './scheduler/run.ts'
+import { createRun } from './scheduler/run-loop.ts'
 import { executeRun } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { ExtendedStepMark, recordChoices } from './search/replay-string.ts'
@@ -37,12 +38,12 @@ export interface ExecutionSettings {
   /** See `AttemptPlan`. */
   readonly lastRetryMs?: number
   /** Receives the run before it starts. */
-  readonly onRun?: (run: Run) => void
+  readonly onRun?: (run: ManagedRun) => void
 }
 
 /** A completed run with everything that the oracle and the report need. */
 export interface RaceExecution {
-  readonly run: Run
+  readonly run: ManagedRun
   readonly replay: string
   /** The names of the calls that never finished. If there are any, nothing was checked or observed. */
   readonly stuck: readonly string[]
@@ -79,7 +80,7 @@ export class RaceExecutor {
   /** The errors of `restart`, which must fail the search, and not the call that is retried. */
   readonly #restartErrors: unknown[] = []
   /** The runs in which every retry has failed. */
-  readonly #exhaustedRuns: WeakSet<Run> = new WeakSet()
+  readonly #exhaustedRuns: WeakSet<ManagedRun> = new WeakSet()
   /** The latest execution and its calls. */
   #userCode: Promise<unknown>[] = []
   /** The latest call of a method of the sessions. */
@@ -136,10 +137,10 @@ export class RaceExecutor {
     await this.#forEachSession((session) => session.restore?.())
     signal.throwIfAborted()
     return new Promise((resolve, reject) => {
-      const runs: Run[] = []
+      const runs: ManagedRun[] = []
       const fence = (): void => {
         for (const run of runs) {
-          run.isFenced = true
+          run.fence()
           // The end of work that no call awaits, such as an HTTP handler, cannot be observed.
           if (run.phase === 'running' && run.mayAwaitRealIo()) this.#userCode.push(new Promise(() => {}))
           // A run in `setup` goes on, because `setup` may need its timers to reach `teardown`.
@@ -154,12 +155,12 @@ export class RaceExecutor {
   }
 
   /** @param runs receives the runs in whose contexts the user's code executes */
-  async #execute(strategy: SchedulingStrategy, settings: ExecutionSettings, runs: Run[]): Promise<RaceExecution> {
+  async #execute(strategy: SchedulingStrategy, settings: ExecutionSettings, runs: ManagedRun[]): Promise<RaceExecution> {
     const { signal } = this.#cancellation
     const { setup, teardown, faults, latency = raceDefaults.latency, separate = false } = this.#options
     const { isSerial = false, startsTogether = false, avoidedIds, locates = false, expiryLimitMs = Number.POSITIVE_INFINITY } = settings
     const locator = locates ? new SourceLocator() : null
-    const run = new Run({
+    const run = createRun({
       latencyMs: latency,
       areCallsSeparate: separate,
       isSerial,
@@ -171,7 +172,7 @@ export class RaceExecutor {
       ...(locator && { locate: () => locator.locate() }),
     })
     // The context of a finished run has real timers and no steps, but can be fenced.
-    const epilogue = new Run(run.settings)
+    const epilogue = createRun(run.settings)
     epilogue.end()
     runs.push(run, epilogue)
     settings.onRun?.(run)
@@ -216,14 +217,14 @@ export class RaceExecutor {
 
   /** Returns the bodies of the calls, and gives the run `recover` as its final call. */
   #prepareCalls(
-    run: Run,
+    run: ManagedRun,
     initialApp: unknown,
     { omitted = [], repeated, lastRetryMs }: ExecutionSettings,
   ): (readonly [string, () => unknown])[] {
     const { calls, restart, recover, retry: retries = true, maxPause } = this.#options
     let app = initialApp
     if (recover !== undefined)
-      run.finalCall = [recoveryName, (call) => runInContext({ call }, async () => void (await this.#watch(recover(app))))]
+      run.setFinalCall([recoveryName, (call) => runInContext({ call }, async () => void (await this.#watch(recover(app))))])
     const plan = {
       retries,
       backoffMs: (maxPause || raceDefaults.maxPause) + 1,
@@ -249,7 +250,7 @@ export class RaceExecutor {
     return promise
   }
 
-  async #evaluate(run: Run, app: unknown, firstMs: number): Promise<Omit<RaceExecution, 'run' | 'replay'>> {
+  async #evaluate(run: ManagedRun, app: unknown, firstMs: number): Promise<Omit<RaceExecution, 'run' | 'replay'>> {
     const { check, observe, harmless } = this.#options
     const stuck = run.calls.flatMap(({ name, outcome }) => (outcome === undefined ? [name] : []))
     const inspected = new Set<string>()

@@ -10,7 +10,8 @@ import { type History, isHistoryError, operations, type Value } from '../../prop
 import type { Precondition } from '../../properties/spec.ts'
 import { rawContext, runInContext } from '../../races/scheduler/context.ts'
 import { everything } from '../../races/scheduler/footprint.ts'
-import { Run, type RunCall } from '../../races/scheduler/run.ts'
+import type { ManagedRun, RunCall } from '../../races/scheduler/run.ts'
+import { createRun } from '../../races/scheduler/run-loop.ts'
 import { executeRun, withSchedulerRuntime } from '../../races/scheduler/runtime.ts'
 import type { DelegatingStrategy, RaceLogEntry, StepChoice } from '../../races/scheduler/types.ts'
 import { type RecordedCall, type RecordingClient, recorder } from '../recording/recorder.ts'
@@ -127,7 +128,7 @@ export async function attemptProgram(
   /** By client, the process of its latest operation. A client gets a new process after an indeterminate operation. */
   const processes = new Map<number, number | string | undefined>()
   let idleTimers = 0
-  const run: Run = new Run({
+  const run: ManagedRun = createRun({
     latencyMs: latency,
     // Separate calls would lose the real-time order, on which linearizability depends.
     areCallsSeparate: false,

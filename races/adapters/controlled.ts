@@ -37,7 +37,7 @@ export function controlled<This, Args extends unknown[], Result>(
     const sendEffect = async (): Promise<Awaited<Result>> => {
       const sent = { payload: copyValue(args), idempotencyKey: options.idempotencyKey?.(...args)?.toString() }
       const result = await send()
-      call.run.effects.add({ name, text: name, read: async () => sent })
+      call.run.addEffect({ name, text: name, read: async () => sent })
       return result
     }
     return scheduleOperation(call, {

@@ -7,7 +7,7 @@ import { type Random, seeded } from '../../core/random.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import { type LateUnlock, leasesOf } from '../scheduler/leases.ts'
-import type { Run } from '../scheduler/run.ts'
+import type { ManagedRun } from '../scheduler/run.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
 /** The number of random schedules for one holder of a lock. */
@@ -34,7 +34,7 @@ export class LateUnlockProbe {
     for (let seed = this.#latestSeeds.get(replay) ?? this.#seeds.get(index) ?? 0; seed < limit; seed++) {
       this.#latestSeeds.set(replay, seed)
       const strategy = new HandoverStrategy(unlock, holderSteps, seed)
-      const settings = { locates: run.settings.locate !== undefined, onRun: (started: Run) => strategy.attach(started) }
+      const settings = { locates: run.settings.locate !== undefined, onRun: (started: ManagedRun) => strategy.attach(started) }
       yield { ...(await this.#executor.execute(strategy, settings)), replay }
       this.#seeds.set(index, seed + 1)
     }
@@ -60,7 +60,7 @@ class HandoverStrategy implements SchedulingStrategy {
   /** The steps that the successor has yet to take with the lock before the holder resumes. */
   #stepsUntilResume: number
   #phase: 'holder' | 'successor' | 'random' = 'holder'
-  #run: Run | undefined
+  #run: ManagedRun | undefined
 
   constructor(unlock: LateUnlock, holderSteps: number, seed: number) {
     this.#unlock = unlock
@@ -72,13 +72,13 @@ class HandoverStrategy implements SchedulingStrategy {
     this.#stepsUntilResume = Math.floor(seed / 2 / points) % 4
   }
 
-  attach(run: Run): void {
+  attach(run: ManagedRun): void {
     this.#run = run
-    run.mayStartLate = true
+    run.allowLateStarts()
   }
 
   choose(steps: readonly StepChoice[]): number {
-    const run = this.#run as Run
+    const run = this.#run as ManagedRun
     const { lock, ttlMs, holder, successor } = this.#unlock
     const leases = leasesOf(run)
     if (this.#phase === 'holder' && leases.hasAcquired(lock, holder.index) && this.#stepsUntilPause-- === 0) {

@@ -44,7 +44,7 @@ export function scheduleResult(call: RunCall, { what, callerFiles }: Computation
   resultCounts.set(call, count)
   const location = run.settings.locate?.()
   return (deliver) => {
-    if (count > maxResultSteps) run.uncontrolled.add(`the results of crypto, zlib and addons after a call's first ${maxResultSteps}`)
+    if (count > maxResultSteps) run.addUncontrolled(`the results of crypto, zlib and addons after a call's first ${maxResultSteps}`)
     if (count > maxResultSteps || run.phase !== 'running' || !run.admitExtendedStep()) return deliver()
     let isReleased = false
     const release = (): void => {
@@ -54,10 +54,10 @@ export function scheduleResult(call: RunCall, { what, callerFiles }: Computation
     }
     const entry = call.hasCrashed ? undefined : run.record(call, `waits for ${findPackage(creator) ?? what}`, location)
     const fire = (): void => {
-      if (entry !== undefined && entry !== run.log.at(-1)) run.log.push({ call: call.name, text: 'gets the reply', replyTo: entry })
+      if (entry !== undefined && entry !== run.log.at(-1)) run.recordReply(call, 'gets', entry)
       release()
     }
-    if (call.index >= 0) run.reached.add('other')
+    run.markReached(call, 'other')
     run.addStep(call, { id, kind: 'reply', connection: queue, footprint: () => run.memoryOf(call), fire })
     // The call must unwind, or it would keep the application's mutexes from later runs.
     run.on('end', release)
@@ -108,7 +108,7 @@ export function scheduleAddonResult(call: RunCall, computation: Computation, sil
     if (!isAwaited || mayBeComputing()) return isAwaited
     isAwaited = false
     silentKinds.add(kind)
-    run.reportUncontrolled(what)
+    run.addUnknownIo(what)
     return false
   }, what)
 
@@ -124,7 +124,7 @@ export function scheduleAddonResult(call: RunCall, computation: Computation, sil
       else deliverQueued()
     },
     onCallback: (isGated) => {
-      if (!isAwaited || !isGated || gate === undefined) run.reportUncontrolled(what)
+      if (!isAwaited || !isGated || gate === undefined) run.addUnknownIo(what)
       isAwaited = false
       run.wake()
     },

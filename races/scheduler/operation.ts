@@ -62,7 +62,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
 
     async function perform(): Promise<void> {
       const text = spec.text()
-      if (call.index >= 0) run.reached.add(isInProcess ? 'other' : 'server')
+      run.markReached(call, isInProcess ? 'other' : 'server')
       if (!spec.isRelease && run.injectFault(call, 'crash', text)) run.record(call, `crashes before ${text}`, location)
       // The operations with which a crashed attempt unwinds are not part of the reported schedule.
       const first: RaceLogEntry = call.hasCrashed ? { call: call.name, text } : run.record(call, text, location)
@@ -72,7 +72,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       let isPending = true
       /** Returns the log entry that takes the operation's next result. */
       const resume = (): RaceLogEntry => {
-        run.inFlight.delete(operation)
+        run.setInFlight(operation, false)
         if (operation.entry.isBlocked) operation.entry = run.record(call, 'stops waiting')
         return operation.entry
       }
@@ -82,7 +82,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
           const fire = (): void => {
             operation.entry = Object.assign(run.record(call, text, location), { partOf: first })
             if (run.settings.locate !== undefined) operation.entry.footprint = footprint()
-            run.inFlight.add(operation)
+            run.setInFlight(operation, true)
             proceed()
           }
           run.addStep(call, { id: `${id}.${++pauses}`, kind: 'send', connection, isContinuation: true, footprint, fire })
@@ -90,25 +90,25 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       const send = async (): Promise<T> => {
         if (!call.hasCrashed || spec.isRelease) return spec.send({ operation, pause })
         if (countRefusal(run)) throw new InjectedFault('crash')
-        run.inFlight.delete(operation)
-        if (connection !== undefined) run.busyConnections.delete(connection)
+        run.setInFlight(operation, false)
+        if (connection !== undefined) run.setBusy(connection, false)
         return new Promise(() => {})
       }
       const onRealIo = (): void => {
-        if (isPending) run.inFlight.add(operation)
+        if (isPending) run.setInFlight(operation, true)
       }
 
-      if (connection !== undefined) run.busyConnections.add(connection)
-      if (!isInProcess) run.inFlight.add(operation)
+      if (connection !== undefined) run.setBusy(connection, true)
+      if (!isInProcess) run.setInFlight(operation, true)
       const [settle, result] = await (isInProcess ? runInContext({ call, onRealIo }, send) : runOutside(send)).then(
         (value) => [() => resolve(value), spec.describe(value)] as const,
         (error: unknown) => {
-          if (!isInProcess) run.serverErrors.push(thrownText(error))
+          if (!isInProcess) run.addServerError(thrownText(error))
           return [() => reject(error), `error: ${thrownText(error)}`] as const
         },
       )
       isPending = false
-      if (connection !== undefined) run.busyConnections.delete(connection)
+      if (connection !== undefined) run.setBusy(connection, false)
       const entry = resume()
       if (result !== '') entry.result = result
       // The run has given up on this call. Let its cleanup code run.
@@ -116,12 +116,11 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       const canLoseReply = run.mayInject('lostReply') && !spec.isRelease && spec.canLoseReply?.() !== false
       const fire = (): void => {
         if (canLoseReply && run.injectFault(call, 'lostReply', text)) {
-          run.log.push({ call: call.name, text: 'loses the reply', replyTo: first })
+          run.recordReply(call, 'loses', first)
           reject(new InjectedFault('lostReply'))
           return
         }
-        if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate && !call.hasCrashed)
-          run.log.push({ call: call.name, text: 'gets the reply', replyTo: first })
+        if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate && !call.hasCrashed) run.recordReply(call, 'gets', first)
         settle()
       }
       run.addStep(call, { id: `${id}.reply`, kind: 'reply', connection, label, footprint: () => run.memoryOf(call), fire })

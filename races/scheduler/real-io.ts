@@ -79,7 +79,7 @@ function holdForImmediate(run: Run, immediate: RealTimer): void {
 function holdForTimer(context: CallContext, timer: RealTimer): void {
   const { run } = context.call
   report(context, 'a timer function that was saved before the search began')
-  if (timer.repeats || timer.delayMs > maxAwaitedTimerMs) run.mayAwaitUnknownIo = true
+  if (timer.repeats || timer.delayMs > maxAwaitedTimerMs) run.expectUnknownIo()
   else run.holdWhile(timer.isPending, 'a real timer')
 }
 
@@ -93,17 +93,17 @@ function holdForRequest(context: CallContext, { what, resource, isPending }: Rea
     // The requests of one `readFile` share a context.
     const owner = (resource as { readonly context?: object }).context ?? resource
     if (logWrites.has(resource))
-      context.call.run.notes.add('A file stream that was opened before setup was taken for a log, and not compared.')
+      context.call.run.addNote('A file stream that was opened before setup was taken for a log, and not compared.')
     else if (isUncontrolled() && !controlledRequests.has(owner)) report(context, 'file system calls')
   })
 }
 
 /** Names I/O in the result, unless it is part of an operation that the user has marked. */
 function report({ call, onRealIo }: CallContext, what: string): void {
-  if (onRealIo === undefined) call.run.uncontrolled.add(what)
+  if (onRealIo === undefined) call.run.addUncontrolled(what)
 }
 
 function reportUnobservable({ call, onRealIo }: CallContext, what: string): void {
-  if (onRealIo === undefined) call.run.reportUncontrolled(what)
+  if (onRealIo === undefined) call.run.addUnknownIo(what)
   else onRealIo()
 }

@@ -6,7 +6,7 @@ import { installTimers } from '../../runtime/timers.ts'
 import { measureClockOffsets } from './clock.ts'
 import { rawContext, runInContext, runOutside, stopTrackingContexts } from './context.ts'
 import { watchUncontrolledIo } from './real-io.ts'
-import type { Run, RunCall } from './run.ts'
+import type { ManagedRun, RunCall } from './run.ts'
 import { findTimerStarter } from './timers.ts'
 import type { DelegatingStrategy } from './types.ts'
 
@@ -44,7 +44,7 @@ function installVirtualTime(keepsFakeTimers: boolean): void {
 
 /** Calls `run.execute` with each body in the context of its call. It requires `withSchedulerRuntime`. */
 export function executeRun(
-  run: Run,
+  run: ManagedRun,
   bodies: readonly (readonly [name: string, body: () => unknown])[],
   strategy: DelegatingStrategy,
   startsTogether = false,

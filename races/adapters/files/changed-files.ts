@@ -54,15 +54,15 @@ export class ChangedFiles {
   }
 
   /** Returns the contents that differ from the initial ones; a deleted file is `null`. */
-  snapshot({ fault, notes }: Run): Record<string, unknown> {
+  snapshot(run: Run): Record<string, unknown> {
     const byName = new Map<string, unknown[]>()
     for (const [path, { initial, call, origin, isAppendOnly }] of this.#files) {
       const content = readContent(path)
-      if (initial === null && fault === undefined)
+      if (initial === null && run.fault === undefined)
         this.#isTemporary.set(origin, content === null && this.#isTemporary.get(origin) !== false)
       if (content === null ? initial === null : initial?.equals(content)) continue
       if (initial === null && call.hasCrashed && this.#isTemporary.get(origin)) {
-        notes.add('A crash can leave a temporary file behind, which was not compared.')
+        run.addNote('A crash can leave a temporary file behind, which was not compared.')
         continue
       }
       const lines = isAppendOnly ? content?.subarray(initial?.length).toString().match(/.+/g) : undefined

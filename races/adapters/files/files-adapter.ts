@@ -96,7 +96,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
       if (call !== undefined && !changed.every(isLog)) {
         // A synchronous cleanup would not run after a crash either.
         if (call.hasCrashed) throw new InjectedFault('crash')
-        call.run.hasLowLevelSteps = true
+        call.run.markLowLevelStep()
         if (treeCalls.has(name)) changes.trackContents(call, path, changed)
       }
       // The `open` of a descriptor has said how the file changes, unless that was before the calls.
@@ -127,7 +127,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
     // A function that the user has marked is one operation.
     if (effect === 'commutes' || isModule || currentContext()?.onRealIo !== undefined || isLateTransfer(call, file))
       return call.run.holdUntil(sendLater(), 'a file system call')
-    call.run.hasLowLevelSteps = true
+    call.run.markLowLevelStep()
     const verb = isOpen && changed.length > 0 ? 'open for writing' : name.replace(/FileHandle|Buffers?|String/, '')
     return scheduleOperation(call, {
       text: () => [verb, basename(path), ...other.map((one) => `to ${basename(one)}`)].join(' '),
@@ -184,7 +184,7 @@ function findBinding(): FileBinding | undefined {
 /** Counts a read or write of a descriptor, and returns whether it is past those that are steps. */
 function isLateTransfer({ run }: RunCall, file: OpenFile | undefined): boolean {
   if (file === undefined || ++file.transfers <= maxTransferSteps) return false
-  run.assumptions.add(`Only the first ${maxTransferSteps} reads and writes of an open file were scheduling points.`)
+  run.addAssumption(`Only the first ${maxTransferSteps} reads and writes of an open file were scheduling points.`)
   return true
 }
 

@@ -31,9 +31,9 @@ export function reportDataWrites(patches: Patches, isUnscheduled: (descriptor: u
         const callers = listCallerFiles(write, maxCallerFrames).filter((file) => file !== 'node:internal/util')
         const isAwaited = typeof args.at(-1) === 'function' && isApplicationFile(callers[0] ?? '')
         const path = String(this.path ?? 'stream')
-        if (isAwaited) run.uncontrolled.add('file system calls')
+        if (isAwaited) run.addUncontrolled('file system calls')
         else if (!isLogDestination(path) && !callers.some((file) => loggerFiles.test(file)))
-          run.unseen.add(`file ${basename(path)}, which was opened before setup`)
+          run.addUnseen(`file ${basename(path)}, which was opened before setup`)
         return original.apply(this, args)
       }
     })

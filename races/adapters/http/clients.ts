@@ -59,7 +59,7 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
     return function emit(this: ClientRequest, event: string | symbol, ...args: unknown[]): boolean {
       const context = event === 'socket' && !exchanges.has(this) ? currentContext() : undefined
       // A function that the user has marked is one operation.
-      if (context?.onRealIo === undefined) context?.call.run.uncontrolled.add(unknownMockRequests)
+      if (context?.onRealIo === undefined) context?.call.run.addUncontrolled(unknownMockRequests)
       return original.call(this, event, ...args)
     }
   })

@@ -112,7 +112,7 @@ export class HttpExchange {
     if (socket === undefined || this.#socket !== undefined || this.#isReleased) return
     // Any other socket without a handle is a mock of an unknown kind.
     if (isMockSocket(socket) ? !this.context.call.run.admitExtendedStep() : !internalsOf(socket)._handle) {
-      if (!socket.destroyed) this.context.call.run.uncontrolled.add(unknownMockRequests)
+      if (!socket.destroyed) this.context.call.run.addUncontrolled(unknownMockRequests)
       return
     }
     if (this.context.call.run.isFenced) {
@@ -245,7 +245,7 @@ export class HttpExchange {
     this.#sent = { entry: run.record(call, this.text, this.#location), position: run.trace.length }
     const { startLine: [method = 'GET', target = ''] = [], headers, body = [] } = this.#request
     this.#effect = isOutgoing ? toEffect({ method, target, headers, readBody: () => Buffer.concat(body) }) : undefined
-    if (this.#effect !== undefined) run.effects.add(this.#effect)
+    if (this.#effect !== undefined) run.addEffect(this.#effect)
     write?.()
   }
 
@@ -269,8 +269,8 @@ export class HttpExchange {
   #scheduleReply(sent: { readonly entry: RaceLogEntry; readonly position: number }, status: string | undefined): void {
     const { call } = this.context
     const { run } = call
-    if (status === '101') run.uncontrolled.add(`the upgraded connection of ${this.text}`)
-    if (this.peer === undefined && this.#response.isEventStream) run.uncontrolled.add(`the events of ${this.text}`)
+    if (status === '101') run.addUncontrolled(`the upgraded connection of ${this.text}`)
+    if (this.peer === undefined && this.#response.isEventStream) run.addUncontrolled(`the events of ${this.text}`)
     // If the handler had steps of its own, its response gets a line after them.
     const entry = run.log.at(-1) === sent.entry ? sent.entry : run.record(call, `response to ${this.text}`)
     entry.result = status ?? 'no response'
@@ -279,8 +279,8 @@ export class HttpExchange {
     const isFromApplication =
       run.trace[sent.position - 1]?.id === this.#id && listDescendants(run.trace, sent.position - 1).some(isOperation)
     const isRefused = Number(status) >= 400
-    if (!isRefused && call.index >= 0) run.reached.add(this.peer === undefined ? 'server' : 'handler')
-    if (this.#effect !== undefined && (isRefused || (isFromApplication && this.#merger !== undefined))) run.effects.delete(this.#effect)
+    if (!isRefused) run.markReached(call, this.peer === undefined ? 'server' : 'handler')
+    if (this.#effect !== undefined && (isRefused || (isFromApplication && this.#merger !== undefined))) run.removeEffect(this.#effect)
     if (this.#merger !== undefined && run.trace.slice(sent.position).some(isOperation)) {
       this.#merger.learn(call, this.#endpoint, isFromApplication)
       this.#deliver()
@@ -288,12 +288,11 @@ export class HttpExchange {
     }
     const fire = (): void => {
       if (run.injectFault(call, 'lostReply', this.text)) {
-        run.log.push({ call: call.name, text: 'loses the reply', replyTo: sent.entry })
+        run.recordReply(call, 'loses', sent.entry)
         this.#socket?.destroy(new InjectedFault('lostReply'))
         return
       }
-      if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate)
-        run.log.push({ call: call.name, text: 'gets the reply', replyTo: sent.entry })
+      if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate) run.recordReply(call, 'gets', sent.entry)
       this.#deliver()
     }
     this.#step = run.addStep(call, { id: `${this.#id}.reply`, kind: 'reply', footprint: () => run.memoryOf(call), fire })

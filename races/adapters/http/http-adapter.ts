@@ -32,7 +32,7 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
     const call = currentCall()
     if (call === undefined) {
       // A pool of undici creates a queued request only when a connection is free, and then in the context of that connection.
-      if (currentRun?.phase === 'running' && rawContext() === undefined) currentRun.uncontrolled.add('an HTTP request outside any call')
+      if (currentRun?.phase === 'running' && rawContext() === undefined) currentRun.addUncontrolled('an HTTP request outside any call')
       return undefined
     }
     const context = currentContext() ?? { call }

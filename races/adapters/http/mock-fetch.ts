@@ -79,7 +79,7 @@ function callMock(mock: typeof fetch, receiver: unknown, args: Parameters<typeof
   const send = async (): Promise<Response> => {
     mockInvocations.set(currentContext() as CallContext, invocation)
     const effect = toEffect({ method, target: request.url, ...copyContent(input, init) })
-    if (effect !== undefined) call.run.effects.add(effect)
+    if (effect !== undefined) call.run.addEffect(effect)
     let response: Response | undefined
     try {
       response = await mock.apply(receiver, args)
@@ -87,7 +87,7 @@ function callMock(mock: typeof fetch, receiver: unknown, args: Parameters<typeof
     } finally {
       // A request that reaches a server counts at its socket.
       const isForwarded = invocation.forwarded.some((other) => other.text === text)
-      if (effect !== undefined && (isForwarded || Number(response?.status) >= 400)) call.run.effects.delete(effect)
+      if (effect !== undefined && (isForwarded || Number(response?.status) >= 400)) call.run.removeEffect(effect)
     }
   }
   return scheduleOperation(call, {

@@ -5,7 +5,7 @@ import type { Patches } from '../../../runtime/patches.ts'
 import { runInContext, runOutside } from '../../scheduler/context.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 
-/** The entry of `Run.uncontrolled` for any other mock. */
+/** Names the requests of an unsupported mock in the list of uncontrolled I/O. */
 export const unknownMockRequests = 'HTTP requests that a mock of node:http answers'
 
 /** The socket of nock 14 and msw 2. */
@@ -58,7 +58,7 @@ export function announceRequest(patches: Patches, socket: Socket, method: string
 
 export function watchMockSocket(patches: Patches, socket: MockSocket, call: RunCall, observer: MockObserver): void {
   // The handlers run like a controlled function: their timers are virtual, and the run waits for the real ones of nock.
-  const context = { call, onRealIo: () => call.run.reportUncontrolled('the real I/O of an HTTP mock') }
+  const context = { call, onRealIo: () => call.run.addUnknownIo('the real I/O of an HTTP mock') }
   patches.replace(socket, 'onRequest', (original) => (event) => runInContext(context, () => original.call(socket, event)))
 
   // The mock overrides `write`, and so lacks the queue of a stream.

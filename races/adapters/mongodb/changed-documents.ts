@@ -46,15 +46,15 @@ export class ChangedDocuments {
 
   /**
    * Returns, by collection, the documents that are new or have changed, and `{ deleted }` for each that is gone.
-   * @param unseen receives the writes that cannot be read
+   * @param addUnseen receives the writes that cannot be read
    */
-  async snapshot(unseen: Set<string>): Promise<Record<string, unknown>> {
+  async snapshot(addUnseen: (what: string) => void): Promise<Record<string, unknown>> {
     const changes = new Map<string, Set<MongoDocument>>()
     for (const tracked of sortBy([...this.#collections.values()], ({ name }) => name)) {
-      const changed = await listChanges(tracked).catch((error: unknown) => void unseen.add(describeFailure(tracked, error)))
+      const changed = await listChanges(tracked).catch((error: unknown) => void addUnseen(describeFailure(tracked, error)))
       for (const document of changed ?? []) getOrMake(changes, tracked.name, () => new Set()).add(document)
     }
-    for (const failure of this.#unseen) unseen.add(failure)
+    for (const failure of this.#unseen) addUnseen(failure)
     return Object.fromEntries(changes)
   }
 

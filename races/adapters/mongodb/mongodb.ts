@@ -78,7 +78,7 @@ class MongoProtocol implements WireProtocol {
     this.#transactions = new MongoTransactions()
     this.#cursors.clear()
     this.#scheduled = []
-    run.on('end', () => this.#tailingCount > 0 && run.uncontrolled.add(tailingIo))
+    run.on('end', () => this.#tailingCount > 0 && run.addUncontrolled(tailingIo))
   }
 
   endAttempt(call: RunCall): Promise<void> {
@@ -87,25 +87,25 @@ class MongoProtocol implements WireProtocol {
 
   async endRun(run: Run): Promise<void> {
     if (this.#transactions.listOpen().some(({ call }) => call !== undefined) && run.phase === 'finished')
-      run.notes.add('A call left a transaction open, which was rolled back.')
+      run.addNote('A call left a transaction open, which was rolled back.')
     await Promise.allSettled(this.#running)
     await this.#transactions.abort(() => true)
     for (const { call, isInsert, footprint, undivided, canTear } of this.#scheduled) {
       // Insertions commute unless they violate a unique index.
       const isAffectedBy = (other: ScheduledCommand): boolean =>
         other.call !== call && conflicts(footprint, other.footprint) && !(isInsert && other.isInsert && run.serverErrors.length === 0)
-      if (undivided !== undefined && this.#scheduled.some(isAffectedBy)) run.uncontrolled.add(undivided)
+      if (undivided !== undefined && this.#scheduled.some(isAffectedBy)) run.addUncontrolled(undivided)
       if (!canTear) continue
       // A single insertion could as well come before or after the scan. An update can move a document within the index that it uses.
       const rivals = this.#scheduled.filter((other) => other.changedCount > 0 && isAffectedBy(other))
-      if (rivals.length > 1 || rivals.some((other) => !other.isInsert || other.changedCount > 1)) run.assumptions.add(atomicScan)
+      if (rivals.length > 1 || rivals.some((other) => !other.isInsert || other.changedCount > 1)) run.addAssumption(atomicScan)
     }
   }
 
   async snapshot(run: Run): Promise<Record<string, unknown>> {
     if (this.#transactions.listOpen().some(({ written }) => written.size > 0))
-      run.unseen.add('the writes in a MongoDB transaction that began before the calls')
-    return (await this.#changes?.snapshot(run.unseen)) ?? {}
+      run.addUnseen('the writes in a MongoDB transaction that began before the calls')
+    return (await this.#changes?.snapshot((what) => run.addUnseen(what))) ?? {}
   }
 
   async #answer(wire: Wire, request: WireRequest): Promise<Buffer> {
@@ -119,12 +119,12 @@ class MongoProtocol implements WireProtocol {
     if (call !== undefined && call.run.phase !== 'running' && command?.name !== 'abortTransaction')
       return countRefusal(call.run) ? Promise.reject(createEndedError()) : new Promise(() => {})
     if (command === undefined) {
-      call?.run.reportUncontrolled('compressed MongoDB messages')
+      call?.run.addUnknownIo('compressed MongoDB messages')
       // Whether there will be a reply is unknown. One that is not due is delivered at once.
       return request.pass(null)
     }
     if (isTailing(command) || (command.name === 'getMore' && !this.#cursors.has(command.body['getMore']))) {
-      call?.run.reportUncontrolled(tailingIo)
+      call?.run.addUnknownIo(tailingIo)
       this.#tailingCount++
       return request.pass(measure, true).finally(() => this.#tailingCount--)
     }
@@ -190,7 +190,7 @@ class MongoProtocol implements WireProtocol {
     scheduled.canTear = canTear(command, reply)
     if (command.writes.length > 0) scheduled.changedCount += Number(reply['n'] ?? pick(reply, 'lastErrorObject', 'n') ?? Infinity)
     const error = findError(reply)
-    if (error !== undefined) run.serverErrors.push(String(error['errmsg']))
+    if (error !== undefined) run.addServerError(String(error['errmsg']))
     await this.#transactions.record(call, request, reply)
     return replyBytes
   }

@@ -108,7 +108,7 @@ export class MongoTransactions implements LockMonitor {
     if (command.body['startTransaction']) {
       // Drivers retry for two minutes, so the schedules in which the winner stands still would never end.
       const isFutile = this.#winners.get(call)?.some((winner) => this.listOpen().includes(winner)) ?? false
-      if (isFutile) call.run.notes.add('A MongoDB transaction that lost a write conflict was retried only after the winner had ended.')
+      if (isFutile) call.run.addNote('A MongoDB transaction that lost a write conflict was retried only after the winner had ended.')
       return isFutile
     }
     if (findSession(command) !== undefined) return false
@@ -117,7 +117,7 @@ export class MongoTransactions implements LockMonitor {
       // No transaction may contain `$merge` or `$out`, so there is no trial. The latter takes an exclusive lock.
       const isMerge = pickAll(command.body, 'pipeline').some((stage) => '$merge' in stage)
       const isHeld = this.#listHolders(isMerge ? 'written' : 'used', access.written).length > 0
-      if (isHeld && isMerge) call.run.notes.add('A MongoDB $merge waited for every transaction that had written to its collection.')
+      if (isHeld && isMerge) call.run.addNote('A MongoDB $merge waited for every transaction that had written to its collection.')
       return isHeld
     }
     return command.kind === 'write' && this.#listHolders('written', access.written).length > 0 && hasConflict(request)

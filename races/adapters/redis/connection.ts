@@ -217,7 +217,7 @@ export class ScheduledRedisConnection {
     await keyspace.expireDueKeys()
     for (const key of keys.keys()) {
       const text = await keyspace.offerEarlyExpiry(key, call)
-      if (text !== null) run.log.splice(run.log.lastIndexOf(operation.entry), 0, { call: call.name, text })
+      if (text !== null) run.recordBefore(operation.entry, call, text)
     }
     await Promise.all([...keys].map(([key, isWritten]) => isWritten && keyspace.saveInitialValue(key)))
     const database = this.findDatabase()
@@ -241,12 +241,12 @@ export class ScheduledRedisConnection {
     if (!requests.every(isReadOnlyCommand)) await blocked.retry()
 
     if (opaque !== undefined && !String(replies.at(-1)).includes('NOSCRIPT')) {
-      run.uncontrolled.add(`the expiry of keys in Redis ${opaque.name.toUpperCase()}`)
+      run.addUncontrolled(`the expiry of keys in Redis ${opaque.name.toUpperCase()}`)
       if (opaque.name.startsWith('evalsha'))
-        run.notes.add('A Redis script ran with the real clock, because it was loaded before the search began; load it in setup.')
+        run.addNote('A Redis script ran with the real clock, because it was loaded before the search began; load it in setup.')
     }
     for (const { name } of requests)
-      if (/^(flushdb|flushall|swapdb)$/.test(name)) run.unseen.add(`the keys that only Redis ${name.toUpperCase()} has changed`)
+      if (/^(flushdb|flushall|swapdb)$/.test(name)) run.addUnseen(`the keys that only Redis ${name.toUpperCase()} has changed`)
     return replies
   }
 

@@ -119,6 +119,6 @@ export class RedisConsumers {
 
 /** Makes what a consumer writes to its socket count as background work. */
 function deliver(run: Run, resolve: () => void): void {
-  run.runningCall = run.background
+  run.switchToBackground()
   resolve()
 }

@@ -162,7 +162,7 @@ class IoredisPatch {
   #sendUncontrolled(command: IoredisCommand, what: string, send: () => unknown): unknown {
     const run = (rawContext()?.call ?? currentCall())?.run
     this.#unscheduled.add(command)
-    run?.reportUncontrolled(what)
+    run?.addUnknownIo(what)
     if (findTimeout(toRequest(command)) === null) void run?.holdUntil(command.promise, what)
     return runOutside(send)
   }

@@ -147,7 +147,7 @@ export class RunKeyspace {
     if (key.ttl === undefined || deadlineMs === null) return null
     if (!this.canExpireEarly(key)) {
       const limit = formatTtl(this.#maxPauseMs)
-      this.run.notes.add(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
+      this.run.addNote(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
       return null
     }
     const question = { ttlMs: key.ttl.ms, isWithinCall }
@@ -263,7 +263,7 @@ export class RunKeyspace {
     const { database, name } = key
     if (Number(await database.send('pttl', keyBytes(name))) < 0) return
     key.hasRealTtl = true
-    this.run.assumptions.add(`Key ${keyBytes(name)}${database.suffix} expires by real time, because setup did not set its time to live.`)
+    this.run.addAssumption(`Key ${keyBytes(name)}${database.suffix} expires by real time, because setup did not set its time to live.`)
   }
 
   async #expire(key: TrackedKey): Promise<void> {
@@ -272,7 +272,7 @@ export class RunKeyspace {
     await key.database.send('del', keyBytes(key.name))
     key.hasExpired = true
     leasesOf(this.run).expire(formatKey(key))
-    this.run.hasExpiredKey = true
+    this.run.markExpiredKey()
   }
 
   #listKeys(): TrackedKey[] {

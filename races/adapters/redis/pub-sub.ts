@@ -8,13 +8,13 @@ export const pubSubIo = 'Redis pub/sub messages'
 /** @param isLockRelease whether the messages only wake the waiters for a lock, so that their number depends on contention and retries */
 export function recordMessages(run: Run, messages: readonly PublishedMessage[], isLockRelease: boolean): void {
   for (const [channel, content, receivers] of messages) {
-    if (Number(receivers) > 0) run.reportUncontrolled(pubSubIo)
+    if (Number(receivers) > 0) run.addUnknownIo(pubSubIo)
     if (isLockRelease) {
-      run.assumptions.add('A Redis script that deletes an expiring key was taken to release a lock, so its messages were not compared.')
+      run.addAssumption('A Redis script that deletes an expiring key was taken to release a lock, so its messages were not compared.')
       continue
     }
     const payload = { channel: String(channel), message: parseString(Buffer.isBuffer(content) ? content : Buffer.from(String(content))) }
     // The name must be equal in all runs, and a channel may contain a generated ID.
-    run.effects.add({ name: 'PUBLISH', text: `PUBLISH ${channel}`, read: async () => ({ payload }) })
+    run.addEffect({ name: 'PUBLISH', text: `PUBLISH ${channel}`, read: async () => ({ payload }) })
   }
 }

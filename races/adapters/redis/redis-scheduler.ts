@@ -79,7 +79,7 @@ export class RedisScheduler implements AdapterSession {
     const consumed = call !== undefined && call.index >= 0 ? undefined : this.#consumers.submit(connection, request, call, isQueue)
     if (consumed !== undefined) return consumed
     if (call !== undefined) return this.#schedule(call, connection, request, pipeline)
-    if (keyspace?.run.phase === 'running' && run === undefined) keyspace.run.uncontrolled.add('Redis commands from event listeners')
+    if (keyspace?.run.phase === 'running' && run === undefined) keyspace.run.addUncontrolled('Redis commands from event listeners')
     const reply = runOutside(() => connection.send(request, keyspace, isSetup ? 'setup' : 'other'))
     if (run !== undefined) void this.#environment.cancellation.track(reply)
     return isSetup ? run.holdUntil(reply, 'a Redis command from setup') : reply
@@ -111,7 +111,7 @@ export class RedisScheduler implements AdapterSession {
     // After a mere timeout, a call that is stuck would block its connection again.
     await this.#blocked.endOperations(run.phase === 'aborted' ? createEndedError() : null)
     for (const connection of connections) await connection.reset()
-    if (run.phase === 'finished') for (const jobs of this.#queues.listUnfinished()) run.uncontrolled.add(jobs)
+    if (run.phase === 'finished') for (const jobs of this.#queues.listUnfinished()) run.addUncontrolled(jobs)
     await this.#keyspaceOf(run).expireDueKeys()
   }
 

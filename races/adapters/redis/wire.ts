@@ -96,7 +96,7 @@ class RespConnection implements WireHandler {
     const { name } = command
     this.#isOccupied ||= isSubscription(command) || name === 'quit'
     if (isSubscription(command)) {
-      call?.run.reportUncontrolled(pubSubIo)
+      call?.run.addUnknownIo(pubSubIo)
       // The confirmations are pushed like messages.
       return request.pass(null)
     }
@@ -130,7 +130,7 @@ class RespConnection implements WireHandler {
   async #perform(request: WireRequest, command: RedisRequest, specs: KeySpecs | string, pipeline: object | undefined): Promise<Buffer> {
     const call = request.call?.run.phase === 'running' ? request.call : undefined
     if (typeof specs === 'string') {
-      call?.run.reportUncontrolled(specs)
+      call?.run.addUnknownIo(specs)
       return request.pass(measureMessage, findTimeout(command) !== null)
     }
     const resolved = resolveScript({ ...command, keys: specs.listKeys(command.name, command.args) })

@@ -60,16 +60,18 @@ export class GeneratedIds {
       const count = this.#drawn.has(used.label) && end > start ? end - start : Math.min(next - end, maxOffset)
       // Without the privilege, or while `setup` holds a lock, the IDs stay as they are, and the oracle reports any doubt.
       const first = await database.use((monitor) => this.#skip(run, monitor, used, next, count)).catch(() => next)
-      run.idRanges.set(used.label, { setupStart: Math.min(end, next), setupEnd: next, callStart: first, callEnd: first })
+      run.setIdRange(used.label, { setupStart: Math.min(end, next), setupEnd: next, callStart: first, callEnd: first })
     }
   }
 
   /** Completes the run's ranges. Call it after the transactions of the calls have ended. */
-  async endRun({ idRanges }: Run): Promise<void> {
+  async endRun(run: Run): Promise<void> {
     for (const [database, used] of this.#used)
       for (const [{ label }, callEnd] of await readPositions(database, used)) {
-        const range = idRanges.get(label)
-        if (range !== undefined) for (const ranges of [idRanges, this.#previous]) ranges.set(label, { ...range, callEnd })
+        const range = run.idRanges.get(label)
+        if (range === undefined) continue
+        run.setIdRange(label, { ...range, callEnd })
+        this.#previous.set(label, { ...range, callEnd })
       }
   }
 

@@ -110,7 +110,7 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
       // Listeners are added after the command has been queued.
       isStream = command.onResult === undefined && command.listenerCount('result') > 0
       if (isStream) {
-        call.run.reportUncontrolled('a MySQL result stream')
+        call.run.addUnknownIo('a MySQL result stream')
         command.emit = emitInCaller
         addCommand.call(connection, command)
         return []

@@ -37,7 +37,7 @@ export class SentNotifications {
     // `pg_notify` runs once for each row.
     const hasNoRows = verbs.length === 1 && verbs[0] !== 'notify' && result === '[]'
     if (hasNoRows || verbs.at(-1) === 'rollback') return
-    if (!run.admitExtendedStep()) return run.reportUncontrolled(notificationDelivery)
+    if (!run.admitExtendedStep()) return run.addUnknownIo(notificationDelivery)
     if (!this.#client.isInTransaction()) return this.#record(run, statement)
     const setting = `counterpoint.notification_${this.#uncommitted.length}`
     this.#uncommitted.push({ run, statement, setting })
@@ -57,12 +57,12 @@ export class SentNotifications {
 
   async #record(run: Run, statement: string): Promise<void> {
     // The name must be equal in all runs, and a channel may contain a generated ID.
-    run.effects.add({
+    run.addEffect({
       name: 'NOTIFY',
       text: `NOTIFY ${statement.replace(/^\s*notify\s+/i, '')}`,
       read: async () => ({ payload: { statement } }),
     })
     const [listeners] = await this.#client.query(listenersQuery).catch(() => [])
-    if (listeners?.length !== 0) run.reportUncontrolled(notificationDelivery)
+    if (listeners?.length !== 0) run.addUnknownIo(notificationDelivery)
   }
 }

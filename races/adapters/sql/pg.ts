@@ -84,7 +84,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
       if (typeof options.submit === 'function') {
         const send = async (): Promise<void> => void query.call(this, config, values, callback)
         if (call === undefined) return barrier?.then(send) === undefined ? query.call(this, config, values, callback) : config
-        call.run.reportUncontrolled(/^\s*copy\b/i.test(sql) ? 'a PostgreSQL COPY stream' : 'a PostgreSQL cursor or stream')
+        call.run.addUnknownIo(/^\s*copy\b/i.test(sql) ? 'a PostgreSQL COPY stream' : 'a PostgreSQL cursor or stream')
         scheduler.submit(call, client, { sql: sql || 'fetch', text, send, describe: () => '', isStream: true }).catch(() => {})
         return config
       }

@@ -63,7 +63,7 @@ export class LaggingReplica {
     if (sql.isSessionOnly || !sql.verbs.every((verb) => /^(select|with|table)$/.test(verb)) || !ownsTransaction || hasQueried) return false
     const obstacle =
       this.#dialect === 'mysql' ? 'MySQL cannot share a snapshot' : settings.isStandby ? 'it is a real standby' : this.#obstacle
-    if (obstacle !== undefined) run.uncontrolled.add(`the lag of a replica (${obstacle})`)
+    if (obstacle !== undefined) run.addUncontrolled(`the lag of a replica (${obstacle})`)
     const query = sql.tokens.join(' ')
     this.#lag = this.#lag === undefined ? this.#beginLag(call, text) : this.#isStillBehind(call, this.#lag, query) ? this.#lag : undefined
     this.#states = []

@@ -136,7 +136,7 @@ export class SqlScheduler implements AdapterSession {
   /** Takes note of a connection that receives notifications. */
   addListener(client: SqlClient): void {
     this.#listeners.add(client)
-    this.#run?.reportUncontrolled(notificationDelivery)
+    this.#run?.addUnknownIo(notificationDelivery)
   }
 
   submit<T>(call: RunCall, client: SqlClient, request: ScheduledSql<T>): Promise<T> {
@@ -175,7 +175,7 @@ export class SqlScheduler implements AdapterSession {
   async beginRun(run: Run, ids: IdTracking | undefined): Promise<void> {
     this.#run = run
     this.#lateRequests = []
-    if ([...this.#listeners].some((client) => !client.isClosed())) run.reportUncontrolled(notificationDelivery)
+    if ([...this.#listeners].some((client) => !client.isClosed())) run.addUnknownIo(notificationDelivery)
     this.#tables.beginRun()
     this.#ids.beginRun(ids)
     this.#windows.beginRun()
@@ -189,9 +189,9 @@ export class SqlScheduler implements AdapterSession {
 
   async endRun(run: Run): Promise<void> {
     this.#run = undefined
-    for (const text of this.#windows.listContested()) run.uncontrolled.add(describeInterior(text, parseSql(text, this.#dialect)))
+    for (const text of this.#windows.listContested()) run.addUncontrolled(describeInterior(text, parseSql(text, this.#dialect)))
     if (this.#windows.reliesOnLocks())
-      run.assumptions.add(
+      run.addAssumption(
         'The statements within a function, trigger or batch ran as one step. If the calls lock different rows there, a race may remain.',
       )
     try {
@@ -334,7 +334,7 @@ export class SqlScheduler implements AdapterSession {
         const result = await ((head && request.sendUncommitted?.(head)) || request.send())
         await checkTriggers?.()
         if (sql && sendsNotification(sql)) await connection.notifications.add(call.run, sql, formatText(), request.describe(result))
-        if (access === undefined && sql?.changesRows) call.run.unseen.add('a write on a connection whose settings could not be read')
+        if (access === undefined && sql?.changesRows) call.run.addUnseen('a write on a connection whose settings could not be read')
         if (sql && access && !request.isStream) await this.#tables.acknowledge(view, sql, access)
         return result
       }
@@ -408,7 +408,7 @@ export class SqlScheduler implements AdapterSession {
     return async () => {
       const ownWrites = sql.verbs.filter((verb) => /^(insert|update|delete|replace|with)$/.test(verb)).length
       if (!((await count()) <= before + ownWrites))
-        run.unseen.add(`whatever the triggers of table ${table.name} write, which only the TRIGGER privilege reveals`)
+        run.addUnseen(`whatever the triggers of table ${table.name} write, which only the TRIGGER privilege reveals`)
     }
   }
 
@@ -425,7 +425,7 @@ export class SqlScheduler implements AdapterSession {
     const canWrap = !connection.hasSessionLocks && !this.#readsDiagnostics
     const canSplit = request.sendUncommitted !== undefined && removeCommit(request.sql ?? '') !== undefined
     if (plan === 'send' || (plan === 'wrap' && canWrap) || (plan === 'split' && canSplit)) return plan
-    if (isCompound(sql)) run.uncontrolled.add(describeInterior(request.sql ?? '', sql))
+    if (isCompound(sql)) run.addUncontrolled(describeInterior(request.sql ?? '', sql))
     return 'send'
   }
 
@@ -490,7 +490,7 @@ export class SqlScheduler implements AdapterSession {
   async #reset(connection: ConnectionState, run: Run): Promise<void> {
     const { client } = connection
     if (client.isClosed()) return void this.#connections.delete(client)
-    if (connection.ownsTransaction && client.isInTransaction()) run.notes.add('A call left a transaction open, which was rolled back.')
+    if (connection.ownsTransaction && client.isInTransaction()) run.addNote('A call left a transaction open, which was rolled back.')
     await this.#release(connection)
   }
 

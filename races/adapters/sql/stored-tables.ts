@@ -69,24 +69,25 @@ export class StoredTables {
   }
 
   /** The first snapshot of a search only finds the tables, and must not be compared: it has just some rows of the large ones. */
-  async snapshot({ unseen }: Run): Promise<Record<string, unknown>> {
+  async snapshot(run: Run): Promise<Record<string, unknown>> {
     const changed = [...this.#changed.values()].map((table) => [this.#label(table), table] as const)
     const state: [string, unknown][] = []
     for (const [table, contents] of await this.#read([...new Map([...(this.#regular ?? []), ...changed]).values()])) {
       const { rows } = contents
       const isWritten = this.#written.has(identify(table))
       if (table.relation.isTemporary && this.#hasScratchTables) {
-        if (isWritten && rows?.length !== 0) unseen.add(`temporary table ${table.relation.name}, which outlasts the call that creates it`)
+        if (isWritten && rows?.length !== 0)
+          run.addUnseen(`temporary table ${table.relation.name}, which outlasts the call that creates it`)
         continue
       }
-      if (isWritten && contents.unseen !== undefined) unseen.add(contents.unseen)
+      if (isWritten && contents.unseen !== undefined) run.addUnseen(contents.unseen)
       const initialRows = this.#changed.get(identify(table))?.initialRows
       if (rows === undefined) state.push([this.#label(table), expiredValue])
       else if (initialRows === undefined || initialRows !== serializeRows(rows))
         state.push([this.#label(table), new Set(rows.map(encodeBinaryColumns))])
     }
     this.#regular ??= new Map(changed)
-    for (const what of this.#unseen) unseen.add(what)
+    for (const what of this.#unseen) run.addUnseen(what)
     return Object.fromEntries(sortBy(state, ([label]) => label))
   }
 

@@ -60,7 +60,7 @@ export class ChangedTables {
   /** Must finish before a statement that can write or lock is sent. No call then holds a lock on a database that this reads. */
   async prepare(run: Run, connection: SqliteConnection, sql: ParsedSql): Promise<void> {
     if (sql.changesRows) this.#inserts.push(sql)
-    if (sql.verbs.includes('attach')) run.unseen.add('a SQLite database that a call attaches')
+    if (sql.verbs.includes('attach')) run.addUnseen('a SQLite database that a call attaches')
     await reportFailure(run, 'SQLite', async () => {
       if (!this.#connections.has(connection)) await this.#watchConnection(run, connection)
       if (sql.changesRows && !this.#writers.has(connection)) await this.#addWriter(run, connection)
@@ -113,7 +113,7 @@ export class ChangedTables {
     const files = this.#connections.get(connection) ?? []
     for (const [other, otherWaits] of this.#writers)
       if (!(waits && otherWaits) && this.#connections.get(other)?.some((file) => files.includes(file)))
-        run.uncontrolled.add('writes to one SQLite file by connections without a busy timeout, which fail with SQLITE_BUSY if they overlap')
+        run.addUncontrolled('writes to one SQLite file by connections without a busy timeout, which fail with SQLITE_BUSY if they overlap')
     this.#writers.set(connection, waits)
   }
 
@@ -138,7 +138,7 @@ export async function readBusyTimeout(reader: SqliteReader): Promise<number> {
 }
 
 async function reportFailure(run: Run, product: string, read: () => Promise<void>): Promise<void> {
-  await read().catch((error: unknown) => run.unseen.add(`a ${product} database that cannot be read (${thrownText(error)})`))
+  await read().catch((error: unknown) => run.addUnseen(`a ${product} database that cannot be read (${thrownText(error)})`))
 }
 
 /** Leaves out the shadow tables of virtual tables, whose layout depends on the order of writes. */

@@ -75,7 +75,7 @@ export class PgliteConnection implements LockMonitor {
     const relations = await this.#listTables()
     await ids.prepare(run, this.database, { used: relations, filled: relations })
     const [channels = []] = await this.query('select pg_listening_channels()')
-    if (channels.length > 0) run.uncontrolled.add(notificationDelivery)
+    if (channels.length > 0) run.addUncontrolled(notificationDelivery)
   }
 
   /** Whether a server could let another call commit between the reads and writes of this statement or its transaction. */
@@ -131,7 +131,7 @@ export class PgliteConnection implements LockMonitor {
     const contents = await this.database.use((monitor) => monitor.readTables(relations))
     return new Map(
       relations.map(({ schema, name, isRestricted }, i) => {
-        if (isRestricted) run.unseen.add(`the rows of table ${name} that the current role cannot see`)
+        if (isRestricted) run.addUnseen(`the rows of table ${name} that the current role cannot see`)
         const table = { rows: contents[i] as SqliteRow[], key: undefined, parents: new Map<string, string>() }
         // `setup` may create a new schema for every run.
         const isAmbiguous = relations.some((other) => other.name === name && other.schema !== schema)

@@ -142,8 +142,8 @@ export class PgliteSession implements AdapterSession {
         await connection.beginRun(run, this.#tables, this.#ids)
       }
       if (sql.changesSchema) connection.database.catalog = undefined
-      if (sql.verbs.includes('listen')) run.uncontrolled.add(notificationDelivery)
-      if (connection.hidesOverlap(sql, text)) run.assumptions.add(singleConnection)
+      if (sql.verbs.includes('listen')) run.addUncontrolled(notificationDelivery)
+      if (connection.hidesOverlap(sql, text)) run.addAssumption(singleConnection)
       const result = await perform()
       if (sendsNotification(sql)) await connection.notifications.add(run, sql, text, describe(result))
       return result

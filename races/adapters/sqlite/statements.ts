@@ -33,7 +33,7 @@ export function scheduleStatement<T>(call: RunCall, tables: ChangedTables, state
     isRead,
     send: async (control) => {
       if (reader !== undefined && !isRead) await tables.prepare(run, reader, sql)
-      else if (sql.changesRows) run.unseen.add('a SQLite statement that was prepared before the search')
+      else if (sql.changesRows) run.addUnseen('a SQLite statement that was prepared before the search')
       return statement.send(sql, control)
     },
     isRelease: sql.onlyReleases || /^(close|finalize|reset)$/.test(statement.sql),
@@ -44,7 +44,7 @@ export function scheduleStatement<T>(call: RunCall, tables: ChangedTables, state
 export function scheduleEmbedded<T>(call: RunCall, statement: EmbeddedStatement<T>): Promise<T> {
   const { sql, parameters, isRead } = statement
   const text = sql.replace(/["`](\w+)["`]/g, '$1').replace(/\s+/g, ' ')
-  call.run.hasLowLevelSteps = true
+  call.run.markLowLevelStep()
   return scheduleOperation(call, {
     ...statement,
     text: () => [text.trim(), ...parameters.map(formatValue).filter((one) => !/^(undefined|\[\]|\{\})$/.test(one))].join(' '),

@@ -161,7 +161,7 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
       if (statement !== undefined && columns.length > 0) statement.columns = columns
       this.#isSendingFile = channel.isMidExchange = end[0] === headers.localFile
       if (request.call !== undefined && (this.#isSendingFile || channel.status & statusFlags.cursor))
-        request.call.run.reportUncontrolled('a MySQL cursor or file transfer')
+        request.call.run.addUnknownIo('a MySQL cursor or file transfer')
       return reply
     }
     const describe = (reply: MysqlReply): string => describeResult(reply, isExecution ? (statement?.columns ?? []) : undefined)

@@ -39,10 +39,10 @@ export class Openings {
     this.#watch(socket, firstWriteTimeoutMs[isDatabase ? 'database' : 'unknown'], () => {
       this.#strangers.add(address)
       if (onRealIo !== undefined) return onRealIo()
-      call.run.uncontrolled.add(
+      call.run.addUncontrolled(
         socket.remoteFamily === undefined && address.includes('/') ? 'a new Unix socket connection' : 'a new TCP connection',
       )
-      call.run.mayAwaitUnknownIo = true
+      call.run.expectUnknownIo()
     })
     // The socket's callbacks inherit the context, and their I/O must be reported again.
     const get = (): CallContext['onRealIo'] => (socket.connecting && this.#pending.has(socket) ? () => {} : onRealIo)

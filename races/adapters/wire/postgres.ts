@@ -156,7 +156,7 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
       if (parse !== undefined) return this.#execute(first, [{ sql: readStrings(parse.bytes, 2)[0][1] ?? '' }], answerEarly)
       if (statements.length > 0) return this.#execute(first, statements)
     }
-    if (first.call !== undefined && /[QBF]/.test(types)) first.call.run.reportUncontrolled('a PostgreSQL statement')
+    if (first.call !== undefined && /[QBF]/.test(types)) first.call.run.addUnknownIo('a PostgreSQL statement')
     await this.hold(this.#send(first))
     return this.#encodeReply(first)
   }
@@ -237,7 +237,7 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     if (last !== undefined) this.#isAborted = last === 'E'
     this.#isCopying = last === 'G' || last === 'W'
     const stream = this.#isCopying ? 'COPY stream' : reply.some(({ type }) => type === 's') ? 'cursor or stream' : undefined
-    if (stream !== undefined && request.call !== undefined) request.call.run.reportUncontrolled(`a PostgreSQL ${stream}`)
+    if (stream !== undefined && request.call !== undefined) request.call.run.addUnknownIo(`a PostgreSQL ${stream}`)
     const ours = hidden.map((types) => reply.find(({ type }) => types.includes(type)))
     this.#replies.set(
       request,

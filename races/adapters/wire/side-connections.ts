@@ -82,7 +82,7 @@ export class SideConnections {
         const rows = lender.channel.queryInTransaction(text)
         if (rows === undefined) continue
         if (this.#canDisturb(lender, readsTables))
-          this.#run?.uncontrolled.add(
+          this.#run?.addUncontrolled(
             `the snapshot and locks of a transaction in which the search had to run a query (${this.#refusing.get(databaseKey)} to give it a connection of its own)`,
           )
         return rows

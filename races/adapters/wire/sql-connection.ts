@@ -178,7 +178,7 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
         this.#endedCount++
         // A late reply matters only to calls that share memory.
         if (this.#waitingCount > 0 && !call.run.settings.areCallsSeparate)
-          call.run.uncontrolled.add('the replies to pipelined SQL statements')
+          call.run.addUncontrolled('the replies to pipelined SQL statements')
       })
     }
     scheduler.observe(this, sql)

@@ -2,7 +2,8 @@
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
-import { type LockMonitor, Run, type RunCall, type ServerOperation } from '../../scheduler/run.ts'
+import type { LockMonitor, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import { createRun } from '../../scheduler/run-loop.ts'
 import { executeRun } from '../../scheduler/runtime.ts'
 import type { SchedulingStrategy } from '../../scheduler/types.ts'
 import type { SimulatedInstruction, SimulatedProgram, SimulatedRequest } from './programs.ts'
@@ -56,7 +57,7 @@ export async function simulateProgram(
   strategy: SchedulingStrategy,
   declareFootprint: (request: SimulatedRequest) => Footprint = footprintOf,
 ): Promise<string> {
-  const run = new Run({ latencyMs: 100, areCallsSeparate, maxSteps: 100, idleTimeoutMs: 0 })
+  const run = createRun({ latencyMs: 100, areCallsSeparate, maxSteps: 100, idleTimeoutMs: 0 })
   const server = new SimulatedServer()
   const sockets = calls.map(() => ({}))
   const seen = calls.map((): string[] => [])

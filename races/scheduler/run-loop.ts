@@ -1,0 +1,554 @@
+/**
+ * One execution of concurrent calls. Every start, operation, reply and timer is held back as a pending step, and a strategy releases one
+ * step at a time. Before the next choice, the run waits until JavaScript is idle and every operation at a server has either finished or
+ * is blocked on a lock, so the same choices produce the same execution.
+ *
+ * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
+ */
+import { sortBy, uniqBy } from '../../core/collections.ts'
+import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'
+import { RaceClock } from './clock.ts'
+import type { RaceFaultKind } from './faults.ts'
+import { type Footprint, sharedMemory } from './footprint.ts'
+import type {
+  CallBody,
+  ManagedRun,
+  OperationTarget,
+  PendingStep,
+  RunCall,
+  RunEvent,
+  RunPhase,
+  RunSettings,
+  ServerOperation,
+  StepSpec,
+} from './run.ts'
+import type { DelegatingStrategy, IdRange, OutgoingEffect, RaceLogEntry, RunQuestion, StepChoice } from './types.ts'
+
+/** The real time for which the run waits for a server, a connection or other real I/O. */
+const ioTimeoutMs = 30_000
+/** The delays between lock queries. They affect only speed: an operation counts as blocked only if its server says so. */
+const pollMs = { first: 1, max: 50 }
+
+/** Creates a run in the phase `setup`. */
+export function createRun(settings: RunSettings): ManagedRun {
+  return new RunLoop(settings)
+}
+
+class RunLoop implements ManagedRun {
+  readonly settings: RunSettings
+  phase: RunPhase = 'setup'
+  isFenced = false
+  readonly calls: RunCall[] = []
+  readonly background: RunCall = { run: this, name: 'background', index: -1, stepCount: 0 }
+  readonly trace: StepChoice[] = []
+  readonly log: RaceLogEntry[] = []
+  readonly notes: Set<string> = new Set()
+  readonly assumptions: Set<string> = new Set()
+  readonly uncontrolled: Set<string> = new Set()
+  readonly unseen: Set<string> = new Set()
+  readonly effects: Set<OutgoingEffect> = new Set()
+  readonly reached: Set<OperationTarget> = new Set()
+  readonly serverErrors: string[] = []
+  readonly overlappedCalls: Set<string> = new Set()
+  readonly offeredFaults: Set<RaceFaultKind> = new Set()
+  fault: { readonly kind: RaceFaultKind; readonly call: RunCall } | undefined
+  readonly idRanges: Map<string, IdRange> = new Map()
+  readonly inFlight: Set<ServerOperation> = new Set()
+  /** The connections that an operation occupies. */
+  readonly #busyConnections: Set<object> = new Set()
+  nowMs = 0
+  epochMs = 0
+  clock: RaceClock | undefined
+  /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
+  #mayAwaitUnknownIo = false
+  hasSkippedTimer = false
+  hasExpiredKey = false
+  #mayStartLate = false
+  hasLowLevelSteps = false
+  runningCall: RunCall = this.background
+  /** The argument of `setFinalCall`, until that call starts. */
+  #finalCall: CallBody | undefined
+  readonly #clock: RaceClock = new RaceClock(() => this.epochMs + this.nowMs)
+  #strategy: DelegatingStrategy | null = null
+  #pending: PendingStep[] = []
+  #executed: PendingStep[] = []
+  readonly #holds: Map<{ readonly isPending: () => boolean; readonly isRealIo?: boolean }, string> = new Map()
+  readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
+  readonly #listeners: Record<RunEvent, (() => void)[]> = { start: [], fault: [], end: [] }
+  /** The index from which calls get no faults, which is that of `finalCall`. */
+  #faultFreeIndex = 0
+  /** For each job that has started, a function that returns whether it has finished. */
+  readonly #jobs: (() => boolean)[] = []
+  /** The virtual time at which the last call or job finished. */
+  #finishedAtMs: number | undefined
+  #wake: () => void = () => {}
+
+  constructor(settings: RunSettings) {
+    this.settings = settings
+  }
+
+  on(event: RunEvent, listener: () => void): void {
+    this.#listeners[event].push(listener)
+  }
+
+  addStep(call: RunCall, spec: StepSpec): PendingStep {
+    const id = spec.id ?? `${call.index}.${call.stepCount++}`
+    const step = { ...spec, id, call, sinceMs: this.nowMs, cause: this.trace.length - 1 }
+    this.#pending.push(step)
+    this.wake()
+    return step
+  }
+
+  admitExtendedStep(): boolean {
+    return this.settings.extendedSteps?.admit() ?? false
+  }
+
+  addJob(title: string, hasFinished: () => boolean, start: () => void): void {
+    const fire = (): void => {
+      this.#jobs.push(hasFinished)
+      this.#finishedAtMs = undefined
+      this.record(this.background, `starts ${title}`)
+      start()
+    }
+    this.on('end', start)
+    if (this.phase !== 'running') start()
+    else this.addStep(this.background, { kind: 'send', startsJob: true, footprint: () => this.memoryOf(this.background), fire })
+  }
+
+  get hasStartedJob(): boolean {
+    return this.#jobs.length > 0
+  }
+
+  suspendFor(ms: number): void {
+    this.nowMs += ms
+    if (this.#finishedAtMs !== undefined) this.#finishedAtMs += ms
+    for (const step of this.#pending)
+      Object.assign(step, { sinceMs: step.sinceMs + ms }, step.dueMs !== undefined && { dueMs: step.dueMs + ms })
+  }
+
+  advanceToNextTimer(): void {
+    const times = this.#pending.flatMap(({ kind, dueMs = this.nowMs }) => (kind === 'start' ? [] : [dueMs]))
+    if (times.length > 0) this.nowMs = Math.max(this.nowMs, Math.min(...times))
+  }
+
+  removeStep(step: PendingStep): void {
+    this.#pending = this.#pending.filter((other) => other !== step)
+  }
+
+  hasPendingSteps(isCounted: (step: PendingStep) => boolean = () => true): boolean {
+    return this.#pending.some(isCounted)
+  }
+
+  mayAwaitRealIo(): boolean {
+    return this.#mayAwaitUnknownIo || [...this.#holds.keys()].some(({ isRealIo, isPending }) => isRealIo && isPending())
+  }
+
+  record(call: RunCall, text: string, location?: string): RaceLogEntry {
+    const entry = { call: call.name, text, ...(location !== undefined && { location }) }
+    this.log.push(entry)
+    return entry
+  }
+
+  setInFlight(operation: ServerOperation, isInFlight: boolean): void {
+    if (isInFlight) this.inFlight.add(operation)
+    else this.inFlight.delete(operation)
+  }
+
+  setBusy(connection: object, isBusy: boolean): void {
+    if (isBusy) this.#busyConnections.add(connection)
+    else this.#busyConnections.delete(connection)
+  }
+
+  switchToBackground(): void {
+    this.runningCall = this.background
+  }
+
+  expectUnknownIo(): void {
+    this.#mayAwaitUnknownIo = true
+  }
+
+  recordBefore(entry: RaceLogEntry, call: RunCall, text: string): void {
+    this.log.splice(this.log.lastIndexOf(entry), 0, { call: call.name, text })
+  }
+
+  recordReply(call: RunCall, verb: 'gets' | 'loses', request: RaceLogEntry): void {
+    this.log.push({ call: call.name, text: `${verb} the reply`, replyTo: request })
+  }
+
+  addNote(sentence: string): void {
+    this.notes.add(sentence)
+  }
+
+  addAssumption(sentence: string): void {
+    this.assumptions.add(sentence)
+  }
+
+  addUncontrolled(what: string): void {
+    this.uncontrolled.add(what)
+  }
+
+  addUnknownIo(what: string): void {
+    this.addUncontrolled(what)
+    this.expectUnknownIo()
+  }
+
+  addUnseen(what: string): void {
+    this.unseen.add(what)
+  }
+
+  addEffect(effect: OutgoingEffect): void {
+    this.effects.add(effect)
+  }
+
+  removeEffect(effect: OutgoingEffect): void {
+    this.effects.delete(effect)
+  }
+
+  addServerError(message: string): void {
+    this.serverErrors.push(message)
+  }
+
+  setIdRange(generator: string, range: IdRange): void {
+    this.idRanges.set(generator, range)
+  }
+
+  markReached(call: RunCall, target: OperationTarget): void {
+    if (call.index >= 0) this.reached.add(target)
+  }
+
+  markExpiredKey(): void {
+    this.hasExpiredKey = true
+  }
+
+  markLowLevelStep(): void {
+    this.hasLowLevelSteps = true
+  }
+
+  setFinalCall(body: CallBody): void {
+    this.#finalCall = body
+  }
+
+  allowLateStarts(): void {
+    this.#mayStartLate = true
+  }
+
+  fence(): void {
+    this.isFenced = true
+  }
+
+  decide(question: RunQuestion): boolean {
+    return this.#strategy?.decide?.(question) ?? false
+  }
+
+  mayInject(kind: RaceFaultKind): boolean {
+    return this.phase === 'running' && this.fault === undefined && Boolean(this.settings.faults?.[kind])
+  }
+
+  injectFault(call: RunCall, kind: RaceFaultKind, text: string): boolean {
+    const scope = this.settings.faults?.[kind]
+    if (!this.mayInject(kind) || call.index < 0 || call.index >= this.#faultFreeIndex) return false
+    if (typeof scope === 'object' && text.search(scope) < 0) return false
+    this.offeredFaults.add(kind)
+    if (!this.decide({ kind: 'fault' })) return false
+    this.fault = { kind, call }
+    if (kind === 'crash') call.hasCrashed = true
+    for (const listener of this.#listeners.fault) listener()
+    return true
+  }
+
+  holdUntil<T>(promise: Promise<T>, what: string): Promise<T> {
+    let isPending = true
+    this.#holds.set({ isPending: () => isPending }, what)
+    const release = (): void => {
+      isPending = false
+      this.wake()
+    }
+    promise.then(release, release)
+    return promise
+  }
+
+  holdWhile(isPending: () => boolean, what: string): void {
+    this.#holds.set({ isPending, isRealIo: true }, what)
+  }
+
+  holdWhenever(isPending: () => boolean, what: string): void {
+    this.#standingHolds.set({ isPending }, what)
+  }
+
+  wake(): void {
+    this.#wake()
+  }
+
+  async execute(bodies: readonly CallBody[], strategy: DelegatingStrategy, startsTogether = false): Promise<void> {
+    this.#faultFreeIndex = bodies.length
+    this.#strategy = strategy
+    this.epochMs = realDateNow()
+    this.clock = this.#clock
+    this.phase = 'running'
+    for (const listener of this.#listeners.start) listener()
+    for (const body of bodies) this.#addCall(body, startsTogether)
+    try {
+      await this.#loop(strategy)
+    } finally {
+      this.end()
+    }
+  }
+
+  end(): void {
+    if (this.phase === 'finished' || this.phase === 'aborted') return
+    this.phase = this.calls.every(({ outcome }) => outcome !== undefined) ? 'finished' : 'aborted'
+    this.#pending = []
+    this.clock = undefined
+    for (const listener of this.#listeners.end) listener()
+    this.wake()
+  }
+
+  async continueClock<T>(epilogue: this, body: () => Promise<T>): Promise<T> {
+    this.#clock.resumeRealTime()
+    this.clock = epilogue.clock = this.#clock
+    try {
+      return await body()
+    } finally {
+      this.clock = epilogue.clock = undefined
+    }
+  }
+
+  memoryOf({ index }: RunCall): Footprint {
+    return this.settings.areCallsSeparate ? { reads: [], writes: [`call/${index}/`] } : sharedMemory
+  }
+
+  #isOver(): boolean {
+    return this.phase !== 'running' || this.settings.isOver?.() === true
+  }
+
+  #addCall([name, body]: CallBody, startsNow: boolean): void {
+    const call: RunCall = { run: this, name, index: this.calls.length, stepCount: 0 }
+    this.calls.push(call)
+    if (startsNow) this.#start(call, body)
+    else this.addStep(call, { kind: 'start', footprint: () => this.memoryOf(call), fire: () => this.#start(call, body) })
+  }
+
+  #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
+    for (const other of this.#listCallsUnderWay()) if (other !== call) this.overlappedCalls.add(other.name)
+    this.runningCall = call
+    this.record(call, 'starts')
+    const finish = (isError: boolean) => (value: unknown) => {
+      // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
+      if (this.phase === 'running') call.outcome = { isError, value }
+      this.wake()
+    }
+    body(call).then(finish(false), finish(true))
+  }
+
+  async #loop(strategy: DelegatingStrategy): Promise<void> {
+    const { areCallsSeparate, latencyMs, maxSteps } = this.settings
+    let idleSince: number | undefined
+    for (;;) {
+      await this.#settle()
+      if (this.#isOver()) return
+      const [reply] = areCallsSeparate ? sortSteps(this.#pending.filter(({ kind }) => kind === 'reply')) : []
+      if (reply !== undefined) {
+        this.removeStep(reply)
+        this.runningCall = reply.call
+        reply.fire()
+        continue
+      }
+      if (this.calls.every(({ outcome }) => outcome !== undefined) && !this.#isJobUnderWay(0)) {
+        // Work that the calls left behind still runs, except for timers that are optional or far away, such as uncancelled timeouts.
+        this.#finishedAtMs ??= this.nowMs
+        const horizonMs = this.#finishedAtMs + latencyMs
+        if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) {
+          if (this.#finalCall !== undefined) {
+            this.#addCall(this.#finalCall, true)
+            this.#finalCall = this.#finishedAtMs = undefined
+            continue
+          }
+          this.hasSkippedTimer = this.#pending.some(({ isOptional }) => !isOptional?.())
+          if (this.hasSkippedTimer)
+            this.notes.add(`A timer that was due over ${latencyMs} ms after the calls had returned never fired; raise latency to run it.`)
+          return
+        }
+      }
+      const enabled = this.#listEnabled()
+      const overlap = this.#findOverlap(enabled)
+      if (overlap !== undefined || (enabled.length === 0 && !strategy.hasOwnTasks?.())) {
+        idleSince ??= elapsedMs()
+        if (elapsedMs() - idleSince < (this.#mayAwaitUnknownIo ? ioTimeoutMs / 6 : this.settings.idleTimeoutMs))
+          await this.#sleep(pollMs.max)
+        else if (overlap === undefined) return
+        else {
+          this.settings.knownWaits?.add(overlap)
+          idleSince = undefined
+        }
+        continue
+      }
+      if (idleSince !== undefined && this.uncontrolled.size === 0) this.uncontrolled.add('an unknown event that a call waited for')
+      idleSince = undefined
+      if (this.trace.length === maxSteps)
+        throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
+      const choices = enabled.map((step) => this.#describe(step))
+      const isTimerNear = this.#pending.some(({ dueMs }) => dueMs !== undefined && dueMs - this.nowMs <= latencyMs)
+      const choice = strategy.choose(choices, isTimerNear)
+      const index = typeof choice === 'number' ? choice : await choice
+      if (index === -1) continue
+      const step = enabled[index] as PendingStep
+      this.trace.push(choices[index] as StepChoice)
+      this.#executed.push(step)
+      this.removeStep(step)
+      this.nowMs = Math.max(this.nowMs, step.dueMs ?? 0)
+      this.runningCall = step.call
+      step.fire()
+    }
+  }
+
+  /** Returns the schedule so far if a serial run could only continue by starting a call while another waits for something unknown. */
+  #findOverlap(enabled: readonly PendingStep[]): string | undefined {
+    const { isSerial, knownWaits } = this.settings
+    if (!isSerial || knownWaits === undefined || enabled.length === 0 || enabled.some(({ kind }) => kind !== 'start')) return undefined
+    const waiting = this.calls.filter((call) => call.outcome === undefined && !enabled.some((step) => step.call === call))
+    if (waiting.every((call) => [...this.inFlight].some((operation) => operation.call === call))) return undefined
+    const prefix = String(this.trace.map(({ id }) => id))
+    return knownWaits.has(prefix) ? undefined : prefix
+  }
+
+  /**
+   * Lists the steps that can run next. A connection keeps its order. Only the earliest timer can fire, and only if that makes no other
+   * step later than `latencyMs`.
+   */
+  #listEnabled(): PendingStep[] {
+    const steps = this.#pending.filter(({ kind, isReady }) => kind !== 'timer' && isReady?.() !== false)
+    const isReady = (step: PendingStep, i: number): boolean =>
+      step.connection === undefined ||
+      step.isContinuation === true ||
+      (!steps.slice(0, i).some((other) => this.#shareQueue(step, other)) &&
+        !(step.kind === 'send' && this.#busyConnections.has(step.connection)))
+    const last = this.trace.at(-1)?.call
+    const ready = sortBy(sortSteps(steps.filter(isReady)), ({ call }) => call.index !== last)
+    const timers = sortBy(
+      this.#pending.filter(({ kind }) => kind === 'timer'),
+      ({ dueMs }) => dueMs,
+    )
+    const [timer] = timers
+    const { latencyMs, isSerial, areCallsSeparate } = this.settings
+    if (isSerial) return this.#listEnabledSerially(ready, timer)
+    if (timer === undefined) return ready
+    // The steps of separate calls commute, so the order in which they set timers for one moment must not decide which fires first.
+    const tied = timers.filter(({ dueMs }) => dueMs === timer.dueMs)
+    const earliest = areCallsSeparate ? sortSteps(uniqBy(tied, ({ call }) => call)) : [timer]
+    if (ready.every(({ kind, sinceMs }) => (kind === 'start' && this.#mayStartLate) || (timer.dueMs as number) - sinceMs <= latencyMs))
+      return [...ready, ...earliest]
+    this.notes.add(`No step was delayed by more than ${latencyMs} ms, so longer timers never fired first; raise latency to try that.`)
+    return ready
+  }
+
+  /**
+   * Lists the steps that can run next in a serial run.
+   *
+   * A job starts between calls, or when a call can only be waiting for it. While it runs, nothing else starts. If a call sleeps, the strategy
+   * must tell whether it waits for the job, and so gets both the jobs and the timer.
+   */
+  #listEnabledSerially(ready: PendingStep[], timer: PendingStep | undefined): PendingStep[] {
+    const timers = timer === undefined ? [] : [timer]
+    const work = ready.filter(({ kind, startsJob }) => kind !== 'start' && !startsJob)
+    if (this.#isJobUnderWay(this.settings.latencyMs)) return work.length > 0 ? work : timers
+    const isCallUnderWay = this.#listCallsUnderWay().length > 0
+    // A call that has used up its share of the steps probably polls for a call or a job that has not started.
+    const sinceStart = this.trace.length - this.trace.findLastIndex(({ kind }) => kind === 'start')
+    const maySleep = isCallUnderWay && sinceStart < this.settings.maxSteps / (this.calls.length + 1)
+    const jobs = ready.filter(({ startsJob }) => startsJob)
+    if (work.length === 0 && jobs.length > 0 && isCallUnderWay) {
+      const hasOwnTimer = this.#pending.some(({ kind, call }) => kind === 'timer' && call.index >= 0 && call.outcome === undefined)
+      return maySleep && hasOwnTimer ? [...jobs, ...timers] : jobs
+    }
+    const steps = work.length > 0 ? ready.filter(({ startsJob }) => !startsJob) : ready
+    return maySleep || steps.length === 0 ? [...steps, ...timers] : steps
+  }
+
+  /**
+   * Whether the background has work to do for a job that has started.
+   * @param marginMs how far away a timer may be that a finished job has left behind; 0 to ignore such work
+   */
+  #isJobUnderWay(marginMs: number): boolean {
+    const isUnfinished = this.#jobs.some((hasFinished) => !hasFinished())
+    if (!isUnfinished && (marginMs === 0 || !this.hasStartedJob)) return false
+    const isWork = ({ call, startsJob, isOptional, dueMs = this.nowMs }: PendingStep): boolean =>
+      call === this.background && !startsJob && !isOptional?.() && (isUnfinished || dueMs - this.nowMs <= marginMs)
+    return (isUnfinished && this.#mayAwaitUnknownIo) || this.#pending.some(isWork)
+  }
+
+  /** Lists the calls that have started and not finished. */
+  #listCallsUnderWay(): RunCall[] {
+    const hasStarted = (call: RunCall): boolean => !this.#pending.some((step) => step.kind === 'start' && step.call === call)
+    return this.calls.filter((call) => call.outcome === undefined && hasStarted(call))
+  }
+
+  #shareQueue(a: PendingStep, b: PendingStep): boolean {
+    if (a.connection === undefined || a.connection !== b.connection || a.kind !== b.kind) return false
+    return !this.settings.areCallsSeparate || a.call === b.call
+  }
+
+  #describe(step: PendingStep): StepChoice {
+    const { id, kind, call, cause, label } = step
+    const { reads, writes } = step.footprint()
+    const predecessor = step.connection === undefined ? -1 : this.#executed.findLastIndex((other) => this.#shareQueue(step, other))
+    return {
+      id,
+      kind,
+      ...(label && { label }),
+      ...(step.startsJob && { startsJob: true }),
+      call: call.index,
+      isDetached: call.index < 0 || call.outcome !== undefined,
+      causes: [cause, predecessor].filter((index) => index >= 0),
+      reads,
+      writes: this.settings.areCallsSeparate ? [...writes, ...this.memoryOf(call).writes] : writes,
+    }
+  }
+
+  /** Waits until JavaScript is idle, nothing holds the run, and every operation at a server has finished or is blocked. */
+  async #settle(): Promise<void> {
+    const began = elapsedMs()
+    for (let delayMs = pollMs.first; elapsedMs() - began < ioTimeoutMs; ) {
+      await nextTurn()
+      for (const [hold, what] of this.#standingHolds) this.#holds.set(hold, what)
+      if (this.#isOver()) return
+      for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)
+      const operations = [...this.inFlight]
+      if (this.#holds.size === 0 && operations.length === 0) return
+      // Operations that were blocked before the last step are probably still blocked, so there is no point in waiting for them.
+      const areKnownBlocked = delayMs === pollMs.first && this.#holds.size === 0 && operations.every(({ entry }) => entry.isBlocked)
+      if (!areKnownBlocked && (await this.#sleep(delayMs)) === 'woken') continue
+      delayMs = Math.min(2 * delayMs, pollMs.max)
+      if (this.#holds.size > 0 || !(await areAllBlocked(operations))) continue
+      await nextTurn()
+      if (this.#holds.size > 0 || this.inFlight.size !== operations.length || !operations.every((one) => this.inFlight.has(one))) continue
+      for (const { entry } of operations) entry.isBlocked = true
+      return
+    }
+    const waiting = [...this.#holds.values(), ...[...this.inFlight].map(({ entry }) => entry.text)]
+    throw new Error(`no response within ${ioTimeoutMs / 1000} s to: ${waiting.join('; ')}`)
+  }
+
+  #sleep(ms: number): Promise<'woken' | 'timeout'> {
+    return new Promise((resolve) => {
+      const cancel = startTimer(ms, () => resolve('timeout'))
+      this.#wake = () => {
+        cancel()
+        resolve('woken')
+      }
+    })
+  }
+}
+
+async function areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
+  for (const monitor of new Set(operations.map(({ locks }) => locks)))
+    if (!(await monitor?.areAllBlocked(operations.filter(({ locks }) => locks === monitor)))) return false
+  return true
+}
+
+const collator = new Intl.Collator('en', { numeric: true })
+
+/** Sorts steps by call and then by age, with background work last. The order of their creation may depend on real time. */
+function sortSteps(steps: PendingStep[]): PendingStep[] {
+  const rank = ({ call }: PendingStep): number => (call.index < 0 ? Number.MAX_SAFE_INTEGER : call.index)
+  return steps.sort((a, b) => rank(a) - rank(b) || collator.compare(a.id, b.id))
+}
