@@ -205,7 +205,10 @@ export function assertInvariant<Name extends WorkloadName>(
   requirePass(assertInvariant, evaluateInvariant(false, recorded, workload, options))
 }
 
-/** @param assertion the function to omit from the stack trace, so that the trace starts in the test */
+/**
+ * Throws if the outcome of an assertion is a failure.
+ * @param assertion the function to omit from the stack trace, so that the trace starts in the test
+ */
 function requirePass(assertion: (...args: never[]) => unknown, { pass, message }: AssertionOutcome): void {
   if (!pass) throw new AssertionError({ message: message(), stackStartFn: assertion })
 }

@@ -131,6 +131,7 @@ export interface ConcurrentOptions<C extends Commands>
 }
 
 // A property checks many histories, and fast-check controls the run as a whole.
+/** The options that apply to each history. */
 const { signal: _, onProgress: __, failOnWarning: ___, ...historyOptionNames } = consistencyOptionNames
 
 const concurrentNames: OptionNames<ConcurrentOptions<Commands>> = {

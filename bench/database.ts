@@ -33,9 +33,11 @@ async function measureDurations(): Promise<void> {
       console.log(`Skipped ${product}, which is not installed.`)
       continue
     }
-    const [started, usage] = [performance.now(), process.cpuUsage()]
+    const started = performance.now()
+    const usage = process.cpuUsage()
     const { database, verdict, guarantees } = await checkDatabase(product, options)
-    const [seconds, { user, system }] = [(performance.now() - started) / 1000, process.cpuUsage(usage)]
+    const seconds = (performance.now() - started) / 1000
+    const { user, system } = process.cpuUsage(usage)
     if (verdict !== 'holds')
       throw new Error(`${database}: expected holds, got ${guarantees.map((one) => `${one.name} ${one.verdict}`).join(', ')}`)
     const completed = guarantees.flatMap(({ workloads }) => workloads).reduce((sum, workload) => sum + workload.completed, 0)

@@ -41,7 +41,10 @@ const startupRoots = ['cli/start.js', 'cli/commands/check.js']
 const page = 'reports/html/page'
 /** The libraries that are bundled with their dependencies instead of installed. We use a small part of zod, which takes 8 MB. */
 const inlined = ['zod', 'get-tsconfig', 'import-meta-resolve']
-/** Node scans a CommonJS file for named exports if an ES module imports it. For lodash, that takes longer than running it. */
+/**
+ * The module through which lodash is loaded. Node scans a CommonJS file for named exports if an ES module imports it. For lodash, that
+ * takes longer than running it.
+ */
 const lodashWrapper = 'core/lodash.cjs'
 const zodFolder = join('node_modules', 'zod', sep)
 /** The libraries that a module in `folder` requires on demand. `build` is a file of the package without imports; otherwise we make one. */

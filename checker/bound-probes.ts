@@ -45,9 +45,13 @@ const freeLengthMax = 1000
 /** Ends the probes of a check without a time limit, if single steps beyond the bounds cost far more than the budget assumes. */
 const defaultTimeMs = 60_000
 
-/** A check earns one base budget for this many generated states, which take about ten times as long even if all steps are cached. */
+/**
+ * The number of generated states for which a check earns one base budget. They take about ten times as long, even if all steps are
+ * cached.
+ */
 const generatedPerBudget = 3_000_000
 
+/** The constant that a probe raises, or `null` for the model's boundary. */
 type Bound = BoundProbe['raised']
 
 /** The limits of one search. */
@@ -59,7 +63,10 @@ interface Allowance {
 
 /** The result of one search. */
 interface ProbeOutcome {
-  /** `exhausted`: the allowance is spent. `unusable`: the model rejects the raised constant. A `Limit` ends all probes. */
+  /**
+   * The finding, or the reason why the search ended without one. `exhausted`: the allowance is spent. `unusable`: the model rejects the
+   * raised constant. A `Limit` ends all probes.
+   */
   readonly end: { readonly property: string | null; readonly generated: number } | 'complete' | 'exhausted' | 'unusable' | Limit
   /** The number of base budgets that a breadth-first search has used. */
   readonly spent: number
@@ -137,7 +144,7 @@ class Prober {
   readonly #prepare: PrepareSearch
   readonly #options: CheckOptions
   readonly #deadline: number
-  /** `generated` counts the states before a finding. */
+  /** The latest result for each bound. `generated` counts the states before a finding. */
   readonly #probes: Map<Bound, { readonly probe: BoundProbe; readonly generated: number }> = new Map()
   readonly #settled: Set<Bound> = new Set()
   #limit: Limit | null = null
@@ -162,7 +169,7 @@ class Prober {
     return !this.#settled.has(bound)
   }
 
-  /** Does nothing once a search has reached a limit of the check. */
+  /** Runs one search beyond a bound. Does nothing once a search has reached a limit of the check. */
   *search(raised: Bound, strategy: 'bfs' | 'simulate', allowance: Allowance): Generator<Progress, ProbeOutcome, void> {
     const timeMs = this.#deadline - settingsOf(this.#options).clock.now()
     if (timeMs <= 0) this.#limit ??= 'time'

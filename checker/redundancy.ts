@@ -6,7 +6,7 @@ import { sorted } from './language/collections.ts'
 import { isPlainField } from './language/decoded-cells.ts'
 import type { RedundantField } from './search/result.ts'
 
-/** Only the first values of a field are compared, because every check pays for it. */
+/** The maximum number of a field's values to compare. It is small, because every check pays for it. */
 const valuesMax = 500
 const factorMin = 1.2
 const identityTags: readonly string[] = [tags.keys, tags.anchor, tags.integrity]

@@ -13,6 +13,7 @@ export interface SharedCheckResult {
   readonly summary: string
 }
 
+/** The statements that qualify a verdict; see `SharedCheckResult`. */
 export interface Caveats {
   readonly warnings: readonly string[]
   readonly untested?: readonly string[]

@@ -7,7 +7,10 @@ const { uptime } = process
 
 const readUptimeMs = (): number => 1000 * uptime()
 
-/** All functions return milliseconds since an arbitrary origin, which is the same in all threads of the process. */
+/**
+ * The clocks that the package reads. All functions return milliseconds since an arbitrary origin, which is the same in all threads of the
+ * process.
+ */
 export interface TimeSource {
   /** For time limits, progress and reported durations. In our tests, it advances by a fixed step on every read. */
   now: () => number

@@ -10,7 +10,7 @@ export interface OptionRule {
   readonly fits: (value: unknown) => boolean
 }
 
-/** Has an entry for every option of `T`: its rule, its allowed strings, or `true` if the code that reads it validates it. */
+/** A table with an entry for every option of `T`: its rule, its allowed strings, or `true` if the code that reads it validates it. */
 export type OptionRules<T> = Readonly<Record<keyof T, OptionRule | readonly string[] | true>>
 
 export const functionRule: OptionRule = { expected: 'a function', fits: (value) => typeof value === 'function' }

@@ -131,7 +131,8 @@ interface GuaranteeTest {
 }
 
 /**
- * After an error of the server, the remaining tests do not run, since each could wait for its timeout.
+ * Runs the workloads on a database, and gives each guarantee a verdict. After an error of the server, the remaining tests do not run,
+ * since each could wait for its timeout.
  * @param startedMs the time from which `timeMs` counts
  */
 export async function testGuarantees(

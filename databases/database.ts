@@ -29,7 +29,7 @@ export interface ScratchDatabase {
   readonly name: string
   readonly warnings: readonly string[]
   readonly statements: DatabaseStatements
-  /** Only a SQL database has tables, and isolation levels with the guarantees that its manual gives them. */
+  /** The tables of a SQL database, and its isolation levels with the guarantees that its manual gives them. Absent for other databases. */
   readonly sql?: {
     readonly tables: SqlTables
     readonly upsert: UpsertStatement

@@ -12,7 +12,10 @@ export function isOpaque(result: Value | undefined): result is { readonly [opaqu
   return isRecord(result) && opaqueKey in result
 }
 
-/** @throws HistoryError `not-plain-data` if the recorder could not copy the result */
+/**
+ * Checks that a result was recorded in full.
+ * @throws HistoryError `not-plain-data` if the recorder could not copy the result
+ */
 export function requireComparable(result: Value | undefined): void {
   if (!isOpaque(result)) return
   const remedy = 'return plain data, or convert it with the option `result` of `call`, as in { result: (reply) => reply.rowCount }'

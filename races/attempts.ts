@@ -26,7 +26,10 @@ export interface AttemptPlan {
 
 /** Each attempt numbers its steps from a multiple of this, so that their IDs do not depend on how the attempts interleave. */
 const stepsPerAttempt = 1_000_000
-/** The clock leaps to the last retry if an interval could otherwise fire more often than this, and use up the steps of the run. */
+/**
+ * The maximum number of times that an interval may fire before the last retry. Beyond it the clock leaps, so that the run keeps its
+ * steps.
+ */
 const maxTicksBeforeLastRetry = 200
 
 /** Resolves to the result of the last attempt. Call it in the context of a call, when that starts. */

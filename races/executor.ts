@@ -35,7 +35,7 @@ export interface ExecutionSettings {
   readonly expiryLimitMs?: number
   /** The name of a call that runs twice in a row, and has the second result. */
   readonly repeated?: string
-  /** See `AttemptPlan`. */
+  /** The further virtual time after which a call that still fails gets a last retry; see `AttemptPlan`. */
   readonly lastRetryMs?: number
   /** Receives the run before it starts. */
   readonly onRun?: (run: ManagedRun) => void
@@ -154,7 +154,10 @@ export class RaceExecutor {
     })
   }
 
-  /** @param runs receives the runs in whose contexts the user's code executes */
+  /**
+   * Runs one schedule from `setup` to `teardown`.
+   * @param runs receives the runs in whose contexts the user's code executes
+   */
   async #execute(strategy: SchedulingStrategy, settings: ExecutionSettings, runs: ManagedRun[]): Promise<RaceExecution> {
     const { signal } = this.#cancellation
     const { setup, teardown, faults, latency = raceDefaults.latency, separate = false } = this.#options

@@ -128,7 +128,7 @@ function passes(isNegated: boolean, verdict: Verdict, wanted: Verdict): boolean 
   return verdict === wanted || (verdict === 'inconclusive' && isNegated)
 }
 
-/** An unknown, inapplicable or vacuous verdict fails both ways. */
+/** Converts the verdict on a history to the outcome of an assertion. An unknown, inapplicable or vacuous verdict fails both ways. */
 function toOutcome(
   isNegated: boolean,
   level: string,

@@ -25,16 +25,20 @@ export interface AuditResult extends Caveats {
 }
 
 /** The size of the sample, in the units of `Replayer.work`. It doubles whenever the number of generated states grows sixteenfold. */
-const budget = { min: 2000, max: 20_000 }
+const sampleBudget = { min: 2000, max: 20_000 }
 /** A costly search earns a larger sample: this share of its own work, up to `max` units. */
-const earned = { share: 1 / 8, max: 150_000 }
-/** Plain fields are exact, so a model without cells or collections gets only this share of the budget, for its codecs and outer variables. */
+const earnedBudget = { share: 1 / 8, max: 150_000 }
+/**
+ * The share of the budget for a model without cells or collections. Plain fields are exact, so only its codecs and outer variables need
+ * an audit.
+ */
 const plainShare = 1 / 4
 /** The share of the budget for the shortest paths. The rest is for random walks. */
 const shortShare = 1 / 2
-/** Further differences are mostly consequences of the same mistake. */
+/** The maximum number of differences to report. Further differences are mostly consequences of the same mistake. */
 const warningsMax = 3
 
+/** Replays the traces of a finished search and a sample of its paths on ordinary objects, and warns where the results differ. */
 export function audit(search: Search, result: CheckResult): AuditResult {
   const { given: program, memo } = search.space.machine
   if (!memo.checkPurity || program.tlc !== null || program.model.spec.valueSemantics === true)
@@ -55,6 +59,7 @@ export function audit(search: Search, result: CheckResult): AuditResult {
   return { warnings, untested: claimsAbsence(result) ? untested : [], isSearchInvalid }
 }
 
+/** Selects the paths of one audit, and collects the differences that their replays show. */
 class Auditor {
   readonly #search: Search
   readonly #result: CheckResult
@@ -94,8 +99,10 @@ class Auditor {
   replaySample(): void {
     const { generated, depth, verdict } = this.#result
     const { given, memo } = this.#builder.machine
-    const base = Math.min(budget.min * generated ** 0.25, budget.max)
-    const work = hasValueSlots(given.shape) ? Math.max(base, Math.min(earned.share * memo.tiers.work, earned.max)) : plainShare * base
+    const base = Math.min(sampleBudget.min * generated ** 0.25, sampleBudget.max)
+    const work = hasValueSlots(given.shape)
+      ? Math.max(base, Math.min(earnedBudget.share * memo.tiers.work, earnedBudget.max))
+      : plainShare * base
     const start = this.#replayer.work
     // Longer paths reach the same states with other orders and identities. An incomplete search says nothing about them.
     const lengthMax = verdict === 'holds' ? 2 * depth : depth - 1
@@ -151,7 +158,7 @@ class Auditor {
       throwIfHalted()
       // The model may fail in a step that the search did not take.
       if (!isUserError(error)) throw error
-      this.#replayer.work += budget.min / 10
+      this.#replayer.work += sampleBudget.min / 10
     }
     return null
   }
@@ -173,6 +180,7 @@ function tryRealObjects({ given, settings }: Machine, path: Path): boolean {
   return isCured
 }
 
+/** Returns a sentence that names the model code that the audit cannot replay, if there is any. */
 function listUncheckedCode({ shape }: Program): string[] {
   const names = new Set(shape.slots.flatMap(({ slot }) => (slot.kind === 'accumulator' ? (slot.type.uncheckedCode ?? []) : [])))
   if (names.size === 0) return []

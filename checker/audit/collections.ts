@@ -6,6 +6,7 @@ import { uniqBy } from '../../core/collections.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import { type AccumulatorKind, matches } from '../language/collections.ts'
 
+/** Creates the ordinary array or `Set` that stands for a fifo, bag or set slot, with the methods of that slot. */
 export function createCollection({ name }: AccumulatorKind, elements: unknown[]): Iterable<unknown> {
   if (name === 'fifo') return createFifo(elements)
   return name === 'bag' ? createBag(elements) : createSet(elements)
@@ -36,7 +37,7 @@ function createBag(bag: unknown[]): unknown[] {
     },
     has: (element: unknown) => bag.some((other) => sameJson(other, element)),
     count: (element: unknown) => bag.filter((other) => sameJson(other, element)).length,
-    where: (pattern: Json) => uniqBy(select(bag, pattern), (element) => canonicalKey(element)),
+    where: (pattern: Json) => uniqBy(selectMatching(bag, pattern), (element) => canonicalKey(element)),
     add: (element: unknown) => void bag.push(element),
     remove: (element: unknown) => {
       const index = bag.includes(element) ? bag.indexOf(element) : bag.findIndex((other) => sameJson(other, element))
@@ -50,7 +51,7 @@ function createSet(elements: readonly unknown[]): Set<unknown> {
   const byKey = new Map<string, unknown>()
   const set: Set<unknown> = addMembers(new Set(), {
     has: (element: unknown) => byKey.has(canonicalKey(element)),
-    where: (pattern: Json) => select([...set], pattern),
+    where: (pattern: Json) => selectMatching([...set], pattern),
     add: (element: unknown) => {
       const key = canonicalKey(element)
       if (byKey.has(key)) return set
@@ -72,6 +73,6 @@ function createSet(elements: readonly unknown[]): Set<unknown> {
   return set
 }
 
-function select(elements: readonly unknown[], pattern: Json): unknown[] {
+function selectMatching(elements: readonly unknown[], pattern: Json): unknown[] {
   return elements.filter((element) => matches(element as Json, pattern))
 }

@@ -15,6 +15,7 @@ export interface Mismatch {
   readonly checked: unknown
 }
 
+/** A deep comparison of the values in a replay with those in the check. */
 export class Comparison {
   readonly #classes: Classifier
   /** The pairs that have been entered. They are assumed to be equal, which ends cycles. */
@@ -34,7 +35,8 @@ export class Comparison {
     if (partners.has(checked)) return null
     partners.add(checked)
 
-    const [ours, theirs] = [this.#listMembers(replayed), this.#listMembers(checked)]
+    const ours = this.#listMembers(replayed)
+    const theirs = this.#listMembers(checked)
     if (ours.size !== theirs.size || Array.isArray(replayed) !== Array.isArray(checked)) return mismatch
     for (const [key, member] of ours) {
       if (!theirs.has(key)) return mismatch

@@ -33,7 +33,7 @@ const remedies = {
   fields: 'Keep everything that changes in the state, and let each codec encode all of its value.',
 }
 
-/** A longer path is shown by its last steps. */
+/** The maximum number of steps in a warning. A longer path is shown by its last steps. */
 const shownStepsMax = 30
 
 export function describeMismatch({ subject, replayed, checked }: Mismatch): string {
@@ -50,7 +50,7 @@ export function formatCall(name: string, args: readonly unknown[]): string {
 
 export function formatWarning(program: Program, { path, text, definition, error }: AuditFinding): string {
   const { slots } = program.shape
-  const location = modelLocation(error) || (definition === null ? '' : locate(program, definition))
+  const location = modelLocation(error) || (definition === null ? '' : locateDefinition(program, definition))
   const steps = listSteps(path).map(({ action, args }) => formatCall(program.actions[action]?.name as string, args))
   if (steps.length > shownStepsMax + 1) steps.splice(0, steps.length - shownStepsMax, `${steps.length - shownStepsMax} steps`)
   const { values } = (listPrefixes(path)[0] as Path).state
@@ -66,7 +66,7 @@ function formatValue(value: unknown): string {
 }
 
 /** Returns the source location of a definition, by declaring its section again with a builder that records its callers. */
-function locate({ model: { spec }, parameters }: Program, { section, name }: Definition): string {
+function locateDefinition({ model: { spec }, parameters }: Program, { section, name }: Definition): string {
   const callers = new Map<unknown, Error>()
   const recordCallers = <B extends object>(builder: B): B =>
     new Proxy(builder, {

@@ -30,23 +30,24 @@ import { copyTree, Snapshots } from './snapshots.ts'
 
 type Accumulator = AccumulatorSlot<unknown, unknown>
 
-/** The counterpart of a flat slot. */
+/** The connection between a flat slot and the ordinary value that stands for it. */
 interface Binding {
   readonly flat: FlatSlot
   /** Returns the value, or for a collection, a list of its elements. */
   read(): unknown
   /** Converts a stored value to the form of `read`. */
   decode(stored: Json): unknown
-  /** Present if the slot holds only copies. Takes over the check's value, once the two have been compared. */
+  /** Takes over the check's value, once the two have been compared. Present if the slot holds only copies. */
   adopt?(stored: Json): void
-  /** Present for a cell of the model. */
+  /** Replaces the value. Present for a cell of the model. */
   write?(value: unknown): void
 }
 
+/** A model's state as ordinary mutable objects, for one replay. */
 export class OrdinaryState {
   /** The object that model functions receive. */
   root: StateObject
-  /** From a new call of `actions`. */
+  /** The model's actions, from a new call of `actions`. */
   readonly actions: ActionRecord
   /** The number of objects in the state. */
   size = 0
@@ -80,7 +81,10 @@ export class OrdinaryState {
     for (const [name, slot] of Object.entries(layout)) this.root[name] = this.#create(slot, () => this.root, name, false)
   }
 
-  /** @param fields the decoded plain fields of `values` */
+  /**
+   * Returns the first value that differs from the check's, or `null`.
+   * @param fields the decoded plain fields of `values`
+   */
   findMismatch(values: SlotRecord, fields: StateObject): Mismatch | null {
     const comparison = new Comparison(this.#program.registry.classes)
     for (const { flat, read, decode } of this.#bindings) {
@@ -197,7 +201,7 @@ export class OrdinaryState {
     return callOnce(() => createHandle(slot, store, (argument) => plain(this.#copy(argument)), decode))
   }
 
-  /** An inbox delivers copies of messages, with their keys in the order in which they were sent. */
+  /** Creates the handle of a network's inbox. It delivers copies of messages, with their keys in the order in which they were sent. */
   #createInbox(flat: FlatSlot, slot: Accumulator): unknown {
     const store = { value: this.#initial[flat.name] as Json }
     const copies = new Map<Json, unknown>()

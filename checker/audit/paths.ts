@@ -12,6 +12,7 @@ import type { RecordedEffect } from '../memo/recorded-effect.ts'
 /** The stored values of a state, by slot name. */
 export type SlotRecord = Readonly<Record<string, Json>>
 
+/** A state predicate of the model. `subject` names it in messages. */
 export interface Predicate {
   readonly subject: string
   /** The property that it is a part of. */
@@ -28,14 +29,16 @@ export interface CheckedMember {
   readonly enabled: readonly number[]
 }
 
+/** A state as the checker has evaluated it, which a replay is compared with. */
 export interface CheckedState {
   readonly vector: Int32Array
   readonly values: SlotRecord
   readonly verdicts: ReadonlyMap<Predicate, boolean>
-  /** Empty outside the boundary. */
+  /** The members of the actions in this state. Empty outside the boundary. */
   readonly members: readonly CheckedMember[]
 }
 
+/** A step as the checker has taken it. */
 export interface CheckedStep extends ActionCall {
   readonly member: CheckedMember
   /** The candidates of each `choose`. The choices are the last elements of `args`. */
@@ -65,7 +68,7 @@ export function listSteps(path: Path): CheckedStep[] {
 export class PathBuilder {
   readonly machine: Machine
   readonly #predicates: ReadonlyMap<Predicate, MemoizedFunction<boolean>>
-  /** By action. */
+  /** The member IDs of each action. */
   readonly #members: readonly (readonly number[])[]
   readonly #states: Map<string, CheckedState> = new Map()
 
@@ -87,7 +90,10 @@ export class PathBuilder {
     return this.machine.actions.instances[instance] as ActionCall
   }
 
-  /** @param pick selects one of the instances that a `choose` leads to */
+  /**
+   * Returns a path extended by a step of the action instance `first`.
+   * @param pick selects one of the instances that a `choose` leads to
+   */
   extend(from: Path, member: CheckedMember, first: number, pick: (instances: readonly number[]) => number | undefined): Path {
     const { vector } = from.state
     const offers: Json[][] = []

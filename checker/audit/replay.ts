@@ -25,9 +25,9 @@ import {
   type SlotRecord,
 } from './paths.ts'
 
-/** Ends a replay. It is not an `Error`, because capturing a stack is slow. */
-class Stop {
-  /** `null` if the replay cannot continue, although it has shown no difference. */
+/** The exception that ends a replay. It is not an `Error`, because capturing a stack is slow. */
+class ReplayStop {
+  /** The description of the difference, or `null` if the replay cannot continue although it has shown none. */
   readonly text: string | null
   readonly definition: Definition | null
   readonly error: unknown
@@ -40,7 +40,7 @@ class Stop {
 }
 
 /** The errors that the checker causes in a replay, by freezing constants and by the proxies of networks and monitors. */
-const artifact = /not extensible|read only property|Cannot delete property|could not be cloned/
+const checkerErrorPattern = /not extensible|read only property|Cannot delete property|could not be cloned/
 
 /** The elements of `over` or `choose`, by the canonical keys of the labels that steps have for them. */
 type Candidates = Map<string, unknown>
@@ -48,6 +48,7 @@ type Candidates = Map<string, unknown>
 /** The cost of a step, besides that of its calls and objects. See `Replayer.work`. */
 const stepCost = 10
 
+/** Repeats the checker's paths on an `OrdinaryState`, and compares the results after each step. */
 export class Replayer {
   /** The cost of all replays so far. One unit is a call of a model function, or a visit to an object. */
   work = 0
@@ -81,6 +82,7 @@ export class Replayer {
     return stepCost + members.length + verdicts.size + 2 * vector.length
   }
 
+  /** Replays a path once, with copies of the selected constants. */
   #attempt(
     path: Path,
     shouldCopy: (constant: object) => boolean,
@@ -96,7 +98,7 @@ export class Replayer {
       for (current of prefixes.slice(0, length)) this.#advance(state, current)
       return state
     }
-    let stop: Stop | null = null
+    let stop: ReplayStop | null = null
     let changed: object[]
     try {
       const state = run(prefixes.length)
@@ -108,7 +110,7 @@ export class Replayer {
         this.#compareStepProperties(properties, before, state, path)
       }
     } catch (error) {
-      if (!(error instanceof Stop)) throw error
+      if (!(error instanceof ReplayStop)) throw error
       stop = error
     } finally {
       changed = states.flatMap((state) => state.close())
@@ -121,7 +123,7 @@ export class Replayer {
   #advance(state: OrdinaryState, path: Path): void {
     const { last } = path
     const isNew = !this.#compared.has(path)
-    if (last !== null) this.#take(state, last.from.state, last.step)
+    if (last !== null) this.#takeStep(state, last.from.state, last.step)
     state.thaw()
     if (isNew) this.#compareValues(state, path)
     state.settle(path.state.values)
@@ -130,24 +132,24 @@ export class Replayer {
     for (const [{ subject, property, test }, checked] of path.state.verdicts) {
       const definition = property === undefined ? null : ({ section: 'properties', name: property } as const)
       const replayed = this.#call(subject, definition, () => test(state.root) === true)
-      if (replayed !== checked) throw new Stop(describeMismatch({ subject, replayed, checked }), definition)
+      if (replayed !== checked) throw new ReplayStop(describeMismatch({ subject, replayed, checked }), definition)
     }
     for (const member of path.state.members) this.#compareGuards(state, member)
     this.#compared.add(path)
   }
 
-  #take(state: OrdinaryState, before: CheckedState, { member, args, offers }: CheckedStep): void {
-    const { definition, action, each } = this.#resolve(state, member)
+  #takeStep(state: OrdinaryState, before: CheckedState, { member, args, offers }: CheckedStep): void {
+    const { definition, action, each } = this.#resolveMember(state, member)
     const labels = args.slice(each.length)
     const { size } = this.#program.registry
-    let stop: Stop | null = null
+    let stop: ReplayStop | null = null
     let choices = 0
     const choose = (from: Iterable<unknown>): unknown => {
-      const candidates = this.#label(state, from)
+      const candidates = this.#labelCandidates(state, from)
       const offered = offers[choices++]
       const mismatch = offered && compareLabels(`the list of \`choose\` in action ${definition.name}`, [...candidates.keys()], offered)
-      if (mismatch) stop ??= new Stop(describeMismatch(mismatch), definition)
-      if (candidates.size === 0 || choices > offers.length + 1) stop ??= new Stop()
+      if (mismatch) stop ??= new ReplayStop(describeMismatch(mismatch), definition)
+      if (candidates.size === 0 || choices > offers.length + 1) stop ??= new ReplayStop()
       if (stop !== null) throw stop
       return labels.length > 0 ? findCandidate(candidates, labels.shift() as Json) : [...candidates.values()][0]
     }
@@ -160,21 +162,21 @@ export class Replayer {
       if (stop === null) throw error
     }
     // A network cannot decode an instance of a class that only this replay has declared.
-    if (this.#program.registry.size > size) throw new Stop()
+    if (this.#program.registry.size > size) throw new ReplayStop()
     if (stop === null) return
     // A loop over a set makes the same choices in another order.
-    throw this.#builder.listOutcomes(before, member).some((outcome) => outcome.choices > 1) ? new Stop() : stop
+    throw this.#builder.listOutcomes(before, member).some((outcome) => outcome.choices > 1) ? new ReplayStop() : stop
   }
 
   #compareValues(state: OrdinaryState, { last, state: { values } }: Path): void {
     const text = this.#findValueDifference(state, last?.step.outcome ?? values)
     if (text === null) return
-    if (last === null) throw new Stop(text)
+    if (last === null) throw new ReplayStop(text)
     const { member } = last.step
     // An index into a set may select another element, but the search has tried them all.
     const outcomes = this.#builder.listOutcomes(last.from.state, member)
     const isCovered = outcomes.some(({ outcome }) => this.#findValueDifference(state, outcome) === null)
-    throw isCovered ? new Stop() : new Stop(text, this.#resolve(state, member).definition)
+    throw isCovered ? new ReplayStop() : new ReplayStop(text, this.#resolveMember(state, member).definition)
   }
 
   #findValueDifference(state: OrdinaryState, values: SlotRecord): string | null {
@@ -187,7 +189,7 @@ export class Replayer {
   }
 
   #compareGuards(state: OrdinaryState, member: CheckedMember): void {
-    const { definition, action, each } = this.#resolve(state, member)
+    const { definition, action, each } = this.#resolveMember(state, member)
     const enabled = this.#call(`\`when\` or \`over\` of action ${definition.name}`, definition, () =>
       this.#listEnabled(state, action, each),
     )
@@ -196,7 +198,7 @@ export class Replayer {
     if (mismatch === null) return
     const call = formatCall(definition.name, each)
     const guard = { subject: `the guard of ${call}`, replayed: enabled.size > 0, checked: labels.length > 0 }
-    throw new Stop(
+    throw new ReplayStop(
       describeMismatch(action.over === null ? guard : { ...mismatch, subject: `the list of enabled arguments of ${call}` }),
       definition,
     )
@@ -208,12 +210,13 @@ export class Replayer {
     const listed = [...(over(state.root, ...each) as Iterable<unknown>)]
     this.work += listed.length
     const isEnabled = (element: unknown): boolean => when?.(state.root, ...each, element) !== false
-    if (!state.hasPlainFields) return this.#label(state, listed.filter(isEnabled))
-    if (generatedInfoOf(over) === undefined) return new Map([...this.#label(state, listed)].filter(([, element]) => isEnabled(element)))
+    if (!state.hasPlainFields) return this.#labelCandidates(state, listed.filter(isEnabled))
+    if (generatedInfoOf(over) === undefined)
+      return new Map([...this.#labelCandidates(state, listed)].filter(([, element]) => isEnabled(element)))
     return new Map(listed.filter(isEnabled).map((message) => [canonicalKey(state.encodeMessage(message)), message]))
   }
 
-  #label({ hasPlainFields }: OrdinaryState, elements: Iterable<unknown>): Candidates {
+  #labelCandidates({ hasPlainFields }: OrdinaryState, elements: Iterable<unknown>): Candidates {
     const candidates: Candidates = new Map()
     const labelled = hasPlainFields ? new LabelledArguments(elements, this.#program.registry.classes) : null
     for (const label of labelled?.labels ?? elements)
@@ -221,7 +224,10 @@ export class Replayer {
     return candidates
   }
 
-  /** Plain fields are left out, because their objects keep their identity across a step, which two replays cannot reproduce. */
+  /**
+   * Lists the step properties to compare on the last step of a path. Plain fields are left out, because their objects keep their identity
+   * across a step, which two replays cannot reproduce.
+   */
   #listStepProperties({ hasPlainFields }: OrdinaryState, { last, state }: Path): [string, StepProperty][] {
     if (last === null || last.from.state.values === state.values) return []
     return [...this.#program.properties].flatMap(([name, property]): [string, StepProperty][] =>
@@ -230,7 +236,8 @@ export class Replayer {
   }
 
   #compareStepProperties(properties: readonly [string, StepProperty][], before: OrdinaryState, after: OrdinaryState, path: Path): void {
-    const [old, now] = [path.last?.from.state.values as SlotRecord, path.state.values]
+    const old = path.last?.from.state.values as SlotRecord
+    const now = path.state.values
     // Both replays may have changed the same constant.
     if ((this.#findValueDifference(before, old) ?? this.#findValueDifference(after, now)) !== null) return
     const changed = this.#program.shape.slots.filter(({ name }) => !sameJson(old[name], now[name]))
@@ -246,11 +253,15 @@ export class Replayer {
       // The two replays share no object. That is not the cause if the check's values give its verdict without sharing any either.
       const view = (values: SlotRecord): StateObject => simulation(this.#program).view(structuredClone(this.#toState(values)))
       if (tryCall(() => holds(view(old), view(now))) === checked)
-        throw new Stop(describeMismatch({ subject: `property ${name}`, replayed: !checked, checked }), { section: 'properties', name })
+        throw new ReplayStop(describeMismatch({ subject: `property ${name}`, replayed: !checked, checked }), {
+          section: 'properties',
+          name,
+        })
     }
   }
 
-  #resolve(state: OrdinaryState, member: CheckedMember): { definition: Definition; action: Action; each: readonly unknown[] } {
+  /** Returns a member's action and element of `each` as the replay has declared them. */
+  #resolveMember(state: OrdinaryState, member: CheckedMember): { definition: Definition; action: Action; each: readonly unknown[] } {
     const { name, each: labels } = this.#program.actions[member.action] as ProgramAction
     const action = state.actions[name] as Action
     // With plain fields, an object that `each` lists twice has one instance.
@@ -265,8 +276,8 @@ export class Replayer {
       return callOnce(run)
     } catch (error) {
       throwIfHalted()
-      if (error instanceof Stop) throw error
-      throw artifact.test(String(error)) ? new Stop() : new Stop(describeError(subject, error), definition, error)
+      if (error instanceof ReplayStop) throw error
+      throw checkerErrorPattern.test(String(error)) ? new ReplayStop() : new ReplayStop(describeError(subject, error), definition, error)
     }
   }
 
@@ -292,7 +303,7 @@ function keyOfValue(label: Json): string {
 
 function findCandidate(candidates: Candidates, label: Json): unknown {
   const key = [canonicalKey(label), keyOfValue(label)].find((one) => candidates.has(one))
-  if (key === undefined) throw new Stop()
+  if (key === undefined) throw new ReplayStop()
   return candidates.get(key)
 }
 

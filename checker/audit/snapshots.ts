@@ -13,6 +13,7 @@ interface Snapshot {
   readonly values: readonly unknown[]
 }
 
+/** Saved copies of objects, from which later changes to them can be undone. */
 export class Snapshots {
   readonly #classes: Classifier
   readonly #saved: Map<object, Snapshot> = new Map()

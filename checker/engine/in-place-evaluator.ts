@@ -41,12 +41,16 @@ interface MemberSteps {
   requestedIn: number
   evaluatedIn: number
   enabled: readonly unknown[]
-  /** The first steps are left to the purity check, which would miss an outer variable that an earlier run has already changed. */
+  /**
+   * Whether the member has been enabled before. Its first steps are left to the purity check, which would miss an outer variable that an
+   * earlier run has already changed.
+   */
   wasEnabled: boolean
-  /** `null` if the labelled functions must compute them. */
+  /** The changes of each step, or `null` if the labelled functions must compute them. */
   successors: readonly SlotChanges[] | null
 }
 
+/** Computes successors by running effects on one set of real objects, and undoing their changes afterwards. */
 export class InPlaceEvaluator {
   /** Whether the caller accepts `leavesBoundary` as a successor. */
   mayPrune = false
@@ -64,7 +68,7 @@ export class InPlaceEvaluator {
   readonly #strictPrototype: object
   /** The last state object of a model with slots, if `renewState` applies to it. */
   #proxy: StateObject | null = null
-  /** By member ID; `null` for one that cannot run in place. */
+  /** The steps of each member, by ID; `null` for one that cannot run in place. */
   readonly #members: (MemberSteps | null)[] = []
   readonly #selected: Int32Array
   #selection = 0
@@ -243,7 +247,7 @@ export class InPlaceEvaluator {
     return successors
   }
 
-  /** Returns `null` if the effect chooses from an empty list. */
+  /** Runs an effect and returns its changes, or `null` if it chooses from an empty list. */
   #takeStep(functions: UnlabelledMember, argument: unknown): SlotChanges | null {
     poll(modelCallCost)
     const encoder = this.#encoder

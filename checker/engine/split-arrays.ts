@@ -120,7 +120,7 @@ class SplitTerms implements TermAccess {
     if (access.peek?.(slot) !== term && access.get(slot) !== term) access.set(slot, term)
   }
 
-  /** `hasSharing` for a list or record. */
+  /** Returns whether the term of a list or record contains an anchor or a reference. */
   #hasSharing(term: number): boolean {
     if (term >= this.#sharing.length) this.#sharing = extended(this.#sharing, 2 * term)
     if (this.#sharing[term] !== 0) return this.#sharing[term] === 1

@@ -297,7 +297,8 @@ export function createInterpreter(program: Program, intercept: StepInterceptor):
       isEnabled(at, action, args) ? outcomes(at, action, args, process, []) : [],
     )
   const transitionsOf = (at: State, action: ProgramAction, each: Json | undefined): Transition[] => {
-    const [first, process] = [each === undefined ? [] : [each], action.process(each)]
+    const first = each === undefined ? [] : [each]
+    const process = action.process(each)
     return intercept({ action: action.name, args: first, process }, () =>
       domain(at, action, first).flatMap((args) => fire(at, action, args, process)),
     )

@@ -136,7 +136,7 @@ export class ChoiceOdometer {
   /** Whether the current run has chosen from an empty list. That aborts it, and it takes no step. */
   isEmpty = false
 
-  /** Call before each run of the effect. */
+  /** Returns to the first choice of the current combination. Call it before each run of the effect. */
   rewind(): void {
     this.#next = 0
     this.isEmpty = false
@@ -151,7 +151,7 @@ export class ChoiceOdometer {
     return false
   }
 
-  /** Pass it to `withChooser`. */
+  /** Answers a call of `choose` from the current combination. Pass it to `withChooser`. */
   readonly choose: Chooser = (from) => {
     const candidates = domainOf(from) === undefined ? listDistinct(from) : uniqBy(membersOf(from), (element) => canonicalKey(element))
     this.isEmpty ||= candidates.length === 0

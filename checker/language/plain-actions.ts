@@ -33,7 +33,8 @@ export type AdaptedAction = Action & Pick<ProgramAction, 'bindMember'>
  */
 type ListedObject = { readonly element: unknown } | { readonly position: number }
 
-const [disabled, enabledWithoutArgument]: readonly [readonly unknown[], readonly unknown[]] = [[], [undefined]]
+const disabled: readonly unknown[] = []
+const enabledWithoutArgument: readonly unknown[] = [undefined]
 
 export function adaptAction(name: string, action: Action, classes: Classifier): AdaptedAction {
   const { over, when, by } = action
@@ -147,7 +148,8 @@ export function adaptProperty(property: Property, layout: Layout): Property {
     return property
   const { slot, check } = property
   const checkField = (before: unknown, after: unknown): unknown => {
-    const [old, now] = [(before as StateObject)[slot], (after as StateObject)[slot]]
+    const old = (before as StateObject)[slot]
+    const now = (after as StateObject)[slot]
     return Object.is(old, now) || check(old, now)
   }
   return { ...property, slot: null, check: checkField }

@@ -41,7 +41,7 @@ export class PlainFields {
   /** The prototype of the state object, which may be an instance of a class. */
   readonly prototype: object
   readonly slotsByName: ReadonlyMap<string, number>
-  /** In the order of the state. */
+  /** The slots of the fields, in the order of the state. */
   readonly slots: readonly number[]
   /** By slot. */
   readonly names: string[] = []
@@ -111,7 +111,10 @@ export class PlainHeap implements FieldOwner {
   /** In a step property, the heaps of both states. */
   step: readonly [before: PlainHeap, after: PlainHeap] | null = null
   readonly fields: PlainFields
-  /** An effect sets `isInEffect` before it uses the state, which permits writes. */
+  /**
+   * The conversion of values that pass between fields and slots. An effect sets `isInEffect` before it uses the state, which permits
+   * writes.
+   */
   readonly slots: SlotBoundary
   readonly forms: FormTable
   readonly #access: TermAccess

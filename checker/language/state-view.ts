@@ -29,7 +29,7 @@ export class StateObjects implements SlotAccess {
   /** In a step property, the state on the other side of the step. Slots that the step leaves unchanged are the same object in both. */
   twin: { readonly objects: StateObjects; readonly isUnchanged: (slot: number) => boolean } | null = null
   readonly #access: SlotAccess
-  /** By node id. */
+  /** The views created so far, by node ID. */
   #objects: (object | undefined)[] = []
   /** By the node id of a composite slot, the record of its parts. */
   readonly #parts: (object | undefined)[] = []

@@ -40,7 +40,7 @@ export interface FlatSlot {
 /** A layout flattened into numbered slots, with factories for the state objects that model functions receive. */
 export interface StateShape {
   readonly slots: readonly FlatSlot[]
-  /** Present if the state has plain fields. */
+  /** The plain fields, if the state has any. */
   readonly fields?: PlainFields | undefined
   /** Whether a slot that is missing here exists with other constants or bugs, and therefore reads as `undefined`. */
   readonly isOptional: (name: string) => boolean

@@ -29,7 +29,7 @@ export interface MemoContext {
   readonly tiers: Tiers
   readonly probes: Probes
   readonly tracker: Tracker
-  /** If `null`, the tracker serves direct runs too. */
+  /** The access to the state that records no reads. If `null`, the tracker serves direct runs too. */
   direct: DirectAccess | null
   /** Whether the running function must access the state through `direct` instead of `tracker`. */
   isDirect: boolean
@@ -333,7 +333,10 @@ export class MemoizedFunction<T> implements ReleasableCache {
     }
   }
 
-  /** In an ordinary run, arguments and elements are frozen, and the model may catch the TypeError or, in sloppy mode, not even get one. */
+  /**
+   * Repeats a call, and throws if it changes an argument or an element. In an ordinary run, arguments and elements are frozen, and the
+   * model may catch the TypeError or, in sloppy mode, not even get one.
+   */
   #requireUnchangedElements(state: Int32Array): void {
     const { readSet } = this.#memo.tracker
     const { probes } = readSet

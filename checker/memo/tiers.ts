@@ -35,11 +35,14 @@ interface TierCosts {
   readonly missRateMax: number
   /** Replaces `missRateMax` for a group while the WebAssembly loop, which needs the caches of all groups, is an option. */
   readonly investmentRateMax: number
-  /** The caches of groups miss often at first. While that loop is an option, they are kept until the model has run this often. */
+  /** The number of model runs for which the caches of groups are kept while that loop is an option. They miss often at first. */
   readonly investedRuns: number
 }
 
-/** In the benchmarks, a miss costs as much as 4 to 40 direct evaluations of a TypeScript model. Those of a front end, and those in place, are cheaper. */
+/**
+ * The costs for each kind of evaluator. In the benchmarks, a miss costs as much as 4 to 40 direct evaluations of a TypeScript model.
+ * Those of a front end, and those in place, are cheaper.
+ */
 const modelCosts: TierCosts = { missCost: 12, missRateMax: 0.35, investmentRateMax: 0.6, investedRuns: 10_000 }
 const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRateMax: 0.15, investedRuns: 10_000 }
 const inPlaceCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.03, investedRuns: 1000 }
@@ -48,7 +51,10 @@ const entryCost = 3
 /** The worth of a hit that finds no step, and so saves only guards, as a share of a hit that saves effects too. */
 const emptyHitShare = 1 / 32
 const samplesPerReview = 16
-/** The first review of a tier comes after only `samples` if the model has plain fields, or once all tiers together have taken `total`. */
+/**
+ * The numbers of samples that trigger an early review. The first review of a tier comes after only `samples` if the model has plain
+ * fields, or once all tiers together have taken `total`.
+ */
 const earlyReview = { samples: 4, total: 64 }
 const [checkedFirst, checkIntervalMax] = [64, 8192]
 /** Above this miss rate the entries are mostly a waste of memory, and are freed. */
@@ -267,7 +273,7 @@ export class Tier {
   }
 }
 
-/** Two ways of evaluating the model have given different results. */
+/** The error for two ways of evaluating the model that have given different results. */
 export class MismatchError extends UserError {}
 
 /** @param what names the results that differ */

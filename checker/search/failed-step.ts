@@ -6,7 +6,7 @@ import type { Trace, TraceStep } from '../language/trace.ts'
 
 type Path = Pick<Trace, 'initial' | 'steps'>
 
-/** A random walk can pass through a state that has too many successors to list. */
+/** The maximum number of calls to try. A random walk can pass through a state that has too many successors to list. */
 const callsMax = 20_000
 
 /** Returns the first call in the last state of `path` that throws `error`. There is none if, for example, a property threw it. */
@@ -29,12 +29,15 @@ export function findFailedStep(program: Program, path: Path, error: UserError): 
   return failedStep
 }
 
-/** The search may append a hint to the interpreter's message. It also applies operations after the effect, where they have no location. */
+/**
+ * Returns whether two errors report one failure, although their texts may differ. The search may append a hint to the interpreter's
+ * message. It also applies operations after the effect, where they have no location.
+ */
 function isSameFailure(original: UserError, repeated: UserError): boolean {
   return `${original.message}; `.startsWith(`${repeated.message}; `) || repeated.message.endsWith(`: ${original.message}`)
 }
 
-/** Returns `null` if the path cannot be repeated, as in an impure model. */
+/** Returns the state in which a path ends, or `null` if the path cannot be repeated, as in an impure model. */
 function findLastState(program: Program, { initial, steps }: Path): State | null {
   const interpreter = simulation(program)
   let state = initialStateOf(interpreter, initial)

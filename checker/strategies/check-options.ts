@@ -67,7 +67,7 @@ export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, '
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
 }
 
-/** The other options are validated where the program, the plan and the limits are built. */
+/** The rules for the options of `check`. Those without a rule are validated where the program, the plan and the limits are built. */
 export const checkOptionRules: OptionRules<CheckOptions> = {
   ...(Object.fromEntries(checkOptionNames.map((name) => [name, true])) as OptionRules<CheckOptions>),
   ...sharedOptionRules,

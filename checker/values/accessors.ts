@@ -4,18 +4,18 @@
  */
 import { tryCompile } from '../../core/compile.ts'
 
-/** Values are listed in the order of the shape's keys. */
+/** Generated functions that access the records of one shape. Values are listed in the order of the shape's keys. */
 export interface RecordAccessors {
   build(values: readonly unknown[]): object
   /** Whether a record has the shape's class and enumerable keys. */
   hasKeys(record: object): boolean
-  /** Whether it also has these values. */
+  /** Whether a record has the shape's class and keys, and these values. */
   matches(record: object, values: readonly unknown[]): boolean
   read(record: object): unknown[]
 }
 
 /**
- * Returns `null` if the process forbids code generation.
+ * Generates the accessors of a shape. Returns `null` if the process forbids code generation.
  * @param keys must not include `__proto__` or any other key that the prototype has
  */
 export function compileAccessors(prototype: object, keys: readonly string[]): RecordAccessors | null {

@@ -14,10 +14,11 @@ import type { ValuePath } from './paths.ts'
 import { isSameValue } from './shapes.ts'
 import { noTerm } from './terms.ts'
 
-const unsupported = new Error('the effect cannot be evaluated in place')
+const unsupportedEffectError = new Error('the effect cannot be evaluated in place')
 
+/** Computes the terms of the plain fields after an effect, from only the objects that it has changed. */
 export class ChangeEncoder {
-  /** The result of `encode`. */
+  /** The term of each field, as `encode` has computed it. */
   readonly newTerms: number[] = []
   readonly #graph: ObjectGraph
   readonly #forms: FormTable
@@ -73,15 +74,19 @@ export class ChangeEncoder {
     return this.#findNode(object) !== null || this.#forms.registry.constants.has(object)
   }
 
-  /** Call it instead of `findChanges` after the encoded effect has run again. Throws if both runs stored the same foreign object. */
+  /**
+   * Throws if two runs of an effect stored the same foreign object. Call it instead of `findChanges` after the encoded effect has run
+   * again.
+   */
   requireNoConstants(): void {
     // The second run has changed the same nodes as the first, and `restore` must undo that.
     for (let i = 0; i < this.#graph.stale.length; i++) (this.#graph.stale.items[i] as ObjectNode).isStale = true
     for (let i = 0; i < this.#foreign.length; i++) {
       const { node, holder, position } = this.#foreign.items[i] as Edge
       const twin = holder.edited.form.shape.read(holder.object)[position]
-      if (!isReference(twin)) throw unsupported
-      if (twin === node.object && node.edited.form.shape.type.codec === null && !this.#forms.registry.elements.has(twin)) throw unsupported
+      if (!isReference(twin)) throw unsupportedEffectError
+      if (twin === node.object && node.edited.form.shape.type.codec === null && !this.#forms.registry.elements.has(twin))
+        throw unsupportedEffectError
       node.object = twin
     }
   }
@@ -91,14 +96,14 @@ export class ChangeEncoder {
   #requireSameShape({ object, shape }: ObjectNode): void {
     if (!this.#graph.watchesIntegrity && !shape.hasIntegrity(object)) {
       this.#graph.watchesIntegrity = true
-      throw unsupported
+      throw unsupportedEffectError
     }
-    if (!shape.hasNoFirstProperty(object) && this.#findForm(object).shape.keys.length > 0) throw unsupported
+    if (!shape.hasNoFirstProperty(object) && this.#findForm(object).shape.keys.length > 0) throw unsupportedEffectError
   }
 
   #findForm(object: object): ObjectForm {
     const form = inspectValue(this.#forms, object, { isQuick: true })
-    if (form.is === 'rejection') throw unsupported
+    if (form.is === 'rejection') throw unsupportedEffectError
     return form
   }
 
@@ -106,7 +111,7 @@ export class ChangeEncoder {
     const { object, shape } = node
     if (shape.hasKeys(object) && (!this.#graph.watchesIntegrity || shape.hasIntegrity(object))) this.#linkMembers(node, node.decoded.form)
     else if (node !== this.#graph.root) this.#linkMembers(node, this.#findForm(object))
-    else throw unsupported
+    else throw unsupportedEffectError
   }
 
   #linkMembers(node: ObjectNode, form: ObjectForm): void {
@@ -163,7 +168,10 @@ export class ChangeEncoder {
     return node.isStale || node.hasSharing || node.movedFromIn === this.#encoding
   }
 
-  /** @param field the index of the field that is being traversed */
+  /**
+   * Records an occurrence of a node. At the first, it also visits the members that may have changed.
+   * @param field the index of the field that is being traversed
+   */
   #reach(node: ObjectNode, holder: ObjectNode, position: number, field: number): void {
     if (node === this.#graph.root) return
     if (node.reachedIn === this.#encoding) {
@@ -182,7 +190,7 @@ export class ChangeEncoder {
   #addReferrer(node: ObjectNode, holder: ObjectNode, field: string): void {
     // A codec cannot decode data that contains its own result.
     if (node.members.form.shape.type.codec !== null)
-      for (let above = holder; above !== this.#graph.root; above = above.holder) if (above === node) throw unsupported
+      for (let above = holder; above !== this.#graph.root; above = above.holder) if (above === node) throw unsupportedEffectError
     const path = this.#findPath(node)
     node.anchor = path.addReferrer(node.anchor, field)
     node.reference = this.#forms.encodeReference(path)

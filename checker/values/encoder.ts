@@ -21,12 +21,12 @@ export interface FieldValue {
   readonly value: unknown
 }
 
-/** Keeps the recursion of every consumer of states well within the stack. */
+/** The maximum nesting depth of a value. It keeps the recursion of every consumer of states well within the stack. */
 export const depthMax = 500
 
 /** The first occurrence of an object. */
 interface Occurrence {
-  /** `null` for the value of a field. */
+  /** The occurrence of the object that contains this one; `null` for the value of a field. */
   readonly holder: Occurrence | null
   readonly field: string
   /** The index among the holder's members. */
@@ -41,14 +41,14 @@ interface Occurrence {
 export class GraphEncoder {
   /** The first reason why the result is incomplete. It is not thrown, because a second run may show the culprit to be a constant. */
   error: UserError | null = null
-  /** See `InspectionOptions`. */
+  /** Whether to ignore identity and integrity, as a copy does. */
   isByValue = false
   sortsKeys = false
   isQuick = false
   /** The decoder's objects, followed by the foreign objects, functions and symbols. */
   readonly #objects: unknown[]
   readonly #decodedCount: number
-  /** By index in `#objects`. */
+  /** The first occurrence of each object, by its index in `#objects`. */
   readonly #occurrences: (Occurrence | undefined)[] = []
   readonly #forms: FormTable
   readonly #root: object | null

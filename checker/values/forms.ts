@@ -23,6 +23,7 @@ import type { ObjectType, SpecialProperty, ValueRegistry } from './registry.ts'
 import { ObjectShape } from './shapes.ts'
 import { noTerm, TermTable } from './terms.ts'
 
+/** An object's shape and anchor, with the layout of the terms that encode such objects. */
 export interface ObjectForm {
   readonly is: 'object'
   readonly id: number
@@ -68,7 +69,7 @@ export class FormTable {
   #formIds: Int32Array = new Int32Array(1024)
   /** The forms without an anchor. The edges are the type, the integrity and then the keys. */
   readonly #trie: FormNode = createNode()
-  /** By constant or literal. */
+  /** The term of each constant or literal. */
   readonly #atoms: Map<unknown, number> = new Map()
 
   constructor(terms: TermTable, registry: ValueRegistry) {

@@ -41,12 +41,12 @@ export class ObjectNode {
   readonly values: unknown[] = []
   /** Describes the object as it was decoded. */
   readonly decoded: Members
-  /** Describes it after an effect, if `isChanged` is set and the change has been encoded. */
+  /** Describes the object after an effect, if `isChanged` is set and the change has been encoded. */
   readonly edited: Members
   term: number = noTerm
-  /** `null` for the root and for foreign nodes. */
+  /** The node above this one; `null` for the root and for foreign nodes. */
   readonly parent: ObjectNode | null
-  /** By position of a member. They are kept for later states while they have no object. */
+  /** The nodes below this one, by the position of the member. They are kept for later states while they have no object. */
   readonly children: (ObjectNode | null)[] = []
   /** The index among the nodes that have an object, or -1. */
   index = -1
@@ -90,8 +90,9 @@ export interface Edge {
   readonly position: number
 }
 
+/** The objects of one state's plain fields, with the records needed to detect and undo changes to them. */
 export class ObjectGraph {
-  /** Its object is a record of the fields. */
+  /** The node whose object is the record of the fields. */
   root: ObjectNode
   /** The state object that the model sees in place of that record, or `null`. */
   rootProxy: object | null = null

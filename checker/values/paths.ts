@@ -82,6 +82,7 @@ export class Anchor {
   }
 }
 
+/** Interns the paths and anchors of a model, so that they can be compared by identity. */
 export class PathTable {
   readonly #fields: Map<string, ValuePath> = new Map()
   readonly #anchors: Map<string, Anchor> = new Map()

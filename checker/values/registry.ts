@@ -44,7 +44,7 @@ export class ValueRegistry {
   readonly initialOrders: Map<string, readonly string[]> = new Map()
   /** The registry of another program of the model, whose states this one can then decode. */
   peer: ValueRegistry = this
-  /** Set during a step that has no labels, and so cannot be added to `steps`. Learning a name then throws. */
+  /** Whether learning a name throws. Set during a step that has no labels, and so cannot be added to `steps`. */
   isSealed = false
   readonly #constantsByKey: Map<string, unknown> = new Map()
   readonly #types: Map<ObjectClass, ObjectType[]> = new Map()

@@ -7,23 +7,24 @@ import { compileAccessors, type RecordAccessors } from './accessors.ts'
 import { hasOnlyElements, listContents, listKeys } from './classes.ts'
 import type { ObjectType } from './registry.ts'
 
-/** Generating accessors costs about as much as this many uses of a shape without them. */
+/** The number of uses of a shape after which its accessors are generated. Generating them costs about as much as those uses. */
 const usesBeforeCompiling = 100
 
+/** The type, integrity and keys of an object. It builds, reads and compares the objects that have them. */
 export class ObjectShape {
   readonly type: ObjectType
   readonly integrity: Integrity
-  /** In the order of `listKeys`. */
+  /** The property keys, in the order of `listKeys`. */
   readonly keys: readonly (string | symbol)[]
   /** Whether the object has contents and no properties. */
   readonly #isBareContainer: boolean
-  /** Whether it is also an `Array`, and not of a subclass. */
+  /** Whether the object is a bare container and an `Array`, and not of a subclass. */
   readonly #isList: boolean
   /** Whether no member can change. */
   readonly #isImmutable: boolean
   /** Whether assigning the keys creates own properties, because nothing inherited intercepts them. */
   readonly #isAssignable: boolean
-  /** Present for a frequent shape of records that have only ordinary properties. */
+  /** The generated accessors. Present for a frequent shape of records that have only ordinary properties. */
   #accessors: RecordAccessors | null = null
   #uses = 0
 
@@ -39,8 +40,8 @@ export class ObjectShape {
 
   /** Returns a new object with the first `count` of these members. */
   build(members: readonly unknown[], count: number): object {
-    if (this.#accessors !== null) return this.#restrict(this.#accessors.build(members))
-    if (this.#isList) return this.#restrict(removeHoles(members.slice(0, count)))
+    if (this.#accessors !== null) return this.#applyIntegrity(this.#accessors.build(members))
+    if (this.#isList) return this.#applyIntegrity(removeHoles(members.slice(0, count)))
     this.#countUse()
     return this.fill(this.type.codec?.decode(members[0]) ?? this.create(), members, count)
   }
@@ -71,7 +72,7 @@ export class ObjectShape {
       else Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true })
     }
     for (const special of type.special) Object.defineProperty(object, special.key, special)
-    return this.#restrict(object)
+    return this.#applyIntegrity(object)
   }
 
   /** Returns the members of an object that has this shape. The result may be the object itself. */
@@ -112,7 +113,7 @@ export class ObjectShape {
     return this.type.kind === 'array' ? hasOnlyElements(object as unknown[]) : Object.keys(object).length === 0
   }
 
-  #restrict(object: object): object {
+  #applyIntegrity(object: object): object {
     if (this.integrity === 'extensible') return object
     if (this.integrity === 'frozen') return Object.freeze(object)
     return this.integrity === 'sealed' ? Object.seal(object) : Object.preventExtensions(object)

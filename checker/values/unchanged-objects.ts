@@ -21,12 +21,15 @@ export function shareUnchangedObjects(before: ObjectGraph, after: ObjectGraph): 
   return after.nodes.filter((node) => node.isStale)
 }
 
-/** In its methods, `now` is a node after the step and `old` one before it. */
+/**
+ * A matching of the objects after a step with equal objects before it. In its methods, `now` is a node after the step and `old` one
+ * before it.
+ */
 class Pairing {
-  /** By `now.index`. */
+  /** The partner of each node, by `now.index`. */
   readonly partners: (ObjectNode | undefined)[]
   readonly #isVisited: boolean[]
-  /** By `old.index`. */
+  /** Whether a node already is a partner, by `old.index`. */
   readonly #isTaken: boolean[]
   /** The nodes that have got a partner, in that order. */
   readonly #paired: ObjectNode[] = []
@@ -106,7 +109,7 @@ function findTwin(now: ObjectNode, position: number, old: ObjectNode): ObjectNod
   return oldProperty < 0 ? null : old.decoded.links[oldContents + oldProperty]
 }
 
-/** Ignores integrity, because immer freezes the objects that it leaves unchanged. */
+/** Returns whether objects of two shapes can be partners. Ignores integrity, because immer freezes the objects that it leaves unchanged. */
 function areAlike(one: ObjectShape, other: ObjectShape): boolean {
   if (one === other) return true
   if (one.integrity === other.integrity || one.type !== other.type || one.keys.length !== other.keys.length) return false

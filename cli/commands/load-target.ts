@@ -34,7 +34,10 @@ export const targetChoiceOptions: OptionTable<TargetChoice> = {
   ),
 }
 
-/** @throws UserError if the target is unknown or not installed, or does not support the level */
+/**
+ * Returns a bundled target by its name, or the target or system that a file exports.
+ * @throws UserError if the target is unknown or not installed, or does not support the level
+ */
 export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target | DefinedSystem> {
   if (isOtherProgram(name, cwd))
     throw new UserError(

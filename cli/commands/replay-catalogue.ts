@@ -17,6 +17,7 @@ export interface CatalogueFlags extends TargetChoice {
   readonly json?: boolean
 }
 
+/** Replays the catalogue of anomalies on the user's system, prints the result, and returns the exit status. */
 export async function replayCatalogue(flags: CatalogueFlags, io: Io): Promise<number> {
   const { on = '', level, only, skip, schedules } = flags
   const system = looksLikeFile(on) ? await loadTarget(on, {}, io.cwd) : null

@@ -32,7 +32,7 @@ interface SearchRequest extends CheckRequest {
   readonly probesByDefault?: boolean
 }
 
-/** Up to this many generated states, start-up takes longer than the search. */
+/** The number of generated states up to which start-up takes longer than the search. */
 const smallSearchMax = 200
 
 /** The time limit for minimization, which is quadratic in the length of a trace. */

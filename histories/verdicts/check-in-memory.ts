@@ -13,7 +13,8 @@ export function checkInMemory(check: FileCheck, levels: readonly LevelName[]): F
   const history = [...check.events]
   const start = survey.resolveStart(check.reading.initial, check.isInitialExplicit, check.reading.deleted)
   const { spec, initial } = start
-  const [reading, options] = [withInitial(check.reading, start), withDefaultVersions(open, withInitial(check.options, start))]
+  const reading = withInitial(check.reading, start)
+  const options = withDefaultVersions(open, withInitial(check.options, start))
   open.requireFor(spec, reading, true)
   const operations = operationsOf(history, spec, reading)
   survey.updateResults.requireNoFailure()

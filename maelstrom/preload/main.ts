@@ -15,11 +15,12 @@ import { type PreloadCommand, type PreloadReply, type PreloadSettings, replyPref
 
 /** The real time within which the program must read its input. */
 const readTimeoutMs = 15_000
-/** The program is idle after this many turns of the event loop in a row without work. */
+/** The number of consecutive turns of the event loop without work after which the program is idle. */
 const quietTurnsUntilIdle = 3
-/** A program that polls with `setImmediate` is never idle, so the wait ends after this many turns. */
+/** The maximum number of turns to wait. A program that polls with `setImmediate` is never idle. */
 const maxTurns = 20_000
 
+/** Executes the tester's commands inside the program's process: it advances the clock, and waits until the program is idle. */
 class ProgramController implements RealIoObserver {
   readonly #clock: ProcessClock
   /** The requests that may still be pending. */

@@ -7,7 +7,7 @@ import type { PreloadSettings } from './protocol.ts'
 
 interface PendingTimer {
   readonly timer: VirtualTimer
-  /** Timers that are due together fire in the order of their creation. */
+  /** The position in the order of creation, in which timers that are due together fire. */
   readonly rank: number
   readonly dueMs: number
   readonly fire: () => void
@@ -16,6 +16,7 @@ interface PendingTimer {
 /** The value of `Date.now()` at the start of every run. */
 const epochMs = Date.UTC(2020, 0, 1)
 
+/** The virtual time of a node's process, with its pending timers. */
 export class ProcessClock implements VirtualClock {
   uptimeMs = 0
   readonly #startMs: number

@@ -9,7 +9,7 @@ export const settingsVariable = 'COUNTERPOINT_NODE'
 /** The prefix of a reply. No JSON text starts with it. */
 export const replyPrefix = '\u0001counterpoint '
 
-/** See `NodeProgram`. */
+/** The randomness and the start time of a node's process; see `NodeProgram`. */
 export interface PreloadSettings {
   readonly seed: number
   readonly chance: 'in-order' | 'by-time'

@@ -3,7 +3,7 @@
 /** The year of Cattell's survey, from which most settings come. */
 const surveyYear = '2010'
 
-/** The rows whose settings are not those of the survey's year. */
+/** The year or version of each row whose settings are not those of the survey's year. */
 const editions: Readonly<Record<string, string>> = {
   'Dynamo (AP)': '2007',
   'Bigtable (CP)': '2006',

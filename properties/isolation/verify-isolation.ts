@@ -86,14 +86,20 @@ export function verifyIsolation(table: TransactionTable, options: IsolationOptio
   return { ...result, seconds: (clock.now() - started) / 1000 }
 }
 
-/** In real time, a row that predates the history is older than every write. Formally, its write may have happened at any time. */
+/**
+ * Adds the versions that existed before a partial history. In real time, a row that predates the history is older than every write.
+ * Formally, its write may have happened at any time.
+ */
 function completePartialHistory(table: TransactionTable, { versions }: InferOptions): TransactionTable {
   return versions === 'real-time' && findExistingRow(table) !== undefined ? withExistingRows(table) : withEarlierVersions(table)
 }
 
 type ResolvedOptions = IsolationOptions & Required<Pick<IsolationOptions, 'levels' | 'anomalies'>>
 
-/** The search over ambiguous reads can take exponential time, which would hang a test that has set no limit. */
+/**
+ * The time limit if the user sets none. The search over ambiguous reads can take exponential time, which would hang a test that has set
+ * no limit.
+ */
 const defaultSearchSeconds = 60
 
 /** Checks a table in which every observation is a read, though some reads may be ambiguous. */

@@ -37,8 +37,9 @@ export interface AccessNode {
   rank: number
 }
 
+/** The reads and writes of a history, linked by session order and by the writes that reads returned. */
 export interface AccessGraph {
-  /** In invocation order. */
+  /** The accesses, in invocation order. */
   readonly nodes: readonly AccessNode[]
   readonly sessions: readonly (readonly AccessNode[])[]
   /** A cycle of the graph, if it has one. The ranks then ignore an edge of each cycle. */
@@ -61,7 +62,10 @@ interface Session {
   lastWrite?: AccessNode
 }
 
-/** @param usesTimes whether a read can return only the writes that began before it returned */
+/**
+ * Builds the graph of a history, and ranks its nodes.
+ * @param usesTimes whether a read can return only the writes that began before it returned
+ */
 export function buildAccessGraph(problem: Problem, usesTimes: boolean): AccessGraph {
   const nodes: AccessNode[] = []
   const sessions = new Map<Operation['process'], Session>()

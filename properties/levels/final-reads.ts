@@ -4,6 +4,7 @@ import type { Operation } from '../spec.ts'
 import { describeObject, formatCount } from './phrases.ts'
 import { groupByKey, type Problem } from './problem.ts'
 
+/** The operations on one object, with the reads that show its final state. */
 export interface FinalObject {
   readonly operations: readonly Operation[]
   /** The reads that should agree. Unless the final reads are explicit, these are only the last of each process. */
@@ -76,7 +77,7 @@ export function keepLastReads(reads: readonly Operation[], groupOf: (read: Opera
   return [...lastReads.values()].sort((a, b) => a.call - b.call)
 }
 
-/** A read without an argument shows the whole object, so it supersedes earlier reads of any part. */
+/** Drops the reads before the last one without an argument. That read shows the whole object, so it supersedes them. */
 function dropBeforeLastWholeRead(reads: readonly Operation[]): readonly Operation[] {
   const last = reads.findLastIndex(({ input }) => input === null)
   return reads.slice(Math.max(0, last))

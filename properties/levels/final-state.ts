@@ -110,7 +110,7 @@ function findUnwrittenRead({ spec, initial, neverWritten }: Problem, { operation
 
 const additions = new Set(['add', 'append'])
 
-/** Returns null if the history is one of sets or logs that only grow and are read whole. */
+/** Returns why the history is not one of sets or logs that only grow and are read whole, or null if it is. */
 function explainWhyNotCollection({ spec, operations }: Problem): string | null {
   const other = operations.find(({ f }) => !spec.observers.has(f) && !additions.has(f))
   if (other !== undefined) return `${other.f} is neither an addition to a set or log nor a register write, so it may remove data`

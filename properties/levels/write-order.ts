@@ -32,11 +32,15 @@ export interface Staleness {
 
 /** A set of accesses to one key, whose values a read must not fall behind. */
 export interface Floor {
-  /** @param isMonotonic whether the access is a read that may be assumed to respect the floor so far, which rules out some candidates */
+  /**
+   * Adds an access to the floor.
+   * @param isMonotonic whether the access is a read that may be assumed to respect the floor so far, which rules out some candidates
+   */
   raise(node: AccessNode, isMonotonic?: boolean): void
   findStaleness(read: AccessNode): Staleness | undefined
 }
 
+/** A definition of when one write of a key is older than another. */
 export interface WriteOrder {
   readonly graph: AccessGraph
   createFloor(): Floor
@@ -56,6 +60,7 @@ export function createWriteOrder(problem: Problem, versions: LevelOptions['versi
   return versions === 'sequential' ? new CausalOrder(problem) : new RealTimeOrder(problem)
 }
 
+/** The order in which a write is older than another if it was acknowledged, or read, before the other began. */
 class RealTimeOrder implements WriteOrder {
   readonly graph: AccessGraph
   readonly #writesByKey: ReadonlyMap<number, readonly AccessNode[]>
@@ -96,7 +101,7 @@ class RealTimeOrder implements WriteOrder {
     return newer !== undefined && newer.operation.call < read.operation.return ? newer.operation.call : Number.POSITIVE_INFINITY
   }
 
-  /** Only the write that began last matters, because a write that is older than any other is also older than that one. */
+  /** Creates a floor that keeps only the write that began last. A write that is older than any other is also older than that one. */
   createFloor(): Floor {
     let newest: AccessNode | undefined
     /** The access that put `newest` in the floor, preceded by the reads that ruled out its older candidates. */
@@ -150,6 +155,7 @@ function listSessionPast(node: AccessNode): ReadonlySet<AccessNode> {
   return past
 }
 
+/** The order in which a write is older than another if it is its ancestor in the access graph. */
 class CausalOrder implements WriteOrder {
   readonly graph: AccessGraph
   readonly #budget: Budget

@@ -8,12 +8,16 @@
 import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 
-/** The delays stay below an hour, because a marker that blocks retries for so long is an idempotency key rather than a lease. */
+/**
+ * The delays to try before a last retry. They stay below an hour, because a marker that blocks retries for so long is an idempotency key
+ * rather than a lease.
+ */
 const delaysMs = [2, 5, 15, 59].map((minutes) => minutes * 60_000)
 
+/** Repeats a schedule with a last retry that comes minutes later. */
 export class LateRetryProbe {
   readonly #executor: RaceExecutor
-  /** The latest delay that has made a schedule pass is first. */
+  /** The delays in the order in which they are tried. The latest that has made a schedule pass is first. */
   #delaysMs: readonly number[] = delaysMs
 
   constructor(executor: RaceExecutor) {

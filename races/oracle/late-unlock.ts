@@ -15,6 +15,7 @@ const maxSchedules = { twoCalls: 8, moreCalls: 60 }
 /** The number of points before the unlock at which the holder may pause. */
 const maxPausePoints = 4
 
+/** Runs random schedules in which a lock expires and passes to another call before its holder releases it. */
 export class LateUnlockProbe {
   readonly #executor: RaceExecutor
   /** By holder, the first seed that has not passed. */

@@ -9,7 +9,7 @@ import { errorOf, isJsonObject } from './outcome.ts'
 
 /** A shorter start of a server's message could occur in any text. */
 const minMessageLength = 8
-/** Conflict, Locked and Too Many Requests. */
+/** The HTTP statuses that mean "busy, try again": Conflict, Locked and Too Many Requests. */
 const conflictStatuses: readonly unknown[] = [409, 423, 429]
 
 /** Whether the copy of a result says that the call was turned down: an error, a 4xx response, or an object such as `{ ok: false }`. */

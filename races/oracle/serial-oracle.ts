@@ -35,7 +35,7 @@ export interface SerialOutcome {
 
 /** The runs of one serial order with the same expiries. */
 interface SerialSamples {
-  /** The order lacks the calls that a conflict has aborted, or that a fault has left undone. */
+  /** The names of the calls in order, without those that a conflict has aborted or a fault has left undone. */
   readonly order: readonly string[]
   /** Whether no key expires and no job is postponed. */
   readonly isPlain: boolean
@@ -429,7 +429,10 @@ export class SerialOracle {
     return null
   }
 
-  /** @param omittable the calls that may also be missing from the order */
+  /**
+   * Lists the serial outcomes that a run may match.
+   * @param omittable the calls that may also be missing from the order
+   */
   #listPatterns(includesExpiries = true, omittable: readonly string[] = []): RaceOutcomePattern[] {
     return [...this.#samples.values()].flatMap(({ order, patterns, hasExpiry }) =>
       (hasExpiry && !includesExpiries) || this.#listOmitted(order).some((name) => !omittable.includes(name)) ? [] : patterns,
@@ -519,7 +522,10 @@ export class SerialOracle {
     if (ttlMs > 0 && ttlMs < this.expiryLimitMs) [this.expiryLimitMs, this.#expiryLimitReason] = [ttlMs, reason]
   }
 
-  /** @param answers whether each key expires that could have expired since the previous call, or each job is postponed; no by default */
+  /**
+   * Runs the calls one after another.
+   * @param answers whether each key expires that could have expired since the previous call, or each job is postponed; no by default
+   */
   async #runInOrder(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
     const ttls: number[] = []
     const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))

@@ -66,7 +66,10 @@ export function findCreator(callerFiles: readonly string[]): string | undefined 
   return callerFiles.find((file) => (file.startsWith('node:') ? file.includes('undici') : !isOwnFile(file)))
 }
 
-/** @param file a path, or the URL of a module */
+/**
+ * Returns whether a file is the application's own code.
+ * @param file a path, or the URL of a module
+ */
 export function isApplicationFile(file: string): boolean {
   return !/^node:|[\\/]node_modules[\\/]/.test(file) && !isOwnFile(file)
 }

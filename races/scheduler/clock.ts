@@ -5,11 +5,11 @@ import { realDateNow } from '../../runtime/real-time.ts'
 /** The distances of the real monotonic clocks from `Date.now()`, in whole milliseconds so that durations have no rounding errors. */
 const offsetsMs = { uptime: 0, hrtime: 0 }
 
-/** The steps of `process.hrtime` cycle from 1 ns up to this. */
+/** The largest step between readings of `process.hrtime`. The steps cycle from 1 ns up to it. */
 const maxHrtimeStepNs = 97
 let hrtimeReadings = 0
 
-/** Call it before a search, outside any run. */
+/** Measures the offsets of the real monotonic clocks. Call it before a search, outside any run. */
 export function measureClockOffsets(): void {
   // `Date.now()` drops up to a millisecond.
   const dateMs = realDateNow() - 1
@@ -17,6 +17,7 @@ export function measureClockOffsets(): void {
   offsetsMs.hrtime = Math.ceil(Number(process.hrtime.bigint()) / 1e6 - dateMs)
 }
 
+/** The clocks that a run's code reads, all derived from the run's virtual time. */
 export class RaceClock implements VirtualClock {
   #readDateMs: () => number
   #hrtimeDriftNs = 0
@@ -34,8 +35,8 @@ export class RaceClock implements VirtualClock {
   }
 
   /**
-   * Each reading is a few nanoseconds after the last, because applications use readings as unique names. The steps vary, so that the
-   * serial comparison recognizes a measured duration as a generated value.
+   * Returns the monotonic time in nanoseconds. Each reading is a few nanoseconds after the last, because applications use readings as
+   * unique names. The steps vary, so that the serial comparison recognizes a measured duration as a generated value.
    */
   readHrtime(): bigint {
     this.#hrtimeDriftNs += 1 + (hrtimeReadings++ % maxHrtimeStepNs)

@@ -10,16 +10,25 @@ import { elapsedMs } from '../../runtime/real-time.ts'
 import { findCreator, isApplicationFile, isInfrastructure, isSlicedComputation } from './call-sites.ts'
 import type { RunCall } from './run.ts'
 
-/** A call that hashes in a long loop would otherwise exceed the run's limit on steps. */
+/**
+ * The maximum number of a call's results that become steps. A call that hashes in a long loop would otherwise exceed the run's limit on
+ * steps.
+ */
 const maxResultSteps = 100
 const resultCounts = new WeakMap<RunCall, number>()
 
-/** A call that yields more often is assumed to poll, so further steps would only multiply the schedules. */
+/**
+ * The maximum number of steps in which a call's yields are scheduled. A call that yields more often is assumed to poll, so further steps
+ * would only multiply the schedules.
+ */
 const maxYieldSteps = 8
 /** By call, the positions of the steps in which it has yielded. The yields of one step are treated alike, which keeps their order. */
 const yieldingSteps = new WeakMap<RunCall, Set<number>>()
 
-/** The wait for an addon ends after a window in which the process has used hardly any CPU time, and before the run's own timeout. */
+/**
+ * The limits of the wait for an addon. It ends after a window in which the process has used hardly any CPU time, and before the run's own
+ * timeout.
+ */
 const addonWaitMs = { window: 1000, minCpu: 30, max: 25_000 }
 
 /** The file that started the computation whose callback is running. */
@@ -77,6 +86,7 @@ export function scheduleImmediate(call: RunCall, immediate: RealTimer): void {
   }
 }
 
+/** Calls `deliver` with `receivingFile` set to `file`. */
 function deliverTo(file: string | undefined, deliver: () => void): void {
   receivingFile = file
   try {

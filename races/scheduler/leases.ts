@@ -2,7 +2,7 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Run, RunCall } from './run.ts'
 
-/** A call has deleted a lock after it had expired and passed to another call. */
+/** The deletion of a lock by a call after the lock had expired and passed to another call. */
 export interface LateUnlock {
   /** The lock as reports name it, such as `key lock:1`. */
   readonly lock: string
@@ -11,6 +11,7 @@ export interface LateUnlock {
   readonly successor: RunCall
 }
 
+/** Tracks the holders of expiring locks during one run, to detect a late unlock. */
 export class RunLeases {
   /** The first late unlock of the run. */
   lateUnlock: LateUnlock | undefined

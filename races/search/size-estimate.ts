@@ -8,6 +8,7 @@
 import { conflicts, sharedMemory } from '../scheduler/footprint.ts'
 import type { StepChoice } from '../scheduler/types.ts'
 
+/** An estimate, from the traces run so far, of the number of schedules in an exhaustive search. */
 export class SearchSizeEstimate {
   /** The estimated number of schedules. Counting stops once it exceeds the limit. */
   schedules = 0

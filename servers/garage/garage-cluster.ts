@@ -37,7 +37,10 @@ export class GarageCluster {
     this.#members = members
   }
 
-  /** @throws ServerError if the nodes do not start or form a cluster */
+  /**
+   * Starts the nodes of a private cluster.
+   * @throws ServerError if the nodes do not start or form a cluster
+   */
   static async start(resources: ServerResources, settings: Omit<GarageSettings, 'secret'>): Promise<GarageCluster> {
     const secret = randomBytes(32).toString('hex')
     const members: Member[] = []

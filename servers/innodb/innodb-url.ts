@@ -56,7 +56,7 @@ export function parseInnodbUrl(text: string): { readonly config: InnodbConfig; r
 /** Returns the value of the first of the parameters that the URL has, and marks it as supported. */
 type ParameterReader = (...synonyms: readonly string[]) => string | undefined
 
-/** Understands `ssl` of mysql2, and `ssl-mode` and the certificate files of MySQL's own clients. */
+/** Reads the TLS options of a URL. Understands `ssl` of mysql2, and `ssl-mode` and the certificate files of MySQL's own clients. */
 function readTlsOptions(
   text: string,
   { scheme, parameters }: TargetUrl,
@@ -87,7 +87,7 @@ function readTlsOptions(
   throw urlError(text, `unknown ssl-mode ${mode}; expected DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY`)
 }
 
-/** As in mysql2, a value is JSON if it can be parsed, and otherwise a string. */
+/** Parses the value of a parameter. As in mysql2, a value is JSON if it can be parsed, and otherwise a string. */
 function parseValue(value: string): unknown {
   try {
     return JSON.parse(value)

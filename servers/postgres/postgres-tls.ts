@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { ConnectionOptions } from 'node:tls'
 import { isSwitchedOff, readParameterFile, type TargetUrl, urlError } from '../target-url.ts'
 
+/** The TLS options of a connection to PostgreSQL. */
 export interface PostgresTls {
   readonly ssl: ConnectionOptions | false
   /** Replaces `ssl` in a second attempt, if the server refuses the first. */
@@ -23,7 +24,10 @@ export const tlsParameters: readonly string[] = ['sslmode', 'uselibpqcompat', ..
 
 const modes: readonly string[] = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full']
 
-/** @throws UserError `bad-option` if the mode is unknown, or a file cannot be read */
+/**
+ * Reads the TLS options from a URL and the environment.
+ * @throws UserError `bad-option` if the mode is unknown, or a file cannot be read
+ */
 export function readPostgresTls(text: string, url: TargetUrl): PostgresTls {
   const mode = chooseMode(url)
   // `no-verify` is an addition of node-postgres.

@@ -8,7 +8,7 @@ import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import type { PropertySelection } from './property-selection.ts'
 import { type DriverCheckResult, DriverSession } from './session.ts'
 
-/** `failOnWarning` would fail every pass, since each warns of its bounds. */
+/** The options of `check` that `checkDriver` does not accept. `failOnWarning` would fail every pass, since each warns of its bounds. */
 const unsupported = ['bugs', 'journal', 'walked', 'symmetry', 'failOnWarning'] as const
 const optionNames = [
   'driver',

@@ -129,7 +129,8 @@ export function followTrace(
 
 /** Returns the violations in the last of `states` and in the step that led to it, each with the number of steps so far. */
 function listViolations(sim: Simulation, states: readonly State[]): { readonly finding: Finding; readonly length: number }[] {
-  const [before, after] = [states.at(-2), states.at(-1) as State]
+  const before = states.at(-2)
+  const after = states.at(-1) as State
   const findings = [...sim.checkState(after), ...(before === undefined ? [] : sim.checkStep(before, after))]
   return findings.filter(({ kind }) => kind !== 'sometimes').map((finding) => ({ finding, length: states.length - 1 }))
 }
@@ -152,7 +153,8 @@ function routeOf({ args }: TraceStep): { readonly from: Json; readonly to: Json;
 
 /** Whether a step may replace or enable an impossible delivery: it is its sender's disk write, or a delivery on its route that no later step needs. */
 function mayStandIn(other: TraceStep, delivery: TraceStep, later: readonly TraceStep[], strip: (value: Json) => Json): boolean {
-  const [wanted, offered] = [routeOf(delivery), routeOf(other)]
+  const wanted = routeOf(delivery)
+  const offered = routeOf(other)
   if (delivery.action !== 'receive' || wanted === null) return false
   if (other.action === 'disk') return other.args[0] === wanted.from
   const isOnRoute = other.action === 'receive' && offered?.from === wanted.from && offered.to === wanted.to

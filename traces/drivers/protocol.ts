@@ -91,6 +91,7 @@ export const failureSchema: z.ZodType<NodeFailure> = z.object({
 })
 
 /**
+ * Checks that a driver's protocol version allows a setting.
  * @param setting a constant and its value, such as `restarts=1`, that causes inputs which version 1 rules out
  * @throws UserError `bad-constant` if the driver declares version 1
  */

@@ -179,7 +179,10 @@ async function searchNearTrace(
   return { result: { ...common, ...describeViolation(confirmed, findingText(violation), trace), divergence: null }, path: confirmed }
 }
 
-/** @param obstacle why the schedule could not be run, or `null` if it was */
+/**
+ * Returns the verdict of a guided search that found no violation.
+ * @param obstacle why the schedule could not be run, or `null` if it was
+ */
 function concludeGuide(states: number, obstacle: string | null): Pick<DriverReplay, 'verdict' | 'reason'> {
   return obstacle === null
     ? { verdict: 'prevented', reason: `prevented: no violation in all ${formatCount(states)} states that the trace's schedule allows` }

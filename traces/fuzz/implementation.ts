@@ -198,7 +198,8 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
       ].flatMap((other) => tryExpectedValue(spec, resolvedAction, other))
       differs ||= refusals.some((other) => !sameJson(other, value))
       for (const design of lookalikes) {
-        const [before, after] = [i, i + 1].map((at) => viewAt(design.simulation, design.states[at]))
+        const before = viewAt(design.simulation, design.states[i])
+        const after = viewAt(design.simulation, design.states[i + 1])
         const [other] = tryExpectedValue(spec, resolvedAction, { before, after, args })
         if (other !== undefined && sameJson(other, value)) continue
         lookalikes.delete(design)

@@ -15,8 +15,9 @@ import {
 import { guessCommitOrder } from './commit-order.ts'
 
 /**
- * Assumes that transactions took effect in their likely commit order, and that each read a snapshot: the latest one that agrees with all its reads. A
- * candidate is more likely the closer its lifetime is to that snapshot.
+ * Ranks the versions that an ambiguous read may have observed. Assumes that transactions took effect in their likely commit order, and
+ * that each read a snapshot: the latest one that agrees with all its reads. A candidate is more likely the closer its lifetime is to that
+ * snapshot.
  */
 export class ReadCandidates {
   readonly #table: TransactionTable

@@ -15,10 +15,11 @@ import {
   writeStep,
 } from '../table/transaction-table.ts'
 
-/** The search excuses a transaction once it has taken back this many others in a row, or made this many moves without progress. */
+/** The number of transactions that the search takes back in a row before it excuses the one that it cannot place. */
 const maxBacktrackDepth = 64
+/** The number of moves without progress after which the search excuses a transaction. */
 const maxIdleMoves = 2000
-/** It gives up after this many moves per transaction, because the history is then far from strictly serializable. */
+/** The number of moves per transaction after which the search gives up. The history is then far from strictly serializable. */
 const maxMovesPerTransaction = 100
 
 /** A point of the search, after some transactions have run. */
@@ -39,6 +40,7 @@ export function guessCommitOrder(table: TransactionTable): number[] | undefined 
   return new CommitOrderSearch(table).run()
 }
 
+/** A backtracking search for a serial order that respects real time and explains the reads. */
 class CommitOrderSearch {
   readonly #table: TransactionTable
   readonly #byStart: readonly number[]

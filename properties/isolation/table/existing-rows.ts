@@ -17,6 +17,7 @@ interface ValueUse {
   firstReadBegan: number
 }
 
+/** The accesses to one register. */
 interface RegisterUse {
   /** By canonical key, the values other than the initial one. */
   readonly values: Map<string, ValueUse>

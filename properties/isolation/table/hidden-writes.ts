@@ -18,7 +18,10 @@ export function listUnwritten({ versions }: TransactionTable): Int32Array {
   return Int32Array.from(versions.writer.keys()).filter((version) => versions.writer[version] === -1)
 }
 
-/** @param isInitial whether one transaction commits all versions at the start, instead of an indeterminate one for each */
+/**
+ * Returns the table with further transactions that write the `hidden` versions.
+ * @param isInitial whether one transaction commits all versions at the start, instead of an indeterminate one for each
+ */
 function appendWriters(table: TransactionTable, hidden: Int32Array, isInitial: boolean): TransactionTable {
   const { count, recorded = count, kind, versions, hasTimes } = table
   const stepsTo = isInitial ? Int32Array.of(kind.length + hidden.length) : hidden.map((_, i) => kind.length + i + 1)

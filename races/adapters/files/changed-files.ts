@@ -38,7 +38,10 @@ export class ChangedFiles {
     if (this.#stableNames === undefined) this.#directories.set(directory, directory.split(sep))
   }
 
-  /** Call it before the contents of `source` appear in, or disappear from, the `changed` directories. */
+  /**
+   * Tracks the files that an operation on a whole directory affects. Call it before the contents of `source` appear in, or disappear
+   * from, the `changed` directories.
+   */
   trackContents(call: RunCall, source: string, changed: readonly string[]): void {
     for (const name of listContents(source)) for (const directory of changed) this.track(call, join(directory, name), false)
   }

@@ -14,7 +14,10 @@ interface HookRegistry {
 
 let registry: HookRegistry | undefined
 
-/** Does nothing if the hooks cannot be found, or if a virtual file system is using them. */
+/**
+ * Registers hooks for the functions of `node:fs`. Does nothing if Node's registry cannot be found, or if a virtual file system is using
+ * it.
+ */
 export function installFileHooks(patches: Patches, hooks: FileHooks): void {
   registry ??= findRegistry()
   if (registry?.handlers !== null) return

@@ -12,6 +12,7 @@ import { rawContext } from '../../scheduler/context.ts'
 import { controlledRequests } from '../../scheduler/real-io.ts'
 import { installFileHooks } from './file-hooks.ts'
 
+/** An object of Node's binding that makes several system calls on another thread. */
 interface FileJob {
   /** The state of a `readFile` with a callback. */
   readonly context?: { readonly options: { readonly flag?: OpenMode } }
@@ -38,12 +39,14 @@ interface ListOptions extends ObjectEncodingOptions {
 }
 
 // These are saved, so that a test's spies do not see the calls of a job.
+/** The original functions, saved so that a test's spies do not see the calls of a job. */
 const { chmod, copyFile, cp, lstat, mkdir, open, readdir, readlink, stat, symlink, utimes } = fs.promises
 const { fstatSync, readdirSync, statSync } = fs
 const openDescriptor = promisify(fs.open)
 const writeDescriptor = promisify(fs.writeFile)
 const closeDescriptor = promisify(fs.close)
 
+/** Replaces the file jobs of a run's code by their separate system calls. */
 export function splitFileJobs(patches: Patches, binding: JobClasses): void {
   const { ReadFileJob, WriteFileJob } = binding
   if (ReadFileJob === undefined || WriteFileJob === undefined) return
@@ -74,7 +77,10 @@ export function splitFileJobs(patches: Patches, binding: JobClasses): void {
   )
 }
 
-/** @param perform returns a promise for the job's results, or `undefined` if it cannot do the job */
+/**
+ * Replaces the method `run` of a class of jobs.
+ * @param perform returns a promise for the job's results, or `undefined` if it cannot do the job
+ */
 function replaceRun(
   patches: Patches,
   { prototype }: JobClass,
@@ -92,7 +98,10 @@ function replaceRun(
   })
 }
 
-/** @param perform does the job, given the arguments of its constructor */
+/**
+ * Replaces the constructor of a class of jobs.
+ * @param perform does the job, given the arguments of its constructor
+ */
 function replaceClass(patches: Patches, binding: JobClasses, name: keyof JobClasses, perform: (...args: never[]) => Promise<void>): void {
   const construct = (Original: JobClass, args: never[]): FileJob => {
     if (rawContext() === undefined) return new Original(...args)
@@ -109,7 +118,10 @@ async function openForReading(path: PathLike, flag: OpenMode | undefined): Promi
   return [undefined, descriptor, status.isFile() ? status.size : 0]
 }
 
-/** Unlike `writeThroughHandle`, this makes a system call even for empty data. */
+/**
+ * Writes a file with separate calls to open, write and close it. Unlike `writeThroughHandle`, this makes a system call even for empty
+ * data.
+ */
 async function writeThroughDescriptor(path: PathLike, data: string | Uint8Array, { flag, mode, encoding }: WriteOptions): Promise<[]> {
   const descriptor = await openDescriptor(path, flag || 'w', mode)
   await writeDescriptor(descriptor, data, { encoding }).finally(() => closeDescriptor(descriptor))

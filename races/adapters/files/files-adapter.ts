@@ -20,7 +20,7 @@ import { isCalledByStream, reportDataWrites } from './log-streams.ts'
 
 type SystemCall = (...args: unknown[]) => unknown
 
-/** An asynchronous call has a request object or `kUsePromises` among its arguments. */
+/** Node's internal binding for the file system. An asynchronous call has a request object or `kUsePromises` among its arguments. */
 type FileBinding = Record<string, SystemCall | undefined> &
   JobClasses & {
     readonly FSReqCallback: new () => { oncomplete: SystemCall; context?: object }

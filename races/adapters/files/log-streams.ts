@@ -8,10 +8,10 @@ import { isApplicationFile } from '../../scheduler/call-sites.ts'
 import { currentContext } from '../../scheduler/context.ts'
 import { isLog } from './changed-files.ts'
 
-/** Node's file streams, and those of pino. */
+/** Matches the source files of Node's file streams, and those of pino. */
 const streamFiles = /^node:internal\/fs\/streams$|node_modules[\\/]sonic-boom[\\/]/
 const loggerFiles = /^node:internal\/console\/|node_modules[\\/](pino|winston|bunyan|morgan|log4js|streamroller|file-stream-rotator)\b/
-/** Enough frames to get past the streams through which a logger pipes its lines. */
+/** The number of stack frames to inspect: enough to get past the streams through which a logger pipes its lines. */
 const maxCallerFrames = 24
 
 /** Returns whether the running system call was made by a stream. */

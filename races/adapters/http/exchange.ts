@@ -190,7 +190,10 @@ export class HttpExchange {
     })
   }
 
-  /** @param emitter the socket that emits `close` for this end */
+  /**
+   * Watches for the closing of one end of the connection.
+   * @param emitter the socket that emits `close` for this end
+   */
   #watch(end: Socket, emitter: Socket = end): void {
     const { run } = this.context.call
     const onClose = (): void => {

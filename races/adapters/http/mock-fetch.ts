@@ -24,7 +24,7 @@ interface InterceptorEmitter {
   listeners(event: string): ((event: InterceptedRequest) => unknown)[]
 }
 
-/** By the context in which the mock runs. */
+/** The calls of mocks, by the context in which each runs. */
 export const mockInvocations: WeakMap<CallContext, MockInvocation> = new WeakMap()
 
 /** By wrapper, the mock that it wraps. */
@@ -62,7 +62,7 @@ export function divertSavedMockFetch(patches: Patches): void {
   })
 }
 
-/** The mock has decoded the body, and would decode it again. */
+/** Returns a response without `content-encoding`. The mock has decoded the body, and would decode it again. */
 function removeEncoding(response: Response): Response {
   const { body, status, statusText, headers } = response
   return new Response(body, { status, statusText, headers: [...headers].filter(([name]) => name !== 'content-encoding') })

@@ -39,7 +39,10 @@ export class GeneratedIds {
     this.#taken = tracking?.avoided && new Set(tracking.avoided)
   }
 
-  /** Must finish before the statement is sent. No call can then hold a lock on a table that this alters. */
+  /**
+   * Starts tracking the ID generators of the tables that a statement uses. Must finish before the statement is sent. No call can then
+   * hold a lock on a table that this alters.
+   */
   async prepare(run: Run, database: SqlDatabase, access: Pick<SqlAccess, 'used' | 'filled'>): Promise<void> {
     if (!this.#isTracking) return
     const known = getOrMake(this.#used, database, () => [])

@@ -9,7 +9,7 @@ import type { Run } from '../../scheduler/run.ts'
 import type { SqlQuerier } from './database.ts'
 import type { ParsedSql } from './statement.ts'
 
-/** The entry of `Run.uncontrolled` for the arrival of notifications. */
+/** Names the arrival of notifications in the list of uncontrolled I/O. */
 export const notificationDelivery = 'PostgreSQL notifications (LISTEN)'
 
 /** Finds the connections that are dedicated to listening, which may have begun to listen before the search. */
@@ -44,7 +44,10 @@ export class SentNotifications {
     await this.#client.query(`set ${setting} = 'sent'`)
   }
 
-  /** Call it after a transaction has ended, and after the run for one that `setup` has begun. */
+  /**
+   * Records the notifications that a transaction has committed. Call it after a transaction has ended, and after the run for one that
+   * `setup` has begun.
+   */
   async endTransaction(): Promise<void> {
     for (const { run, statement, setting } of this.#uncommitted.splice(0)) {
       // If the query fails, the connection has lost its transaction.

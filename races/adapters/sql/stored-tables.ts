@@ -68,7 +68,10 @@ export class StoredTables {
     if (!sql.isControl && (sql.changesSession || access.setsConfiguration)) await this.#reader.noteIdentity(view, access, true)
   }
 
-  /** The first snapshot of a search only finds the tables, and must not be compared: it has just some rows of the large ones. */
+  /**
+   * Returns the rows to compare, by table. The first snapshot of a search only finds the tables, and must not be compared: it has just
+   * some rows of the large ones.
+   */
   async snapshot(run: Run): Promise<Record<string, unknown>> {
     const changed = [...this.#changed.values()].map((table) => [this.#label(table), table] as const)
     const state: [string, unknown][] = []

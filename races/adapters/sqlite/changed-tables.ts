@@ -30,13 +30,13 @@ interface EmbeddedTable {
   readonly parents: ReadonlyMap<string, string>
 }
 
-/** By name, which for SQLite is in lowercase. */
+/** The tables of a database by name, which for SQLite is in lowercase. */
 export type EmbeddedTables = ReadonlyMap<string, EmbeddedTable>
 
 interface WatchedDatabase {
   readonly product: string
   readonly read: () => Promise<EmbeddedTables>
-  /** Empty if no other connection can open the database. */
+  /** The path of the database. Empty if no other connection can open the database. */
   readonly file: string
   readonly initial: EmbeddedTables
 }
@@ -141,7 +141,7 @@ async function reportFailure(run: Run, product: string, read: () => Promise<void
   await read().catch((error: unknown) => run.addUnseen(`a ${product} database that cannot be read (${thrownText(error)})`))
 }
 
-/** Leaves out the shadow tables of virtual tables, whose layout depends on the order of writes. */
+/** Reads the tables of a schema. Leaves out the shadow tables of virtual tables, whose layout depends on the order of writes. */
 async function readTables(reader: SqliteReader, schema: string): Promise<EmbeddedTables> {
   const quote = (text: string, mark: string): string => mark + text.replaceAll(mark, mark + mark) + mark
   const from = 'from pragma_table_list t'

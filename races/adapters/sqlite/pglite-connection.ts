@@ -26,7 +26,7 @@ export interface PgliteHandle {
 }
 
 export interface Pglite extends PgliteHandle {
-  /** By the OID of a type. */
+  /** The parsers of column values, by the OID of their type. */
   readonly parsers: object
   isInTransaction(): boolean
 }
@@ -38,7 +38,7 @@ interface OpenTransaction {
   readonly rollBack: () => Promise<unknown>
 }
 
-/** Use it outside any call. */
+/** The single connection of a PGlite database, which makes statements wait while another transaction is open. Use it outside any call. */
 export class PgliteConnection implements LockMonitor {
   readonly pglite: Pglite
   readonly database: SqlDatabase
@@ -54,7 +54,7 @@ export class PgliteConnection implements LockMonitor {
     this.database = new SqlDatabase(key, async () => borrowMonitor('postgres', new PostgresSession(this)))
   }
 
-  /** See `SqlQuery`. */
+  /** Runs the adapter's own statements, inside the open transaction if there is one; see `SqlQuery`. */
   async query(text: string): Promise<object[][]> {
     const parsers = Object.fromEntries(Object.keys(this.pglite.parsers).map((type) => [type, findPostgresParser(Number(type))]))
     const results = await (this.transaction?.handle ?? this.pglite).exec(text, { parsers })
@@ -69,7 +69,7 @@ export class PgliteConnection implements LockMonitor {
     return operations.every((operation) => this.#waiting.has(operation))
   }
 
-  /** Must finish before the first statement of a run, since even a query can write through a function. */
+  /** Records the initial rows and IDs. Must finish before the first statement of a run, since even a query can write through a function. */
   async beginRun(run: Run, tables: ChangedTables, ids: GeneratedIds): Promise<void> {
     await tables.watch(run, 'PGlite', () => this.#readTables(run))
     const relations = await this.#listTables()

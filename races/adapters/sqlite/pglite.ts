@@ -30,9 +30,10 @@ interface PgliteStatement {
   readonly parameters?: unknown
 }
 
-const singleConnection =
+const singleConnectionWarning =
   'PGlite runs one transaction or statement at a time, whereas a PostgreSQL server lets them overlap; if you deploy on a server, run this test on one too.'
 
+/** The adapter that schedules the statements of all PGlite databases during one search. */
 export class PgliteSession implements AdapterSession {
   readonly #tables: ChangedTables
   readonly #ids: GeneratedIds = new GeneratedIds()
@@ -143,7 +144,7 @@ export class PgliteSession implements AdapterSession {
       }
       if (sql.changesSchema) connection.database.catalog = undefined
       if (sql.verbs.includes('listen')) run.addUncontrolled(notificationDelivery)
-      if (connection.hidesOverlap(sql, text)) run.addAssumption(singleConnection)
+      if (connection.hidesOverlap(sql, text)) run.addAssumption(singleConnectionWarning)
       const result = await perform()
       if (sendsNotification(sql)) await connection.notifications.add(run, sql, text, describe(result))
       return result

@@ -16,7 +16,10 @@ import { type TapHost, TappedSocket } from './tapped-socket.ts'
 /** The clients that have adapters of their own. */
 const patchedClients = /node_modules[\\/](pg|mysql2|ioredis)[\\/]/
 
-/** nock 15 and msw 3 relay every connection through a second socket. Only the client's own socket must be tapped. */
+/**
+ * Matches the source files of mocks that intercept sockets. nock 15 and msw 3 relay every connection through a second socket. Only the
+ * client's own socket must be tapped.
+ */
 const socketMocks = /node_modules[\\/]@mswjs[\\/]interceptors[\\/]/
 
 /** By socket, where it was told to connect. A Unix socket does not reveal that later. */

@@ -16,7 +16,8 @@ export function divertReads(socket: Socket, patches: Patches, receive: (chunk: U
   })
   // With the option `onread`, Node bypasses the stream. It keeps the option under private symbols.
   const fields = socket as unknown as Record<symbol, unknown>
-  const [callbackKey, bufferKey] = ['kBufferCb', 'kBuffer'].map((name) => findSymbol(socket, name))
+  const callbackKey = findSymbol(socket, 'kBufferCb')
+  const bufferKey = findSymbol(socket, 'kBuffer')
   const onRead = callbackKey && (fields[callbackKey] as ReadCallback | null)
   if (!onRead || bufferKey === undefined) return (chunk) => void push.call(socket, chunk)
   const divert = (): ReadCallback => (length, buffer) => receive(buffer.subarray(0, length))

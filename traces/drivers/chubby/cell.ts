@@ -117,7 +117,10 @@ function createCellModel(driver: NodeDriver, guide: Guide | null): Model {
   })
 }
 
-/** A driver of version 1 may declare `read` and `write` for the cache alone, so its replicas get them only if the user sets their budgets. */
+/**
+ * Returns whether the replicas get reads and writes by default. A driver of version 1 may declare `read` and `write` for the cache alone,
+ * so its replicas get them only if the user sets their budgets.
+ */
 function servesRegister({ driver: version, requests }: NodeGreeting): boolean {
   return version >= 2 && requests.includes('read') && requests.includes('write')
 }

@@ -8,7 +8,7 @@ import { createDynamoModel } from './model.ts'
 import { sortValues } from './repair.ts'
 import type { DynamoConstants } from './settings.ts'
 
-/** Lets timestamps tie. A store that collects tombstones rightly assumes that no later write has an older timestamp. */
+/** The constants that let timestamps tie. A store that collects tombstones rightly assumes that no later write has an older timestamp. */
 const skewedClocks = { skew: 1, collections: 0 } as const
 
 export const dynamoFamily: ProtocolFamily = {
@@ -63,7 +63,7 @@ export const dynamoFamily: ProtocolFamily = {
   },
 }
 
-/** The main search has the crash. */
+/** Returns a search for each kind of fault except a crash, which the main search has. */
 function listFaultBudgets({ greeting: { requests }, constants, given }: CheckContext): FaultBudgets {
   const c = constants as DynamoConstants
   // An acknowledged write survives the loss of a disk only if it is on two.

@@ -66,7 +66,10 @@ export function declareConstants(model: string, { driver: version, requests }: N
   }
 }
 
-/** @throws UserError `bad-constant` if a budget could not be used */
+/**
+ * Checks the budgets against the driver's greeting and each other.
+ * @throws UserError `bad-constant` if a budget could not be used
+ */
 export function requireUsable(c: RaftConstants, greeting: NodeGreeting): void {
   const { name, requests } = greeting
   if (!c.leaderOnly) requireVersion2(greeting, 'leaderOnly=false')

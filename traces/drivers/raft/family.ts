@@ -25,7 +25,10 @@ export const raftFamily: ProtocolFamily = {
   compare: { model: projectServers, real: (nodes) => nodes.map(projectNode) },
 }
 
-/** Each search has two nodes, one leader and one write. Some libraries replicate only on a heartbeat. */
+/**
+ * Returns a search for each kind of fault. Each search has two nodes, one leader and one write. Some libraries replicate only on a
+ * heartbeat.
+ */
 function listFaultBudgets({ greeting, constants, given }: CheckContext): FaultBudgets {
   const { driver: version, network, requests } = greeting
   const elections = constants['isElected'] ? 0 : 1

@@ -131,7 +131,7 @@ function requireReplayable({ kind, property, constants, bugs }: TraceDocument): 
     throw unsupportedError(`with versions=${versions}, Garage replays only traces of ${properties.join(', ')}; this one is of ${property}`)
 }
 
-/** `expected` is the request's result in the model. */
+/** Plans a client's request. `expected` is the request's result in the model. */
 function planRequest({ client, write, replicas, end }: TraceRequest, of: number, expected: Value): PlannedStep {
   const argument: GarageRequest = { write, replicas, isPending: end === null }
   const verb = write === null ? 'read from' : `write ${write} to`

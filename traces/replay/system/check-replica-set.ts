@@ -5,6 +5,7 @@ import { auditor, checkSiblings, formatSiblings } from '../quorum/check-siblings
 import type { ReplicaGuarantee } from './contract.ts'
 import type { Observation, SystemCall } from './schedule.ts'
 
+/** The facts about a replica set that decide how its history is checked. */
 interface ReplicaDesign {
   /** Whether writes take effect in real-time order. Without a primary, logical clocks may order them otherwise. */
   readonly hasPrimary: boolean
@@ -20,7 +21,7 @@ interface ReplicaAccess {
   /** The value written, or the values read. */
   readonly values: readonly number[]
   readonly began: number
-  /** Infinite for a write that was not acknowledged. */
+  /** The position of the return among all events; infinite for a write that was not acknowledged. */
   readonly ended: number
   readonly call: SystemCall
 }
@@ -42,14 +43,15 @@ export const replicaGuarantees: readonly ReplicaGuarantee[] = [...new Set(guaran
 
 const sessionGuarantees = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads']
 
-const implied: Readonly<Record<string, readonly string[]>> = {
+/** The weaker guarantees that each guarantee implies. */
+const impliedGuarantees: Readonly<Record<string, readonly string[]>> = {
   linearizable: replicaGuarantees,
   regular: ['read-your-writes', 'no-lost-writes'],
   eventual: ['convergence', 'no-lost-writes'],
 }
 
 export function impliesGuarantee(stronger: string, weaker: string): boolean {
-  return stronger === weaker || (implied[stronger]?.includes(weaker) ?? false)
+  return stronger === weaker || (impliedGuarantees[stronger]?.includes(weaker) ?? false)
 }
 
 export function observeReplicas(calls: readonly SystemCall[], design: ReplicaDesign): Observation {
@@ -119,7 +121,10 @@ function findDeletion(accesses: readonly ReplicaAccess[], read: ReplicaAccess): 
   return accesses.find(({ call, key, began }) => call.step.operation === 'delete' && key === read.key && began < read.ended)
 }
 
-/** An unacknowledged write stays open forever, so it gets a process of its own, unless `keepsClients` is set. */
+/**
+ * Converts accesses to a history. An unacknowledged write stays open forever, so it gets a process of its own, unless `keepsClients` is
+ * set.
+ */
 function buildHistory(
   accesses: readonly ReplicaAccess[],
   encode: (access: ReplicaAccess) => Value,

@@ -149,7 +149,8 @@ async function runSelection(check: SystemCheck, spec: SystemSpec, options: Syste
     return [await withVirtualTime(() => check.runTrace(replayed))]
   }
   const names = [...check.kind.listAnomalies().map(({ name }) => name), randomSchedules]
-  const [only, skip] = [[options.only ?? names].flat(), [options.skip ?? []].flat()]
+  const only = [options.only ?? names].flat()
+  const skip = [options.skip ?? []].flat()
   const unknown = [...only, ...skip].find((name) => !names.includes(name))
   if (unknown !== undefined) throw badOption(`unknown anomaly "${unknown}"${suggest(unknown, names, names.length)}`)
   return withVirtualTime(() => check.runCatalogue(only, skip, options.schedules))

@@ -18,6 +18,7 @@ export interface SystemProfile extends IoUsage {
   latencyMs: number
 }
 
+/** A recorded call, with the details that reports show. */
 interface CallEntry {
   readonly call: SystemCall
   /** Whether the schedule went on before the call returned. */
@@ -30,25 +31,32 @@ export class RefusalError extends Error {
   override readonly name = 'refused'
 }
 
-/** Compared by name, because a test runner may load the adapter in another realm. */
+/**
+ * The names of the errors that are never refusals. They are compared by name, because a test runner may load the adapter in another
+ * realm.
+ */
 const programmingErrors = ['TypeError', 'ReferenceError', 'SyntaxError', 'RangeError', 'AssertionError']
 /** Errors of the environment, which say nothing about the schedule. */
 const environmentCodes = ['EMFILE', 'ENOSPC', 'ENOMEM', 'ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND']
-/** These leave an operation's outcome unknown. Only a replica set, whose nodes are cut off on purpose, is expected to have them. */
+/**
+ * The codes of connection errors, which leave an operation's outcome unknown. Only a replica set, whose nodes are cut off on purpose, is
+ * expected to have them.
+ */
 const connectionCodes = ['ECONNRESET', 'ECONNREFUSED', 'EPIPE']
 
 const blocked: OperationResult = { kind: 'blocked', on: 'a later step' }
 const defaultBlockedAfterMs = 100
-/** Long enough for the usual timeouts of locks and replication to fire. */
+/** The virtual time to wait for a blocked call: long enough for the usual timeouts of locks and replication to fire. */
 const timeoutMs = 120_000
 /** The timeout of a system on real time, as a multiple of `blockedAfterMs`. */
 const realTimeoutFactor = 50
-/** A hook may sleep through a long lease. */
+/** The virtual time to wait for a hook, which may sleep through a long lease. */
 const hookTimeoutMs = 2 ** 31
 const maxHookAdvances = 100_000
-/** A system with heartbeats is never idle, so its background work gets this many rounds of timers. */
+/** The maximum number of rounds of timers for background work. A system with heartbeats is never idle. */
 const maxBackgroundAdvances = 300
 
+/** One schedule's instance of a user's system. It queues the calls of each client, lets time pass, and records the results. */
 export class SystemExecution {
   readonly isControl: boolean
   readonly #spec: SystemSpec
@@ -224,7 +232,7 @@ export class SystemExecution {
     cancel()
   }
 
-  /** @throws if a call is still pending */
+  /** Throws if a call is still pending. */
   requireIdle(): void {
     const [pending] = this.pendingCalls
     if (pending !== undefined) throw new Error(`"${pending.text}" never returned`)
@@ -248,7 +256,7 @@ export class SystemExecution {
     if (isInterrupted()) throw new Error('the run was interrupted')
   }
 
-  /** The I/O of `start` and `stop`, such as loading a module, says nothing about the operations. */
+  /** Runs `start` or `stop` without recording its I/O. That I/O, such as loading a module, says nothing about the operations. */
   async #runLifecycleHook(name: string, hook: () => unknown): Promise<void> {
     const { usesFiles, isRemote } = this.#profile
     await this.runHook(name, hook)
@@ -305,7 +313,10 @@ export function parseValue(result: unknown): number | null {
   throw new ResultError(result, 'the number that was written, or null or undefined for a missing key')
 }
 
-/** @throws RefusalError if an operation returned false, or an object whose `ok` or `success` is false */
+/**
+ * Checks the result of an operation for a refusal.
+ * @throws RefusalError if an operation returned false, or an object whose `ok` or `success` is false
+ */
 export function requireAccepted(result: unknown): null {
   const { ok, success } = Object(result) as { readonly ok?: unknown; readonly success?: unknown }
   if ([result, ok, success].includes(false)) throw new RefusalError(`returned ${formatResult(result)}`)

@@ -10,8 +10,8 @@ import { type Control, type KnownAnomaly, notEmptyReason, type SystemCall, type 
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
 /**
- * A step is an operation and its client. `&` starts the next step at the same moment. `hold` lets a part of a lease pass, and `idle` a
- * long time while the lock is free. A client that waits or holds does not acquire again.
+ * The known anomalies of locks, with their schedules. A step is an operation and its client. `&` starts the next step at the same moment.
+ * `hold` lets a part of a lease pass, and `idle` a long time while the lock is free. A client that waits or holds does not acquire again.
  */
 const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...schedules: string[]])[] = [
   ['double-grant', 'mutual-exclusion', 'acquire A, acquire B, acquire C, acquire B, hold, acquire D'],
@@ -85,7 +85,10 @@ function isDenied(calls: readonly SystemCall[], client: string): boolean {
   return outcome?.kind === 'blocked' || (outcome?.kind === 'error' && outcome.definite)
 }
 
-/** @param neverExpires whether time can pass while the lock is held, so that waiters can give up */
+/**
+ * Lists the anomalies of the catalogue, with parsed schedules.
+ * @param neverExpires whether time can pass while the lock is held, so that waiters can give up
+ */
 export function listLockAnomalies(neverExpires: boolean): readonly KnownAnomaly[] {
   const timeouts: typeof catalogue = [
     ['waiter-timeout', 'mutual-exclusion', 'acquire A, acquire B, wait, acquire C, release A, acquire C, acquire D'],
@@ -131,7 +134,8 @@ const starterActions = ['tick', 'keepAlive', 'write', 'release', 'masterReceives
 function planStarterTrace({ trace, states, simulation }: Replay): readonly SystemStep[] {
   const holders = states.map((state) => (simulation.view(state) as { readonly lock?: { readonly holder: number | null } }).lock?.holder)
   return trace.steps.flatMap(({ action, args }, i): readonly SystemStep[] => {
-    const [before, after] = [holders[i], holders[i + 1]]
+    const before = holders[i]
+    const after = holders[i + 1]
     const of = i + 1
     if (!starterActions.includes(action) || before === undefined || after === undefined) throw unsupportedActionError(trace, i)
     if (action === 'resourceReceives') return [{ operation: 'use', client: clientName((args[1] as { readonly from: number }).from), of }]

@@ -22,20 +22,21 @@ interface LockProfile {
   holdMs: number
 }
 
+/** A successful `acquire`. */
 interface Grant {
   readonly token: unknown
   /** The 1-based position among all grants. Tokens themselves are never compared. */
   readonly generation: number
 }
 
-/** If `expire` returns sooner, it has ended the lease by other means than sleeping. */
+/** The shortest plausible lease. If `expire` returns sooner, it has ended the lease by other means than sleeping. */
 const minLeaseMs = 20
 const maxJitterMs = 500
-/** The probes may all wait at once, and an `EventEmitter` warns above 10 listeners. */
+/** The number of probes that measure a lease. They may all wait at once, and an `EventEmitter` warns above 10 listeners. */
 const leaseProbes = 9
 /** The time for which a lease of unknown length is trusted. */
 const assumedLeaseMs = 1000
-/** An `idle` step outlasts the usual TTLs, unless periodic timers use up its rounds first. */
+/** The duration of an `idle` step. It outlasts the usual TTLs, unless periodic timers use up its rounds first. */
 const idleMs = 40 * 24 * 3_600_000
 const idleRounds = 300
 
@@ -58,8 +59,11 @@ export function createLockKind(spec: UntypedSpec): SystemKind {
   }
 }
 
+/** Runs one schedule on a user's lock, and tracks who holds it. */
 class LockRun implements Observation {
-  /** A client holds the lock from the return of `acquire` until it calls `release` or its lease starts to expire. */
+  /**
+   * The history of the run. A client holds the lock from the return of `acquire` until it calls `release` or its lease starts to expire.
+   */
   readonly history: HistoryEvent<Value>[] = []
   readonly #spec: UntypedSpec
   readonly #profile: LockProfile
@@ -95,7 +99,7 @@ class LockRun implements Observation {
           continue
         }
         const beganMs = this.#execution.nowMs
-        await this.#take(step)
+        await this.#takeStep(step)
         if (this.#execution.isControl && step.operation === 'acquire')
           this.#requirePromptGrant(this.#execution.nowMs - beganMs, steps[i - 1])
       }
@@ -121,7 +125,7 @@ class LockRun implements Observation {
     return [...this.#holders.values()].some((sinceMs) => this.#execution.nowMs - sinceMs > limitMs)
   }
 
-  async #take(step: SystemStep): Promise<void> {
+  async #takeStep(step: SystemStep): Promise<void> {
     const execution = this.#execution
     if (step.operation === 'expire') await this.#expire(step)
     else if (step.operation === 'expireWaiter') await this.#expireWaiter(step)
@@ -138,14 +142,20 @@ class LockRun implements Observation {
     if (!isSettled()) execution.requireIdle()
   }
 
-  /** If `release` does nothing, an `acquire` that waits still succeeds, once the lease has run out. */
+  /**
+   * Throws if a grant after a release took much longer than the first grant. If `release` does nothing, an `acquire` that waits still
+   * succeeds, once the lease has run out.
+   */
   #requirePromptGrant(tookMs: number, previous: SystemStep | undefined): void {
     this.#firstGrantMs ??= tookMs
     if (previous?.operation === 'release' && !this.#execution.isRealTime && tookMs > 4 * this.#firstGrantMs + maxJitterMs)
       throw new Error(`"release" did not free the lock: the next client waited for ${Math.round(tookMs)} ms`)
   }
 
-  /** Skips the steps that a correct client would not take: any while it waits, and all but `acquire` without a grant. */
+  /**
+   * Queues a client's step. Skips the steps that a correct client would not take: any while it waits, and all but `acquire` without a
+   * grant.
+   */
   #submit(step: SystemStep): void {
     const { client = '', operation } = step
     const isPossible = operation === 'acquire' ? !this.#grants.has(client) : this.#grants.has(client)
@@ -177,7 +187,10 @@ class LockRun implements Observation {
     return null
   }
 
-  /** Null, undefined and 0 are refusals, unless the operation also returns them on success. */
+  /**
+   * Throws a `RefusalError` if a result is a refusal. Null, undefined and 0 are refusals, unless the operation also returns them on
+   * success.
+   */
   #requireSuccess(operation: string, result: unknown): void {
     requireAccepted(result)
     const { successes } = this.#profile
@@ -216,7 +229,10 @@ class LockRun implements Observation {
     await this.#execution.sleep(idleMs, idleRounds)
   }
 
-  /** A service that forgets its grants is safe if it stays down until they have expired. */
+  /**
+   * Restarts the service, and ends the leases that ran out meanwhile. A service that forgets its grants is safe if it stays down until
+   * they have expired.
+   */
   async #restart(step: SystemStep): Promise<void> {
     const beganMs = this.#execution.nowMs
     await this.#execution.injectFault(step, 'the service restarts', () => this.#spec.restart?.(this.#lock))

@@ -20,7 +20,7 @@ function drawOverlap(drawBelow: Random): Partial<SystemStep> {
   return { overlapsNext: true, ...(drawBelow(3) === 0 && { headStart: drawBelow(4) }) }
 }
 
-/** A read of nothing must identify its deletion, so each key is deleted at most once. */
+/** Returns whether one of the steps deletes a key. A read of nothing must identify its deletion, so each key is deleted at most once. */
 function isDeleted(steps: readonly SystemStep[], key: string): boolean {
   return steps.some((step) => step.operation === 'delete' && step.key === key)
 }
@@ -83,7 +83,9 @@ export function createReplicaGenerator(hooks: readonly string[], nodes: number):
       const overlapRate = drawBelow(3)
       const steps: SystemStep[] = []
       for (const i of ids(6 + drawBelow(10))) {
-        const [planned, node, key] = [pick(drawBelow, operations), drawBelow(nodes), pick(drawBelow, keys)]
+        const planned = pick(drawBelow, operations)
+        const node = drawBelow(nodes)
+        const key = pick(drawBelow, keys)
         const operation = planned === 'delete' && isDeleted(steps, key) ? 'read' : planned
         if (operation === 'cut') steps.push({ operation, groups: drawGroups(drawBelow) })
         else if (['settle', 'failover', 'restart'].includes(operation)) steps.push({ operation, node })

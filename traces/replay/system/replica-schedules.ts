@@ -19,7 +19,7 @@ import {
 type ModelName = ReplicaSetSpec<unknown>['model']
 
 /**
- * The steps of a schedule are:
+ * An anomaly, the guarantee that forbids it, and its schedules. The steps of a schedule are:
  *
  *     A write x 0    client A writes, reads or deletes x at node 0, or at the current primary if there is no number
  *     cut 01 12      leaves only the links within these groups of nodes; `cut 012` heals everything
@@ -28,26 +28,28 @@ type ModelName = ReplicaSetSpec<unknown>['model']
  *
  * `&` starts the next step at the same moment.
  */
-type Entry = readonly [name: string, violates: ReplicaGuarantee, ...schedules: string[]]
+type CatalogueEntry = readonly [name: string, violates: ReplicaGuarantee, ...schedules: string[]]
 
 const leakReason = '"cut" did not stop the traffic: a write at node 0 reached another node, although all links of node 0 were cut'
 
-const replicated = 'A write x 0, settle'
+/** The steps that write x and let it reach every node. */
+const replicatedWrite = 'A write x 0, settle'
 
-const common: readonly Entry[] = [
+/** The anomalies that apply both with and without a primary. */
+const commonAnomalies: readonly CatalogueEntry[] = [
   ['replication-lag', 'regular', 'A write x 0, A read x 1, B read x 2, A write x 0, A read x 2, B read x 0, B read x 1'],
   [
     'stale-read',
     'regular',
     'cut 01, A write x 0, B read x 2',
-    `${replicated}, cut 01, A write x 0, cut 12, B read x 2, B read x 1`,
+    `${replicatedWrite}, cut 01, A write x 0, cut 12, B read x 2, B read x 1`,
     'cut 12, A write x 0, B read x 1',
   ],
   [
     'own-write-missed',
     'read-your-writes',
     'cut 01, A write x 0, A read x 2',
-    `${replicated}, A read x 2, cut 01, A write x 0, A read x 2, cut 12, A read x 2`,
+    `${replicatedWrite}, A read x 2, cut 01, A write x 0, A read x 2, cut 12, A read x 2`,
     'B write y 0, settle, cut 01, A write x 0, A read y 0, A read y 2, A read x 2',
     'cut 01, A write x 0, settle, A read x 1, A read x 2',
     'cut 12, A write x 0, A read x 1',
@@ -56,13 +58,13 @@ const common: readonly Entry[] = [
     'backward-read',
     'monotonic-reads',
     'cut 01, A write x 0, settle, B read x 1, B read x 2',
-    `${replicated}, cut 01, A write x 0, B read x 0, B read y 2, B read x 2`,
+    `${replicatedWrite}, cut 01, A write x 0, B read x 0, B read y 2, B read x 2`,
     'cut 12, A write x 0, cut 01, B read x 0, cut 12, B read x 2',
   ],
   [
     'read-inversion',
     'linearizable',
-    `${replicated}, cut 12, A write x 0, cut 01, B read x 0, cut 12, C read x 2`,
+    `${replicatedWrite}, cut 12, A write x 0, cut 01, B read x 0, cut 12, C read x 2`,
     'cut 01, A write x 0, B read x 1, C read x 0, D read x 2',
   ],
   [
@@ -79,7 +81,7 @@ const common: readonly Entry[] = [
   [
     'missed-update',
     'convergence',
-    `${replicated}, cut 01, A write x 0, A write x 0, A write y 0`,
+    `${replicatedWrite}, cut 01, A write x 0, A write x 0, A write y 0`,
     'cut 01, A write x 0, A write y 0, cut 012, A write x 0',
     'cut 01, A write x 0, settle, cut 02, settle, cut 01, A write x 0',
   ],
@@ -87,7 +89,7 @@ const common: readonly Entry[] = [
   [
     'old-value-wins',
     'no-lost-writes',
-    `${replicated}, cut 01, A write x 0, cut 12, B read x 2, settle`,
+    `${replicatedWrite}, cut 01, A write x 0, cut 12, B read x 2, settle`,
     'cut 01, A write x 0, A write x 0, settle, cut 12, B read x 2, B write x 2',
     // Versions that are compared as text go wrong between 9 and 10.
     `${'A write x 0, '.repeat(8)}settle, cut 01, A write x 0, A write x 0, A write x 0`,
@@ -95,47 +97,52 @@ const common: readonly Entry[] = [
   [
     'delete-undone',
     'no-lost-writes',
-    `${replicated}, cut 01, A delete x 0, settle`,
-    `${replicated}, cut 01, A delete x 0, settle, A write x 0`,
+    `${replicatedWrite}, cut 01, A delete x 0, settle`,
+    `${replicatedWrite}, cut 01, A delete x 0, settle, A write x 0`,
   ],
   [
     'lost-in-restart',
     'no-lost-writes',
     'A write x 0, restart 0, restart 1, restart 2',
-    `A write x 0, ${replicated}, restart 0, A write x 0`,
+    `A write x 0, ${replicatedWrite}, restart 0, A write x 0`,
   ],
 ]
 
-const catalogues: Readonly<Record<ModelName, readonly Entry[]>> = {
+const catalogues: Readonly<Record<ModelName, readonly CatalogueEntry[]>> = {
   replication: [
-    ...common,
-    ['lost-in-failover', 'no-lost-writes', 'cut 12, A write x 0, failover 1', `${replicated}, cut 12, A write x 0, failover 1, B write y`],
+    ...commonAnomalies,
+    [
+      'lost-in-failover',
+      'no-lost-writes',
+      'cut 12, A write x 0, failover 1',
+      `${replicatedWrite}, cut 12, A write x 0, failover 1, B write y`,
+    ],
     ['laggard-promoted', 'no-lost-writes', 'cut 01, A write x 0, cut 12, failover 2, B write y'],
     ['split-brain', 'no-lost-writes', 'cut 12, failover 1, A write x 0, B write y', 'cut 12, failover 1, B write y, cut 02, A write x 0'],
-    ['deposed-read', 'regular', `${replicated}, cut 12, failover 1, B write x, C read x 0`],
+    ['deposed-read', 'regular', `${replicatedWrite}, cut 12, failover 1, B write x, C read x 0`],
     [
       'session-forgotten',
       'read-your-writes',
       'cut 12, A write x 0, failover 1, B write y, B write y, A read x',
-      `${replicated}, cut 12, failover 1, A write x, A read x 0`,
+      `${replicatedWrite}, cut 12, failover 1, A write x, A read x 0`,
     ],
     ['read-rolled-back', 'monotonic-reads', 'cut 12, A write x 0, B read x 0, failover 1, C write y, B read x'],
     [
       'divergent-rejoin',
       'convergence',
-      `${replicated}, cut 12, A write x 0, failover 1, B write y`,
+      `${replicatedWrite}, cut 12, A write x 0, failover 1, B write y`,
       'cut 12, A write x 0, C write x 0, failover 1, B write x, cut 012, settle, B write y',
       'cut 12, A write x 0, failover 1, B write y, cut 012, settle, cut 02, failover 0, C write y',
     ],
   ],
   dynamo: [
-    ...common,
+    ...commonAnomalies,
     [
       'conflict-unresolved',
       'convergence',
       'cut 12, A write x 0, B write x 1',
       'cut 12, A write x 0 &, B write x 1',
-      `${replicated}, cut 01, A write x 0, cut 12, B write x 2`,
+      `${replicatedWrite}, cut 01, A write x 0, cut 12, B write x 2`,
     ],
   ],
 }
@@ -200,7 +207,10 @@ export function listReplicaControls(model: ModelName, nodes: number): readonly C
   ]
 }
 
-/** With two nodes, the last two numbers mean the same node, and any partition separates the two. Further nodes stay with number 1. */
+/**
+ * Parses a schedule of the catalogue, mapping its node numbers through `order`. With two nodes, the last two numbers mean the same node,
+ * and any partition separates the two. Further nodes stay with number 1.
+ */
 function parseSchedule(text: string, nodes: number, order: readonly number[]): SystemSchedule {
   const toNode = (digit: string): number => Math.min(order[Number(digit)] as number, nodes - 1)
   const toGroup = (digits: string): readonly number[] =>

@@ -44,6 +44,7 @@ export function createReplicaSetKind(spec: UntypedSpec): SystemKind {
   }
 }
 
+/** Runs one schedule on a user's replica set, and tracks its links and its primary. */
 class ReplicaSetRun {
   readonly #spec: UntypedSpec
   readonly #profile: ReplicaProfile
@@ -68,7 +69,7 @@ class ReplicaSetRun {
     for (const step of steps) {
       // A hook cannot stop the calls in progress, as a real crash would.
       if (isRandom && step.operation === 'restart' && !this.#execution.isIdle()) continue
-      await this.#take(step)
+      await this.#takeStep(step)
     }
     await this.#connect({ operation: 'cut', groups: [this.#nodes] })
     await this.#finishRequests()
@@ -76,7 +77,7 @@ class ReplicaSetRun {
     for (const key of new Set(steps.flatMap((step) => step.key ?? []))) await this.#audit(key)
   }
 
-  async #take(step: SystemStep): Promise<void> {
+  async #takeStep(step: SystemStep): Promise<void> {
     const { operation, node = 0 } = step
     // An overlapping request starts in a microtask, and a fault must not overtake it.
     if (step.client === undefined) await Promise.resolve()
@@ -137,7 +138,10 @@ class ReplicaSetRun {
     })
   }
 
-  /** A client may write to a deposed primary, but not to a node that never was one, as after a failover that chose another. */
+  /**
+   * Returns the node that gets a request. A client may write to a deposed primary, but not to a node that never was one, as after a
+   * failover that chose another.
+   */
   #route({ operation, node }: SystemStep): number {
     const needsPrimary = operation !== 'read' && this.#spec.model === 'replication'
     return node === undefined || (needsPrimary && !this.#primaries.includes(node)) ? (this.#primaries.at(-1) as number) : node
@@ -162,7 +166,10 @@ class ReplicaSetRun {
     })
   }
 
-  /** Cuts before it heals, so that nothing passes through a combination of the old links and the new. */
+  /**
+   * Leaves only the links within the step's groups. It cuts before it heals, so that nothing passes through a combination of the old
+   * links and the new.
+   */
   async #connect(step: SystemStep): Promise<void> {
     const { groups = [] } = step
     const links = this.#nodes.flatMap((a) => this.#nodes.slice(a + 1).map((b) => ({ a, b, name: `${a} ${b}` })))
@@ -198,7 +205,7 @@ class ReplicaSetRun {
     for (let round = 0; round < (execution.isRealTime ? 20 : 2); round++) {
       if (round > 0) await this.#settle()
       const { length } = execution.calls
-      for (const node of this.#nodes) await this.#take({ operation: 'read', client: `${auditor} ${node}`, node, key })
+      for (const node of this.#nodes) await this.#takeStep({ operation: 'read', client: `${auditor} ${node}`, node, key })
       const results = execution.calls.slice(length).flatMap(({ outcome }) => (outcome.kind === 'ok' ? [JSON.stringify(outcome.value)] : []))
       if (new Set(results).size === 1) return
     }

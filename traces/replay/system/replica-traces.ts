@@ -13,7 +13,10 @@ import { guaranteeOfProperty } from './check-replica-set.ts'
 import type { KnownAnomaly, SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
-/** @param fixedNodes the size of the system, if it cannot have that of the trace */
+/**
+ * Converts a trace of `replication` or `dynamo` to schedules of client operations and faults.
+ * @param fixedNodes the size of the system, if it cannot have that of the trace
+ */
 export function planReplicaTrace(replayed: Replay, model: string, fixedNodes: number | undefined): KnownAnomaly {
   const { trace } = replayed
   const { property, constants } = trace
@@ -115,7 +118,10 @@ function planReplication(trace: TraceDocument, nodes: number): readonly SystemSt
   })
 }
 
-/** A write runs when it starts in the trace and a read when it ends, each with the replicas that take part in it. */
+/**
+ * Plans a trace of the bundled model `dynamo`. A write runs when it starts in the trace and a read when it ends, each with the replicas
+ * that take part in it.
+ */
 function planBundledDynamo(replayed: Replay): readonly SystemStep[] {
   const { trace } = replayed
   const requests = collectRequests(replayed, ['crash', 'restart', 'synchronize', 'handoff', 'collect'])
@@ -147,7 +153,10 @@ function collectReceivers({ steps }: TraceDocument, after: number, last: number)
   return steps.slice(after, last).flatMap(({ action, args }) => (action === 'receive' ? [args[0]] : action === 'answer' ? [args[1]] : []))
 }
 
-/** Clients coordinate their own requests in this model, so the first replica that takes part in a request stands in for them. */
+/**
+ * Plans a trace of the model that `init --from dynamo` writes. Clients coordinate their own requests in this model, so the first replica
+ * that takes part in a request stands in for them.
+ */
 function planStarterDynamo({ trace }: Replay): readonly SystemStep[] {
   const { N, R, W } = trace.constants as Readonly<Record<'N' | 'R' | 'W', number>>
   const replies = new Map<number, number[]>()

@@ -3,10 +3,11 @@ import type { Random } from '../../../core/random.ts'
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
 import type { OperationResult } from '../../../servers/operation-result.ts'
 
+/** A client's operation or a fault in a schedule. */
 export interface SystemStep {
   /** The name of the adapter's function, or of a step that the kind of system interprets itself. */
   readonly operation: string
-  /** Absent for a fault. */
+  /** The client that takes the step; absent for a fault. */
   readonly client?: string
   readonly node?: number
   /** Set on a recorded read if its node was the current primary. */
@@ -25,6 +26,7 @@ export interface SystemStep {
   readonly predicted?: number | null
 }
 
+/** The steps to run on one new instance of a system. */
 export interface SystemSchedule {
   readonly steps: readonly SystemStep[]
   /** For a store: the keys that exist at the start. */
@@ -51,11 +53,12 @@ export interface SystemCall {
   readonly step: SystemStep
   readonly text: string
   readonly began: number
-  /** Infinite while the call is pending. */
+  /** The position of the return; infinite while the call is pending. */
   ended: number
   outcome: OperationResult
 }
 
+/** An anomaly of the catalogue or of a trace, with the schedules that may provoke it. */
 export interface KnownAnomaly {
   readonly name: string
   /** The weakest guarantee that forbids it. */
@@ -66,7 +69,7 @@ export interface KnownAnomaly {
   readonly omits?: string | undefined
 }
 
-/** What the clients saw in one run. */
+/** The results that the clients saw in one run. */
 export interface Observation {
   readonly history: readonly HistoryEvent<Value>[]
   /** Describes a violation of the guarantee, or returns null. Sound for a run that was cut short. */

@@ -20,8 +20,9 @@ import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 export const initialValue = 100
 
 /**
- * Each anomaly has the weakest level that forbids it, and its textbook schedules. `r1x` is a read of x by T1; the other letters are in
- * `operations`. A transaction begins just before its first statement. x, y and z exist at the start, and scans cover p and q.
+ * The known anomalies of transactional stores. Each anomaly has the weakest level that forbids it, and its textbook schedules. `r1x` is a
+ * read of x by T1; the other letters are in `operations`. A transaction begins just before its first statement. x, y and z exist at the
+ * start, and scans cover p and q.
  */
 const catalogue: readonly (readonly [name: string, violates: IsolationLevel, ...schedules: string[]])[] = [
   ['dirty-write', 'read-uncommitted', 'w1x w2x w2y w1y c1 c2', 'w1x w2x w1y c1 w2y c2', 'w1x w2x c2 a1', 'w1x w2y c1 c2'],

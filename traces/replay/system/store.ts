@@ -19,8 +19,8 @@ type UntypedSpec = StoreSpec<unknown, unknown>
 type MicroOperation = readonly [f: 'r' | 'w', key: string, value: Value]
 
 /** The client that writes the initial values. */
-const setup = 'setup'
-/** In a history, null is a key's initial value, so this stands for the absence of a key that existed. */
+const setupClient = 'setup'
+/** The value that stands for the absence of a key that existed. In a history, null is a key's initial value. */
 const deleted = 'deleted'
 /** The rounds of timers in an `idle` step, for background work such as garbage collection. */
 const idleRounds = 10
@@ -101,7 +101,7 @@ async function runSchedule(
 
   if (existingKeys.length > 0)
     await runAlone(
-      setup,
+      setupClient,
       existingKeys.map((key) => ({ operation: 'write', key, value: initialValue })),
     )
   for (const step of steps) {
@@ -153,7 +153,10 @@ function describeStep({ client, operation, key, value }: SystemStep): string {
   return `${client}: ${operation}${key === undefined ? '' : ` ${key}`}${value === undefined ? '' : ` := ${value}`}`
 }
 
-/** @param hasPhantoms whether a scan counts as a read of the rows that it did not find */
+/**
+ * Converts the recorded calls to a history of transactions.
+ * @param hasPhantoms whether a scan counts as a read of the rows that it did not find
+ */
 function buildHistory(calls: readonly SystemCall[], existingKeys: readonly string[], hasPhantoms: boolean): readonly HistoryEvent<Value>[] {
   const toRead = (key: string, value: Value): MicroOperation => {
     if (!existingKeys.includes(key)) return ['r', key, value]
@@ -168,7 +171,7 @@ function buildHistory(calls: readonly SystemCall[], existingKeys: readonly strin
     return rows.filter((row) => hasPhantoms || row in found).map((row) => toRead(row, found[row] ?? null))
   }
   const transactions = groupsOf(
-    calls.filter(({ step }) => step.client !== undefined && step.client !== setup),
+    calls.filter(({ step }) => step.client !== undefined && step.client !== setupClient),
     ({ step }) => step.client ?? '',
   )
   const events = [...transactions].flatMap(([process, own]): HistoryEvent<Value>[] => {
@@ -198,7 +201,10 @@ function findViolation(history: readonly HistoryEvent<Value>[], level: Isolation
   return problem === null ? null : `${level} violated: ${problem}`
 }
 
-/** The observer reads the last version of each key. The isolation checker cannot assume that, because most levels allow stale reads. */
+/**
+ * Describes a lost write or a write cycle that the final reads show, or returns null. The observer reads the last version of each key.
+ * The isolation checker cannot assume that, because most levels allow stale reads.
+ */
 function findWrongFinalState(committed: readonly HistoryEvent<Value>[]): string | null {
   const finalReads = (committed.find(({ process }) => process === observer)?.value ?? []) as readonly MicroOperation[]
   const writes = committed.flatMap(({ process, value }) =>

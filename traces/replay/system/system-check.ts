@@ -38,6 +38,7 @@ export interface AnomalyResult {
   readonly run: RealRun | null
 }
 
+/** The settings with which the schedules of an anomaly are run and judged. */
 interface AnomalyPlan {
   /** The guarantees whose violation is a failure. */
   readonly claims: readonly string[]
@@ -66,7 +67,7 @@ interface ClaimViolation {
   readonly reason: string
 }
 
-/** A system without these operations cannot have their anomalies. A fault, in contrast, can happen whether or not it has a hook. */
+/** The operations whose anomalies are skipped if a system lacks them. A fault, in contrast, can happen whether or not it has a hook. */
 const optionalOperations = ['scan', 'delete', 'renew', 'expireWaiter']
 /** The default number of schedules per anomaly if they take real time. */
 const realTimeSchedules = 6
@@ -79,7 +80,10 @@ export function createKind(spec: SystemSpec): SystemKind {
   return spec.model === 'chubby' ? createLockKind(spec) : createReplicaSetKind(spec)
 }
 
-/** @throws UserError `bad-option` unless `claimed` names at least one guarantee, and only those of this kind of system */
+/**
+ * Returns the claimed guarantees as a list.
+ * @throws UserError `bad-option` unless `claimed` names at least one guarantee, and only those of this kind of system
+ */
 export function resolveGuarantees({ guarantees }: SystemKind, claimed: string | readonly string[] | undefined): readonly string[] {
   const names = [claimed ?? []].flat().map((name) => String(name).trim().toLowerCase().replaceAll(/[ _]/g, '-'))
   const plain = guarantees.filter((name) => !name.startsWith('strong-'))
@@ -199,7 +203,10 @@ export class SystemCheck {
     return { ...((failed ?? allowed ?? prevented ?? skipped) as AnomalyResult), schedules: count }
   }
 
-  /** The seed is fixed, so every check runs the same schedules, and a higher limit only adds more. */
+  /**
+   * Looks for a violation in random schedules. The seed is fixed, so every check runs the same schedules, and a higher limit only adds
+   * more.
+   */
   async #runRandomSchedules(plan: AnomalyPlan): Promise<AnomalyResult> {
     const [control] = (await this.#runControls()).values()
     if (control !== undefined) return this.#toResult(randomSchedules, 'not-run', control.failure, control)
@@ -312,7 +319,10 @@ function findViolatedClaim({ observation }: Trial, { claims, excused = [] }: Ano
   return null
 }
 
-/** Replicas may refuse the final reads. An error that is no refusal is already the run's failure. */
+/**
+ * Describes what went wrong with a call of a control run, or returns null. Replicas may refuse the final reads. An error that is no
+ * refusal is already the run's failure.
+ */
 function findControlFailure({ step, text, outcome }: SystemCall): string | null {
   if (step.client?.startsWith(auditor)) return null
   if (outcome.kind === 'error') return outcome.definite ? `"${text}" failed with ${outcomeText(outcome)}` : null

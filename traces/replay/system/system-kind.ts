@@ -11,9 +11,15 @@ export interface SystemKind {
   readonly controls: readonly Control[]
   implies(stronger: string, weaker: string): boolean
   listAnomalies(): readonly KnownAnomaly[]
-  /** @param hooks the optional operations and faults that the adapter has */
+  /**
+   * Creates a source of random schedules.
+   * @param hooks the optional operations and faults that the adapter has
+   */
   createGenerator(hooks: readonly string[]): ScheduleGenerator
-  /** @throws UserError `bad-option` if clients cannot take the trace's steps or observe its property */
+  /**
+   * Converts a counterexample to schedules.
+   * @throws UserError `bad-option` if clients cannot take the trace's steps or observe its property
+   */
   planTrace(replayed: Replay): KnownAnomaly
   /** Starts an instance and takes the steps. Throws if the schedule cannot be completed. */
   run(schedule: SystemSchedule, execution: SystemExecution): Promise<void>

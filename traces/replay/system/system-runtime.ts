@@ -20,21 +20,23 @@ export interface IoUsage {
   isRemote: boolean
 }
 
+/** A callback that is due at a virtual time. */
 interface Alarm {
   readonly dueMs: number
   readonly fire: () => void
 }
 
+/** The step by which the clock advances while it follows real time. */
 const tickMs = 2
-/** A real timer with a longer delay is taken for a timeout, and is not awaited. */
+/** The longest delay of a real timer that is awaited. A longer one is taken for a timeout. */
 const maxAwaitedDelayMs = 100
-/** After this many callbacks without a pause, the system is taken to be polling. A real timer counts once per millisecond. */
+/** The number of callbacks without a pause after which the system is taken to be polling. A real timer counts once per millisecond. */
 const maxCallbacks = 500
 
-const current = new AsyncLocalStorage<SystemRuntime>()
+const runtimeStorage = new AsyncLocalStorage<SystemRuntime>()
 
 function findRuntime(): SystemRuntime | undefined {
-  const runtime = current.getStore()
+  const runtime = runtimeStorage.getStore()
   return runtime?.isOpen ? runtime : undefined
 }
 
@@ -56,7 +58,7 @@ export async function withVirtualTime<T>(body: () => Promise<T>): Promise<T> {
   } finally {
     if (--users === 0) {
       patches.restore()
-      current.disable()
+      runtimeStorage.disable()
     }
   }
 }
@@ -86,7 +88,7 @@ class SystemTimer extends VirtualTimer {
 
 /** The clock, timers and pending I/O of one instance of a system. */
 export class SystemRuntime implements VirtualClock, RealIoObserver {
-  /** Once false, pending timers never fire, and code that still runs gets the real time. */
+  /** Whether the instance is still in use. Once false, pending timers never fire, and code that still runs gets the real time. */
   isOpen = true
   uptimeMs: number = Math.ceil(elapsedMs())
   readonly io: IoUsage
@@ -112,10 +114,10 @@ export class SystemRuntime implements VirtualClock, RealIoObserver {
 
   /** Calls the system's code. */
   enter<T>(body: () => T): T {
-    return current.run(this, body)
+    return runtimeStorage.run(this, body)
   }
 
-  /** Returns a function that cancels the alarm. */
+  /** Calls `fire` after a virtual delay. Returns a function that cancels the alarm. */
   setAlarm(delayMs: number, fire: () => void): () => void {
     const alarm = { dueMs: this.uptimeMs + delayMs, fire }
     this.#alarms.add(alarm)

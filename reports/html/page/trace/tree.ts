@@ -31,7 +31,8 @@ function node(name: string, before: Json | undefined, after: Json | undefined, a
 }
 
 function children(before: Json | undefined, after: Json | undefined, above: readonly string[]): TreeNode[] {
-  const [was, is] = [parts(before, nameOldElements(before, after)), parts(after)]
+  const was = parts(before, nameOldElements(before, after))
+  const is = parts(after)
   if (was === null && is === null) return []
   if ((was === null && before !== undefined) || (is === null && after !== undefined)) return []
   const names = [...new Set([...(was?.keys() ?? []), ...(is?.keys() ?? [])])]
@@ -43,7 +44,8 @@ function children(before: Json | undefined, after: Json | undefined, above: read
 
 /** Names each element of an array or set after its new index, or `was 2` if it was removed from index 2. */
 function nameOldElements(before: Json | undefined, after: Json | undefined): readonly string[] {
-  const [was, is] = [parseContents(before ?? null), parseContents(after ?? null)]
+  const was = parseContents(before ?? null)
+  const is = parseContents(after ?? null)
   if (before === after || !('elements' in was && 'elements' in is) || is.kind === 'map') return []
   const edits = alignElements(was.elements.map(removeAliases), is.elements.map(removeAliases))
   const removed = new Set(edits.filter((edit) => edit.after === undefined).map((edit) => edit.before))
