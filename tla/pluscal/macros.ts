@@ -4,14 +4,14 @@ import type { Expression } from '../syntax/tree.ts'
 import { type Replacements, renameBoundNames, substitute } from './substitute.ts'
 import { type Algorithm, type AlgorithmStatement, algorithmError, listStatements, type Macro, type StatementBlock } from './tree.ts'
 
-/** @throws UserError if a macro is unknown, recursive, or contains a label or loop */
+/** @throws UserError if a macro is unknown, recursive, or contains a label */
 export function expandMacros(algorithm: Algorithm): Algorithm {
   const { macros, routines } = algorithm
   for (const macro of macros) {
     const { name, place, body } = macro
     if (macros.find((other) => other.name === name) !== macro) throw algorithmError(place, `macro ${name} is defined twice; rename one`)
-    const illegal = listStatements(body).find(({ kind, label }) => kind === 'while' || label !== undefined)
-    if (illegal) throw algorithmError(illegal.place, `macro ${name} cannot contain a label or a while loop; make it a procedure`)
+    const labelled = listStatements(body).find(({ label }) => label !== undefined)
+    if (labelled) throw algorithmError(labelled.place, `macro ${name} cannot contain a label; make it a procedure`)
   }
   /** @param active the macros that are being expanded */
   const expand = (block: StatementBlock, active: readonly Macro[]): StatementBlock =>
