@@ -36,6 +36,15 @@ function verdict(changes: Partial<CheckResult>): string {
 }
 
 describe('the summary of a check', () => {
+  it.each([
+    ['has no boundary', { boundary: null }, 'add a `boundary`'],
+    ['has a boundary', { boundary: () => true }, "limit it in the model's `boundary`"],
+    ['runs without its boundary', { ignoresBoundary: true }, 'remove --no-boundary'],
+  ])('advises how to limit a growing slot if the model %s', (_, changes, advice) => {
+    const text = summaryText({ ...base, growing: ['log'] }, { ...instance, ...changes }, { ...printing, width: 200 }, { verbose: false })
+    expect(text).toContain(advice)
+  })
+
   it('shows the mark, verdict, description and step count of each property', () => {
     const properties = {
       safe: property('always', 'violated', { depth: 9, message: 'n is 3', part: 'upper bound' }),

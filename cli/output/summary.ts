@@ -231,9 +231,7 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
   if (finished.length > 0) lines.push(`also holds ${describeProbes(finished)}`)
   if (unfinished.length > 0) lines.push(`undecided ${describeProbes(unfinished)}: short searches did not finish`)
   if (result.growing.length > 0)
-    lines.push(
-      `still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${program.tlc === null ? 'add a `boundary` to the model' : 'add a CONSTRAINT'}`,
-    )
+    lines.push(`still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${suggestBound(program)}`)
   if (limit === 'memory' && (strategy === 'random' || strategy === 'pct'))
     lines.push('these walks store every state; --strategy simulate stores none, and is faster on large models')
   if (limit === null && stopped)
@@ -334,4 +332,11 @@ function costLines({
   const each = distinct < 10_000 || bytesPerState === 0 ? '' : ` (${formatCount(Math.round(memoryBytes / distinct))} bytes/state)`
   const calls = plural(modelRuns, 'model function call')
   return [[span(`${speed}${storage}; ${calls}`)], [span(`total memory: ${formatBytes(memoryBytes)}${each}`)]]
+}
+
+/** Returns the advice for a model whose values may grow without end. */
+function suggestBound({ tlc, boundary, ignoresBoundary }: Program): string {
+  if (ignoresBoundary) return 'remove --no-boundary'
+  if (tlc !== null) return boundary === null ? 'add a CONSTRAINT' : 'limit it in the CONSTRAINT'
+  return boundary === null ? 'add a `boundary` to the model' : "limit it in the model's `boundary`"
 }
