@@ -1,6 +1,8 @@
 /** Starts a private Consul server and sends requests to it. */
+import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import type { Json } from '../../core/json.ts'
 import { findProgram } from '../../io/programs.ts'
 import { reservePort } from '../ports.ts'
@@ -29,7 +31,10 @@ export class ConsulServer {
    * @throws ServerError if the server does not start
    */
   static async start(sandbox: ServerSandbox, program: string): Promise<ConsulServer> {
-    const [http, rpc, gossip] = [await sandbox.freePort(), await sandbox.freePort(), await reservePort()]
+    const tlsPorts = (await hasGrpcTlsPort(program)) ? { grpc_tls: -1 } : {}
+    const http = await sandbox.freePort()
+    const rpc = await sandbox.freePort()
+    const gossip = await reservePort()
     // Gossip needs the UDP port that holds the reservation. Consul's own socket then keeps the port reserved.
     gossip.release()
     const file = join(sandbox.makeFolder('consul'), 'consul.json')
@@ -38,7 +43,7 @@ export class ConsulServer {
       bind_addr: host,
       advertise_addr: host,
       client_addr: host,
-      ports: { http, server: rpc, serf_lan: gossip.port, serf_wan: -1, dns: -1, grpc: -1 },
+      ports: { http, server: rpc, serf_lan: gossip.port, serf_wan: -1, dns: -1, grpc: -1, ...tlsPorts },
       disable_update_check: true,
       disable_coordinates: true,
       enable_debug: false,
@@ -73,4 +78,15 @@ export class ConsulServer {
     if (!response.ok && response.status !== 409) throw new Error(`Consul: ${method} ${path}: ${response.status} ${text}`)
     return JSON.parse(text) as Body
   }
+}
+
+/**
+ * Returns whether Consul has the setting `ports.grpc_tls`. Since 1.14 it defaults to 8503, on which parallel servers would collide.
+ * Earlier versions reject the setting.
+ */
+async function hasGrpcTlsPort(program: string): Promise<boolean> {
+  // If the program cannot run, the start of the server reports why.
+  const { stdout } = await promisify(execFile)(program, ['version'], { timeout: privateTimeoutMs }).catch(() => ({ stdout: '' }))
+  const [, major, minor] = /^Consul v(\d+)\.(\d+)/m.exec(stdout) ?? []
+  return Number(major) > 1 || Number(minor) >= 14
 }
