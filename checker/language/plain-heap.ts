@@ -112,7 +112,7 @@ export class PlainHeap implements FieldOwner {
   step: readonly [before: PlainHeap, after: PlainHeap] | null = null
   readonly fields: PlainFields
   /**
-   * The conversion of values that pass between fields and slots. An effect sets `isInEffect` before it uses the state, which permits
+   * The access to the other slots. An effect sets `isInEffect` before it uses the state, which permits
    * writes.
    */
   readonly slots: SlotBoundary

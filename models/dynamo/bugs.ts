@@ -78,7 +78,7 @@ export const bugs: Readonly<Record<BugName, Bug>> = {
   },
   'buffered-writes': {
     about: 'Nodes acknowledge writes that are only in memory, and flush them to disk later',
-    source: 'the paper, section 6.2: a server crash can result in missing writes that were queued up in the buffer',
+    source: 'the paper, section 6.1: a server crash can result in missing writes that were queued up in the buffer',
     violates: 'durability',
     constants: { nodes: 1, N: 1, R: 1, W: 1, readers: 0, crashes: 1, check: 'durability' },
   },
