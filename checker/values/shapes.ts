@@ -41,7 +41,7 @@ export class ObjectShape {
   /** Returns a new object with the first `count` of these members. */
   build(members: readonly unknown[], count: number): object {
     if (this.#accessors !== null) return this.#applyIntegrity(this.#accessors.build(members))
-    if (this.#isList) return this.#applyIntegrity(removeHoles(members.slice(0, count)))
+    if (this.#isList) return this.#applyIntegrity(restoreHoles(members.slice(0, count)))
     this.#countUse()
     return this.fill(this.type.codec?.decode(members[0]) ?? this.create(), members, count)
   }
@@ -61,7 +61,7 @@ export class ObjectShape {
   fill(object: object, members: readonly unknown[], count: number): object {
     const { keys, type } = this
     const size = count - keys.length
-    if (type.kind === 'array') removeHoles(Object.assign(object, members.slice(0, size)))
+    if (type.kind === 'array') restoreHoles(Object.assign(object, members.slice(0, size)))
     else if (type.kind === 'map') for (let i = 0; i < size; i += 2) Map.prototype.set.call(object, members[i], members[i + 1])
     else if (type.kind === 'set') for (let i = 0; i < size; i++) Set.prototype.add.call(object, members[i])
     else if (type.kind === 'date') Date.prototype.setTime.call(object, Date.parse(members[0] as string))
@@ -156,7 +156,8 @@ function markHoles(array: readonly unknown[]): readonly unknown[] {
   return Array.from({ length: array.length }, (_, i) => (i in array ? array[i] : arrayHole))
 }
 
-function removeHoles(array: unknown[]): unknown[] {
+/** Turns each `arrayHole` in an array back into a real hole, in place. */
+function restoreHoles(array: unknown[]): unknown[] {
   for (let i = 0; i < array.length; i++) if (typeof array[i] === 'symbol' && array[i] === arrayHole) delete array[i]
   return array
 }

@@ -25,6 +25,7 @@ export interface PgliteHandle {
   exec(sql: string, options?: object): Promise<PgliteResult[]>
 }
 
+/** The members of a PGlite database that the adapter uses. */
 export interface Pglite extends PgliteHandle {
   /** The parsers of column values, by the OID of their type. */
   readonly parsers: object

@@ -51,13 +51,14 @@ interface Contract {
 }
 
 const replicaOperations = { required: ['read', 'write'], optional: ['delete', 'replicate'] }
-const explicitTransactions = ['begin', 'commit', 'rollback']
+/** The functions that a store needs unless it has `transaction`. */
+const transactionFunctions = ['begin', 'commit', 'rollback']
 
 const contracts: Readonly<Record<SystemSpec['model'], Contract>> = {
   transactions: {
     model: transactions,
     required: ['read', 'write'],
-    optional: [...explicitTransactions, 'transaction', 'scan', 'delete'],
+    optional: [...transactionFunctions, 'transaction', 'scan', 'delete'],
     faults: [],
   },
   replication: { model: replication, ...replicaOperations, faults: ['cut', 'heal', 'restart', 'failover'] },
@@ -110,7 +111,7 @@ function validateSpec(spec: SystemSpec): void {
   const needed = [
     'start',
     ...required,
-    ...(spec.model === 'transactions' && spec.transaction === undefined ? explicitTransactions : []),
+    ...(spec.model === 'transactions' && spec.transaction === undefined ? transactionFunctions : []),
     ...(fields['cut'] || fields['heal'] ? ['cut', 'heal'] : []),
   ]
   for (const name of functions) {
@@ -118,7 +119,7 @@ function validateSpec(spec: SystemSpec): void {
     if (typeof fields[name] !== 'function' && (needed.includes(name) || !isAbsent))
       throw fail(`"${name}" must be a function; see docs/reference/systems.md`)
   }
-  if (fields['transaction'] && explicitTransactions.some((name) => fields[name]))
+  if (fields['transaction'] && transactionFunctions.some((name) => fields[name]))
     throw fail('"transaction" replaces "begin", "commit" and "rollback"; remove one or the others')
   requireInteger('nodes', fields['nodes'], 2)
   requireInteger('blockedAfterMs', spec.blockedAfterMs, 1)

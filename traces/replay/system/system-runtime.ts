@@ -72,6 +72,7 @@ function watchSending(prototype: object, method: string): void {
   })
 }
 
+/** A timer of the system under test, which fires in its runtime's virtual time. */
 class SystemTimer extends VirtualTimer {
   readonly #runtime: SystemRuntime
 
