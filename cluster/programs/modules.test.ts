@@ -123,3 +123,9 @@ it('names a native addon, unless the program can do without it', async () => {
   await expect(readResult(locate('needs.js'))).rejects.toThrow(/^checkCluster: native is a native addon/)
   expect(await readResult(locate('tries.js'))).toBe('fallback')
 })
+
+it('loads a module that creates a TLS socket only to inspect it', async () => {
+  const main = `const { TLSSocket } = require('tls'), { PassThrough } = require('stream')
+    exports.result = new TLSSocket(new PassThrough())._handle._parentWrap.constructor.name`
+  expect(await readResult(createProject({ 'main.js': main })('main.js'))).toBe('JSStreamSocket')
+})

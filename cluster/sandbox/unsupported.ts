@@ -50,8 +50,15 @@ export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEsc
   refuseMethods(childProcess, ['spawnSync', 'execSync', 'execFileSync'], 'a child process', remedies.parallel)
   refuseMethods(childProcess.ChildProcess.prototype, ['spawn'], 'a child process', remedies.parallel)
   watchConstructor(patches, workerThreads, 'Worker', (node) => refuse(node, 'a worker thread', remedies.parallel))
-  // Every TLS socket, of a client or a server, is constructed with this method.
-  refuseMethods(tls.TLSSocket.prototype, ['_wrapHandle', 'connect'], 'a TLS connection', remedies.tls)
+  refuseMethods(tls.TLSSocket.prototype, ['_start', 'connect'], 'a TLS connection', remedies.tls)
+  const wrapHandle = Reflect.get(tls.TLSSocket.prototype, '_wrapHandle')
+  simulateMethods(patches, tls.TLSSocket.prototype, {
+    // Every TLS socket is constructed with this method. Importing got wraps a plain stream in one, only to inspect it.
+    _wrapHandle(node, transport?: { stream?: object }, ...rest: unknown[]) {
+      if (transport?.stream === undefined || transport.stream instanceof Socket) refuse(node, 'a TLS connection', remedies.tls)
+      return wrapHandle.call(this, transport, ...rest)
+    },
+  })
   simulateMethods(patches, tls, {
     connect: (node, first?: tls.ConnectionOptions) =>
       refuse(node, `a TLS connection${first?.host ? ` to ${first.host}` : ''}`, remedies.tls),
