@@ -75,7 +75,10 @@ export class CallHistory {
     this.records.set(planned, record)
     this.#simulator.beginStep(node.id, `call ${record.text}`, { isLandmark: true })
     append('invoke', input)
-    node.onStop(() => record.describeEnd ?? complete('info', null, () => 'never returns'))
+    node.onStop(() => {
+      const end = this.#simulator.violation === null ? 'never returns' : 'has not returned'
+      if (record.describeEnd === undefined) complete('info', null, () => end)
+    })
     try {
       const result = copyResult(await call.run(instance, argument, key))
       if (node.beginEffect())

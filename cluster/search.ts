@@ -328,7 +328,7 @@ class ClusterSearch {
     if (this.#hasReachedDefaultLimit)
       lines.push(`The search stopped after ${defaultLimitsMs.search / 1000} s. Give runs for a sample that is the same on every machine.`)
     if (this.#isExact && this.#test.host.sharesPackages)
-      lines.push('A package keeps state, so each start evaluated all packages. For faster runs, list that package in isolate.')
+      lines.push('A package keeps state, so each start evaluated all packages, which is slower.')
     return { ...this.#sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }
   }
 }

@@ -67,7 +67,7 @@ export function describeFault(fault: PlannedFault, names: NodeNames): string {
     .with('skew', () => `the clock of ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
     .with('partition', () => `a partition blocks ${messages.replace('all', 'new')}`)
     .with('drop', () => `${messages} are dropped`)
-    .with('halfOpen', () => `connections die silently, without a close or an error for the receiver, losing ${messages}`)
+    .with('halfOpen', () => `${messages} are lost, and their connections die silently,`)
     .with('duplicate', () => `${messages} are duplicated`)
     .with('delay', () => `${messages} are up to ${formatMs(amountMs)} late`)
     .exhaustive()
