@@ -141,7 +141,8 @@ export class EntryBuilder {
     const after = new Map<number, number>()
     for (const [slot, value] of done.writes) if (compared.has(slot)) after.set(slot, value)
     for (const [slot, operation] of done.operations) {
-      if (compared.has(slot)) after.set(slot, this.#actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance))
+      if (compared.has(slot))
+        after.set(slot, this.#actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance, state))
     }
     const changes = [...after].filter(([slot, value]) => state[slot] !== value)
     const isUnchanged = (slot: number): boolean => after.get(slot) === state[slot]

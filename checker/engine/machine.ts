@@ -152,7 +152,7 @@ export class Machine {
   applyEffect(instance: number, { writes, operations }: Pick<RecordedEffect, 'writes' | 'operations'>, state: Int32Array): Int32Array {
     const after = state.slice()
     for (const [slot, value] of writes) after[slot] = value
-    for (const [slot, operation] of operations) after[slot] = this.actions.apply(slot, operation, after[slot] as number, instance)
+    for (const [slot, operation] of operations) after[slot] = this.actions.apply(slot, operation, after[slot] as number, instance, state)
     this.obsolete?.discard(after)
     this.adapt()
     return after

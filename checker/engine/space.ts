@@ -327,7 +327,7 @@ export class Space {
       const word = wordOf[slot] as number
       const shift = shiftOf[slot] as number
       const mask = maskOf[slot] as number
-      const value = this.machine.actions.apply(slot, data[at++] as number, ((next[word] as number) >>> shift) & mask, instance)
+      const value = this.machine.actions.apply(slot, data[at++] as number, ((next[word] as number) >>> shift) & mask, instance, this.values)
       if (value > mask) return -1
       next[word] = ((next[word] as number) & ~(mask << shift)) | (value << shift)
     }

@@ -243,7 +243,7 @@ export class Successors {
       for (let writes = data[at++] as number; writes > 0; writes--, at += 2) target[data[at] as number] = data[at + 1] as number
       for (let operations = data[at++] as number; operations > 0; operations--, at += 2) {
         const slot = data[at] as number
-        target[slot] = this.#actions.apply(slot, data[at + 1] as number, target[slot] as number, instance)
+        target[slot] = this.#actions.apply(slot, data[at + 1] as number, target[slot] as number, instance, state)
       }
       const { action } = this.#actions.describeStep(instance)
       return { action, failure: lists.failureAt(position), target }

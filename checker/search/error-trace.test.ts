@@ -6,6 +6,7 @@ import {
   defineModel,
   isUserError,
   type Model,
+  monitor,
   program,
   type State,
   simulation,
@@ -73,6 +74,32 @@ describe.each(places)('an error in %s', (place) => {
 
   it('has a trace if WebAssembly expands the states', { tags: 'slow' }, () => {
     expectTrace(withSettings({ wasmFrom: 8, statesPerList: 0 }, {}))
+  })
+})
+
+describe('an error in the event of a monitor', () => {
+  const add = (count: number): number => {
+    if (count === 20) throw new Error('planted')
+    return count + 1
+  }
+  const model = defineModel({
+    name: 'tally',
+    about: 'A monitor rejects its 21st event',
+    state: () => ({ tally: monitor({ name: 'tally', initial: 0, events: { add }, queries: {} }) }),
+    actions: (on) => ({ add: on.action({ then: (s) => s.tally.add() }) }),
+    properties: (on) => ({ trivial: on.always('no error', () => true) }),
+  })
+
+  it.each<[string, CheckOptions]>([
+    ['bfs', {}],
+    ['dfs', { strategy: 'dfs' }],
+    ['random', { strategy: 'random' }],
+    ['simulate', { strategy: 'simulate' }],
+    ['WebAssembly', withSettings({ wasmFrom: 8, statesPerList: 0 }, {})],
+  ])('has a trace to the failing step under %s', (_, options) => {
+    const trace = traceOfError(catchError(model, options))
+    expect(trace?.steps).toHaveLength(20)
+    expect(trace?.failedStep?.action).toBe('add')
   })
 })
 

@@ -230,7 +230,7 @@ function describeChange(
   for (const [slot, operation] of operations) {
     const { name, argument } = values.operationAt(operation)
     if (partial !== null && partial.collection(slot) !== null) unapplied.push({ slot, name, argument })
-    else after.set(slot, actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance))
+    else after.set(slot, actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance, state))
   }
   for (const [slot, value] of after) {
     reads.push(slot)
