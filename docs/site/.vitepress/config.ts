@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { slug } from 'github-slugger'
 import { defineConfig, type MarkdownRenderer } from 'vitepress'
+import { measureCodeBlocks } from './code-blocks.ts'
 import { writePages } from './pages.ts'
 import { createSidebar } from './sidebar.ts'
 
@@ -25,6 +26,7 @@ export default defineConfig({
     languages: [{ name: 'tla', aliases: ['cfg'], scopeName: 'source.tla', patterns: [], repository: {} }],
     languageAlias: { edn: 'clojure' },
     config: keepTextLiteral,
+    codeTransformers: [measureCodeBlocks],
   },
   themeConfig: {
     nav: [

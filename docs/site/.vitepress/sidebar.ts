@@ -3,9 +3,11 @@ import type { DefaultTheme } from 'vitepress'
 
 type Item = DefaultTheme.SidebarItem
 
+const folderLabels: Readonly<Record<string, string>> = { api: 'API reference', models: 'Bundled models' }
+
 /**
- * Derives the sidebar from the manual's index: a group for each section, and within it one for each table row. The pages that the index
- * omits, such as those of the models, are grouped by folder.
+ * Derives the sidebar from the manual's index: a group for each section, and within it one for each table row with several links. The
+ * pages that the index omits, such as those of the models, are grouped by folder.
  */
 export function createSidebar(pages: ReadonlyMap<string, string>): Item[] {
   const index = pages.get('docs/index.md') ?? ''
@@ -19,7 +21,7 @@ export function createSidebar(pages: ReadonlyMap<string, string>): Item[] {
     const name = posix.basename(folder)
     const items = omitted.filter(([path]) => posix.dirname(path) === folder).map(([path, text]) => toItem(titleOf(text), `/${path}`))
     items.sort((a, b) => String(a.text).localeCompare(String(b.text), 'en'))
-    return { text: name === 'api' ? 'API' : name.replace(/^./, (first) => first.toUpperCase()), collapsed: true, items }
+    return { text: folderLabels[name] ?? name, collapsed: true, items }
   })
   return [...groups, ...folders]
 }
@@ -27,7 +29,7 @@ export function createSidebar(pages: ReadonlyMap<string, string>): Item[] {
 function listItems(line: string): Item[] {
   const items = [...line.matchAll(/\[([^\]]+)\]\((\/[^)]+)\)/g)].map(([, text = '', link = '']) => toItem(text, link))
   const [, topic] = /^\| ([^[|]+) \|/.exec(line) ?? []
-  return topic === undefined || items.length === 0 ? items : [{ text: topic, collapsed: true, items }]
+  return topic === undefined || items.length < 2 ? items : [{ text: topic, collapsed: true, items }]
 }
 
 function titleOf(page: string): string {
