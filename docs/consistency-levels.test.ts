@@ -22,15 +22,24 @@ function parseHistory(history: string): object[] {
       time += Number.parseInt(step, 10) * 1e9
       continue
     }
-    const match = /^([ABC]) (finally )?(\w+)s (?:(\w)=)?(\S+)$/.exec(step.replace('starts writing', 'writes'))
-    if (match === null) throw new Error(`cannot parse "${step}"`)
-    const [, client = '', final, f, key, json = ''] = match
-    const value: unknown = JSON.parse(json)
-    const operation = { process: 'ABC'.indexOf(client), f, key, ...(final !== undefined && { 'final?': true }) }
-    events.push({ ...operation, type: 'invoke', value: f === 'write' || f === 'enqueue' ? value : null, time: time++ })
-    if (!step.includes('starts')) events.push({ ...operation, type: 'ok', value, time: time++ })
+    const operations = step.replace('starts writing', 'writes').split(' while ').map(parseOperation)
+    for (const { invocation } of operations) events.push({ ...invocation, time: time++ })
+    if (step.includes('starts')) continue
+    for (const { completion } of operations) events.push({ ...completion, time: time++ })
   }
   return events
+}
+
+function parseOperation(text: string): { readonly invocation: object; readonly completion: object } {
+  const match = /^([ABC]) (finally )?(\w+)s (?:(\w)=)?(\S+)$/.exec(text)
+  if (match === null) throw new Error(`cannot parse "${text}"`)
+  const [, client = '', final, f, key, json = ''] = match
+  const value: unknown = JSON.parse(json)
+  const shared = { process: 'ABC'.indexOf(client), f, key, ...(final !== undefined && { 'final?': true }) }
+  return {
+    invocation: { ...shared, type: 'invoke', value: f === 'write' || f === 'enqueue' ? value : null },
+    completion: { ...shared, type: 'ok', value },
+  }
 }
 
 it('the guide has a violation of every level', () => {

@@ -24,7 +24,7 @@ export default defineConfig({
     attrs: { disable: true },
     // Shiki has no grammar for TLA+, and would warn about each block.
     languages: [{ name: 'tla', aliases: ['cfg'], scopeName: 'source.tla', patterns: [], repository: {} }],
-    languageAlias: { edn: 'clojure' },
+    languageAlias: { edn: 'clojure', mjs: 'js' },
     config: keepTextLiteral,
     codeTransformers: [measureCodeBlocks],
   },

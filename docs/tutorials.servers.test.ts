@@ -1,0 +1,135 @@
+/** Follows each tutorial in an empty project that has the build. None needs a server. docs.test.ts compares their whole transcripts. */
+import { spawnSync } from 'node:child_process'
+import { readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { binary, steppingClockFlags } from '../cli/testing/process.ts'
+import { applyDiffs, type CodeBlock, readCodeBlocks, replaceInFile, saveFiles } from './testing/code-blocks.ts'
+import { createProject } from './testing/project.ts'
+
+/** A reader's project, which starts with the files that the tutorial's code fences name. */
+class TutorialProject {
+  readonly blocks: readonly CodeBlock[]
+  readonly #folder: string = createProject(['@electric-sql/pglite', 'fast-check'])
+
+  constructor(page: string) {
+    this.blocks = readCodeBlocks(`tutorial/${page}`)
+    saveFiles(this.blocks, this.#folder)
+  }
+
+  pathOf(file: string): string {
+    return join(this.#folder, file)
+  }
+
+  /** Returns the text of a code block by its position under a heading. */
+  readBlock(heading: string, index = 0): string {
+    const block = this.blocks.filter((candidate) => candidate.heading === heading)[index]
+    return block?.text ?? expect.unreachable(`"${heading}" has no block ${index}`)
+  }
+
+  save(file: string, text: string): void {
+    writeFileSync(this.pathOf(file), text)
+  }
+
+  /** Runs the `counterpoint` commands under a heading, which must exit with `statuses`. Returns their output. */
+  runSection(heading: string, ...statuses: readonly number[]): string {
+    const blocks = this.blocks.filter((block) => block.heading === heading)
+    const commands = blocks.flatMap(({ text }) => text.match(/(?<=^(?:\$ )?counterpoint ).*/gm) ?? [])
+    expect(commands).toHaveLength(statuses.length)
+    return commands.map((command, i) => this.runCommand(command, statuses[i] as number)).join('')
+  }
+
+  runCommand(command: string, status: number): string {
+    return this.#runNode([binary, ...command.split(' ')], status)
+  }
+
+  /** Returns the output without the indentation that the reporter adds. */
+  runTests(status: number): string {
+    return trimLines(this.#runNode(['--test', '--test-reporter=spec'], status))
+  }
+
+  #runNode(args: readonly string[], expectedStatus: number): string {
+    const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: undefined, NODE_OPTIONS: steppingClockFlags.join(' ') }
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: this.#folder, env, encoding: 'utf8' })
+    expect(status, stdout + stderr).toBe(expectedStatus)
+    return stdout + stderr
+  }
+}
+
+function trimLines(text: string): string {
+  return text.replace(/^ +| +$/gm, '')
+}
+
+const tutorials: Readonly<Record<string, (project: TutorialProject) => void>> = {
+  'first-model.md': (project) => {
+    project.runSection('Check it', 1)
+    expect(project.runSection('Read the counterexample', 0)).toContain('noLostUpdate is violated')
+    expect(project.runSection('Fix the bug', 0, 0)).toContain('616 distinct states')
+  },
+
+  'first-protocol.md': (project) => {
+    expect(project.runSection('Find the bug', 1, 0)).toContain('linearizable is violated')
+    const model = project.pathOf('primary-backup.ts')
+    applyDiffs(project.blocks, model)
+    expect(project.runCommand('check ./primary-backup.ts', 0)).toContain(project.readBlock('Fix it', 2))
+    replaceInFile(model, 'nodes: 2', 'nodes: 2, duplicates: 1')
+    expect(project.runCommand('check ./primary-backup.ts', 2)).toMatch(/step \d+ led to an error/)
+  },
+
+  'first-race.md': (project) => {
+    const test = project.readBlock('Write the test')
+    const replayOption = project.readBlock('Replay it')
+    const report = trimLines(project.readBlock('Read the report'))
+    project.save('database.mjs', project.readBlock('Write the code'))
+    project.save('accounts.mjs', project.readBlock('Write the code', 1))
+    // PGlite takes seconds to start, so the search and the replay share a process.
+    const replayed = test.slice(test.indexOf("test('")).replace(/^ {4}calls: .*\n/m, (line) => line + replayOption)
+    project.save('race.test.mjs', test + replayed)
+    const [, ...failures] = project.runTests(1).split(/^test at /m)
+    expect(failures).toEqual(Array(2).fill(expect.stringContaining(report)))
+    expect(report).toContain(replayOption.trim().replace(/,$/, ''))
+
+    project.save('race.test.mjs', test)
+    replaceInFile(project.pathOf('accounts.mjs'), /^export .*/ms, project.readBlock('Fix it'))
+    expect(project.runTests(0)).toContain(trimLines(project.readBlock('Fix it', 1)))
+  },
+
+  'first-cluster.md': (project) => {
+    project.save('replica.mjs', project.readBlock('Write the node'))
+    // The tutorial's timeout is too short for a loaded machine.
+    project.save('cluster.test.mjs', project.readBlock('Write the test').replace('60_000', 'Infinity'))
+    expect(project.runTests(1)).toContain(trimLines(project.readBlock('Read the report')))
+    replaceInFile(project.pathOf('replica.mjs'), /^ {4}this\.queues = .*\n/m, project.readBlock('Fix it'))
+    expect(project.runTests(0)).toContain(trimLines(project.readBlock('Fix it', 1)))
+  },
+
+  'first-system.md': (project) => {
+    expect(project.runSection('Replay a counterexample', 1, 1)).toContain('reproduced: serializable violated')
+    expect(project.runSection('Replay every known anomaly', 1)).toContain('✗ write-skew')
+    project.save('store.test.mjs', project.readBlock('Stop at the bug'))
+    expect(project.runTests(1)).toContain('fail 2')
+    replaceInFile(project.pathOf('snapshot-store.mjs'), 'for (const key of writes.keys()) {', project.readBlock('Fix it'))
+    expect(project.runTests(0)).toContain('pass 2')
+  },
+
+  'first-implementation.md': (project) => {
+    expect(project.runSection('Find a difference', 1)).toContain('diverged at step 2')
+    replaceInFile(project.pathOf('lock.mjs'), 'this.owner = null', project.readBlock('Fix it'))
+    expect(project.runSection('Fix it', 0, 0)).toContain('conforms')
+    project.save('lock.test.mjs', project.readBlock('Fix it', 2))
+    expect(project.runTests(0)).toContain('pass 1')
+  },
+
+  'first-history.md': (project) => {
+    expect(project.runSection('Check it', 1)).toContain('not linearizable')
+    project.runSection('Try a weaker level', 0)
+    replaceInFile(project.pathOf('first.edn'), ':value 0', ':value 1')
+    project.runSection('Check it', 0)
+    expect(project.runSection('Check a CSV log', 1)).toContain('stale read')
+  },
+}
+
+it.each(readdirSync(join(import.meta.dirname, 'tutorial')))('%s finds its bug, and passes after its fix', (page) => {
+  const follow = tutorials[page] ?? expect.unreachable(`add the steps of ${page} to this test`)
+  follow(new TutorialProject(page))
+})
