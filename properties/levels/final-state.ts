@@ -56,7 +56,10 @@ export function checkEventual(problem: Problem, options: LevelOptions = {}): Dec
   const failure = checkFinalState(finals, eventualAlgorithm, [checkAgreement, checkContents])
   if (failure !== null) return failure
   const count = finals.objects.reduce((sum, { reads }) => sum + reads.length, 0)
-  const note = count === 1 ? 'only 1 final read follows the last writes' : `${formatCount(count, 'read')} after the last writes agree`
+  const hasIndeterminate = problem.operations.some(({ f, completion }) => completion === 'info' && !problem.spec.observers.has(f))
+  const agreement = hasIndeterminate ? 'agree, apart from any effects of indeterminate writes' : 'agree'
+  const note =
+    count === 1 ? 'only 1 final read follows the last writes' : `${formatCount(count, 'read')} after the last writes ${agreement}`
   return { verdict: 'holds', algorithm: eventualAlgorithm, witness: null, note: `${note}${finals.unchecked}` }
 }
 
