@@ -12,7 +12,9 @@ import { tmpdir } from 'node:os'
 import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import xor from 'lodash/xor.js'
+import { readCodeBlocks } from '../docs/testing/code-blocks.ts'
 import { findDeadLinks } from '../docs/testing/links.ts'
+import { assertRecipe } from '../docs/testing/recipes.ts'
 import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
 import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
 
@@ -346,6 +348,25 @@ step("the binary finds the counterexample of the README's model", () => {
 
 for (const name of ['node:test', 'Jest', 'Mocha'] as const)
   step(`the README's examples work in ${name}`, () => runReadmeExamples(runners[name], commonJs, process.execPath))
+
+step('the Jest recipe fails until it is fixed', () => {
+  const folder = join(commonJs, 'recipe')
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ jest: { cacheDirectory: '.cache' } }))
+  assertRecipe('Jest', folder)
+  rmSync(folder, { recursive: true })
+})
+
+step('the packages of the other recipes install with pnpm', () => {
+  runTool('pnpm', ['add', '--store-dir', join(work, 'store'), 'vitest@4', 'drizzle-orm@0', 'pg@8'], pnpm)
+})
+
+const recipeDatabase = await startTestPostgres(readCodeBlocks('how-to/recipes.md').find(({ language }) => language === 'sql')?.text)
+for (const name of ['Vitest', 'pnpm', 'Drizzle'] as const) {
+  const path = [join(commonJs, 'node_modules/.bin'), process.env['PATH']].join(delimiter)
+  step(`the ${name} recipe fails until it is fixed`, () => assertRecipe(name, pnpm, { PATH: path, DATABASE_URL: recipeDatabase.url }))
+}
+await recipeDatabase.stop()
 
 const peerRanges = Object.entries(manifest.peerDependencies)
 const peerSelections = [

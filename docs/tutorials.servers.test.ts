@@ -1,11 +1,11 @@
 /** Follows each tutorial in an empty project that has the build. None needs a server. docs.test.ts compares their whole transcripts. */
 import { spawnSync } from 'node:child_process'
-import { readdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { expect, it } from 'vitest'
-import { binary, steppingClockFlags } from '../cli/testing/process.ts'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { binary, root, steppingClockFlags } from '../cli/testing/process.ts'
 import { applyDiffs, type CodeBlock, readCodeBlocks, replaceInFile, saveFiles } from './testing/code-blocks.ts'
-import { createProject } from './testing/project.ts'
 
 /** A reader's project, which starts with the files that the tutorial's code fences name. */
 class TutorialProject {
@@ -54,6 +54,19 @@ class TutorialProject {
     expect(status, stdout + stderr).toBe(expectedStatus)
     return stdout + stderr
   }
+}
+
+/** Creates an empty project with links to the build and to `dependencies`, and returns its folder. It is removed after the test. */
+function createProject(dependencies: readonly string[]): string {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-manual-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n')
+  for (const name of ['counterpoint', ...dependencies]) {
+    const link = join(folder, 'node_modules', name)
+    mkdirSync(dirname(link), { recursive: true })
+    symlinkSync(name === 'counterpoint' ? root : join(root, 'node_modules', name), link)
+  }
+  return folder
 }
 
 function trimLines(text: string): string {

@@ -1,4 +1,4 @@
-/** Runs examples/races, its tutorial and the guide to faults with `node:test`, in a project that has the build and its own copy of pg. */
+/** Runs examples/races and the guide to faults with `node:test`, in a project that has the build and its own copy of pg. */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,8 +9,6 @@ import { postgresSkipNote, startTestPostgres } from '../testing/postgres.ts'
 const root = resolve(import.meta.dirname, '../..')
 const listBlocks = (page: string): string[] =>
   [...readFileSync(join(root, 'docs', page), 'utf8').matchAll(/^```(?:js|text)\n(.*?)^```$/gms)].map(([, text = '']) => text)
-const blocks = listBlocks('tutorial/first-race.md')
-const [databaseCode = '', racyCode = '', testCode = '', report = '', replayOption = '', fixedCode = '', result = ''] = blocks
 
 describe.skipIf(postgresSkipNote !== '')(`the example project${postgresSkipNote}`, () => {
   let postgres: Awaited<ReturnType<typeof startTestPostgres>>
@@ -41,25 +39,6 @@ describe.skipIf(postgresSkipNote !== '')(`the example project${postgresSkipNote}
 
   it('passes its tests', () => {
     expect(runTests('accounts.test.js')).toEqual({ status: 0, output: expect.stringContaining('pass 2') })
-  })
-
-  it("prints the tutorial's report after a search and after a replay, and its result after the fix", () => {
-    // PGlite takes seconds to start, so the three versions of the test share a process.
-    const test = testCode.slice(testCode.indexOf("test('"))
-    const replayed = test.replace(/^ {4}calls: .*\n/m, (line) => line + replayOption)
-    const fixed = `{\n${fixedCode.replace('export ', '')}${test}}`
-    writeFileSync(join(project, 'database.mjs'), databaseCode)
-    writeFileSync(join(project, 'accounts.mjs'), racyCode)
-    writeFileSync(join(project, 'race.test.mjs'), testCode + replayed + fixed)
-    const { status, output } = runTests('race.test.mjs')
-    const failures = output
-      .slice(output.indexOf('failing tests:'))
-      .split(/^test at /m)
-      .slice(1)
-    expect(failures).toEqual(Array(2).fill(expect.stringContaining(removeIndentation(report))))
-    expect(report).toContain(replayOption.trim().replace(/,$/, ''))
-    expect(output).toContain(removeIndentation(result))
-    expect(status).toBe(1)
   })
 
   it('prints the reports of the guide to faults, and passes after its fixes', () => {
