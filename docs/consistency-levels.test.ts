@@ -1,4 +1,5 @@
 /** Verifies the histories in the guide to consistency levels. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
