@@ -1,0 +1,3 @@
+import { Hocuspocus } from '@hocuspocus/server'
+
+await new Hocuspocus({ port: 1234, quiet: true }).listen()

@@ -1,0 +1,3 @@
+import { Server } from 'socket.io'
+
+new Server(3000).on('connection', (socket) => socket.on('add', (item, acknowledge) => acknowledge(item)))
