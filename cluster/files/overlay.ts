@@ -1,7 +1,12 @@
 /** Fills a volume with stored files as they are looked up, much as a kernel fills its caches from a disk. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { type Core, createSystemError, type Inode, type Link, wrapCall } from './memfs.ts'
-import type { StoredFile } from './stored-file.ts'
+import { type RealFile, readRealBytes, type StoredFile } from './stored-file.ts'
+
+/** A larger real file is copied only if it is changed or read whole. detect-libc, for example, reads the header of Node's executable. */
+const maxEagerBytes = 2 ** 20
+/** The methods of an inode that need all of its contents. */
+const loadingMethods = ['getBuffer', 'write', 'truncate'] as const
 
 export class Overlay {
   /** The stored counterpart of each inode. The user of the volume adds the files that it creates. */
@@ -9,7 +14,7 @@ export class Overlay {
   readonly #core: Core
   /** The inodes of revealed files, which hard links share. */
   readonly #inodes: Map<StoredFile, Inode> = new Map()
-  /** The real files that have not been opened, and of which only the size is known. */
+  /** The real files that have not been copied into the volume. */
   readonly #unread: Set<Inode> = new Set()
 
   constructor(core: Core, root: StoredFile) {
@@ -21,7 +26,7 @@ export class Overlay {
       // A real device or pipe could block, and would differ between runs.
       const isDevice = !node.isFile() && !node.isDirectory() && !node.isSymlink()
       if (isDevice && link.getPath() !== '/dev/null') throw createSystemError('ENXIO', 'open', link.getPath())
-      if (this.#unread.has(node)) this.#loadContents(node)
+      if (this.#unread.has(node) && node.getSize() <= maxEagerBytes) this.#loadContents(node)
       return open(link, ...rest)
     })
   }
@@ -44,23 +49,34 @@ export class Overlay {
     Object.assign(inode, { ino, mode, nlink, symlink: target, btime: new Date(file.birthtimeMs), atime: mtime, mtime, ctime: mtime })
     this.files.set(inode, file)
     if (edits.length > 0) this.#loadContents(inode)
-    else if (real !== undefined && inode.isFile()) {
-      this.#unread.add(inode)
-      inode.getSize = () => real.size
-    }
+    else if (real !== undefined && inode.isFile()) this.#deferContents(inode, real)
     return inode
+  }
+
+  /** Overrides the methods of an inode until its contents are loaded. */
+  #deferContents(inode: Inode, { path, size }: RealFile): void {
+    this.#unread.add(inode)
+    inode.getSize = () => size
+    inode.read = (target, offset = 0, length = target.byteLength, position = 0) =>
+      readRealBytes(path, new Uint8Array(target.buffer, target.byteOffset, target.byteLength).subarray(offset, offset + length), position)
+    for (const name of loadingMethods)
+      inode[name] = (...args: unknown[]) => {
+        this.#loadContents(inode)
+        return Reflect.apply(inode[name], inode, args)
+      }
   }
 
   #loadContents(inode: Inode): void {
     const file = this.files.get(inode) as StoredFile
+    const contents = file.readInitialContents()
+    if (this.#unread.delete(inode)) for (const name of ['getSize', 'read', ...loadingMethods]) Reflect.deleteProperty(inode, name)
     keepAttributes(inode, () => {
-      inode.setBuffer(file.readInitialContents())
+      inode.setBuffer(contents)
       for (const edit of file.edits) {
         if ('size' in edit) inode.truncate(edit.size)
         else inode.write(edit.bytes, 0, edit.bytes.length, edit.position)
       }
     })
-    if (this.#unread.delete(inode)) Reflect.deleteProperty(inode, 'getSize')
   }
 }
 

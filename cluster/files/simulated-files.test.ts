@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, truncateSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { type ClusterProgramOptions, checkCluster } from '../../api/cluster.ts'
 import { createProject } from '../testing/project.ts'
@@ -85,5 +85,27 @@ describe('the files of programs', () => {
   it('must be selected by host if a program has several nodes', async () => {
     const check = checkCluster({ ...createOptions(store, true, 2), always: { any: (_, __, files) => files.store.list('.').length > 0 } })
     await expect(check).rejects.toThrow("name one, as in files['store-0']")
+  })
+})
+
+describe('a large real file', () => {
+  it.each([
+    // Node refuses to read a file of this size whole. It is sparse, so it takes no space.
+    ['is read in part', 2 ** 31, '', 'bcd'],
+    ['is copied for a write', 2 ** 21, `fs.writeSync(fd, 'X', 2)`, 'bXd'],
+    ['is copied for a truncation', 2 ** 21, 'fs.ftruncateSync(fd, 3)', 'bc'],
+    ['can be read whole', 2 ** 21, 'fs.writeSync(fd, fs.readFileSync(path), 0, 2, 2)', 'bab'],
+  ])('%s', async (_, size, change, expected) => {
+    const locate = createProject({
+      large: 'abcdef',
+      'main.cjs': `const fs = require('fs'), path = __dirname + '/large', fd = fs.openSync(path, 'r+'), bytes = Buffer.alloc(3)
+        ${change}
+        exports.text = bytes.toString('utf8', 0, fs.readSync(fd, bytes, 0, 3, 1))`,
+    })
+    truncateSync(locate('large'), size)
+    const texts = new Set<string>()
+    const programs = { app: { entry: locate('main.cjs') } }
+    await checkCluster({ programs, calls: { read: ({ text }) => void texts.add(text) }, faults: [], runs: 1, quiet: true })
+    expect([...texts]).toEqual([expected])
   })
 })

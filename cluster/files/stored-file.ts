@@ -7,6 +7,11 @@ import { runAsNode } from '../sandbox/context.ts'
 /** A write or a truncation. */
 export type Edit = { readonly position: number; readonly bytes: Buffer } | { readonly size: number }
 
+export interface RealFile {
+  readonly path: string
+  readonly size: number
+}
+
 const { S_IFMT, S_IFDIR } = fs.constants
 /** The modification time of every real file: a day before the start of a run. */
 const realTimeMs = Date.UTC(2023, 11, 31)
@@ -24,7 +29,7 @@ export class StoredFile {
   /** The target of a symbolic link. */
   target = ''
   /** The real file that provides the initial contents or entries. */
-  real: { readonly path: string; readonly size: number } | undefined
+  real: RealFile | undefined
   /** The changes to the initial contents, in order. */
   readonly edits: Edit[] = []
   /** The known entries of a folder. `null` hides a real one. */
@@ -76,6 +81,18 @@ export class StoredFile {
     if (file) file.nlink++
     this.#entries.set(name, file)
   }
+}
+
+/** Fills `target` from a real file, and returns the number of bytes read. */
+export function readRealBytes(path: string, target: Uint8Array, position: number): number {
+  return runAsNode(undefined, () => {
+    const fd = fs.openSync(path, 'r')
+    try {
+      return fs.readSync(fd, target, { position })
+    } finally {
+      fs.closeSync(fd)
+    }
+  })
 }
 
 /** The node owns every real file and may change its copy, whoever runs the check. */
