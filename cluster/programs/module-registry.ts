@@ -32,11 +32,17 @@ export interface RegistrySettings {
   readonly entry: string
   /** The packages to discard at each start, or `all` for a registry that serves only one start. */
   readonly isolated: readonly string[] | 'all'
-  /** The value of `globalThis` in the project's modules. */
-  readonly projectGlobals: object
+  /** Redirects a property of the real `globalThis` to the `globals` of the running node's registry. */
+  readonly divideGlobal: (name: PropertyKey) => void
 }
 
 export class ModuleRegistry {
+  /** The global variables that the modules have assigned. Each is discarded with the module that assigned it last. */
+  readonly globals: Record<PropertyKey, unknown> = {}
+  /** By global variable, the package that assigned it, or `undefined` for the project. */
+  readonly #globalOwners: Map<PropertyKey, string | undefined> = new Map()
+  /** By package, its stand-in for `globalThis`. */
+  readonly #globalObjects: Map<string | undefined, object> = new Map()
   readonly #settings: RegistrySettings
   /** By path. Programs know it as `require.cache`. */
   readonly #instances: Record<string, ModuleInstance> = Object.create(null)
@@ -65,6 +71,10 @@ export class ModuleRegistry {
     for (const [file, { loaded }] of Object.entries(this.#instances)) {
       const { packageName } = compiler.compile(file)
       if (!loaded || packageName === undefined || this.#discarded.has(packageName)) delete this.#instances[file]
+    }
+    for (const name of Reflect.ownKeys(this.globals)) {
+      const owner = this.#globalOwners.get(name)
+      if (owner === undefined || this.#discarded.has(owner)) delete this.globals[name]
     }
     this.#awaited.clear()
     const instance = this.#evaluate(entry, null)
@@ -130,9 +140,9 @@ export class ModuleRegistry {
   }
 
   #createScope(instance: ModuleInstance, { packageName, importsAsNode, isAsync }: CompiledModule): ModuleScope {
-    const { compiler, entry, projectGlobals } = this.#settings
+    const { compiler, entry } = this.#settings
     const { filename } = instance
-    const globals = packageName === undefined ? projectGlobals : globalThis
+    const globals = getOrMake(this.#globalObjects, packageName, () => this.#createGlobalObject(packageName))
     const importStatically = (specifier: string): unknown => this.#load(specifier, filename, importsAsNode ? 'import' : 'require', isAsync)
     const importDynamically = async (specifier: unknown): Promise<unknown> => {
       // As in Node, the importer's synchronous code runs first.
@@ -161,6 +171,22 @@ export class ModuleRegistry {
       global: globals,
       globalThis: globals,
     }
+  }
+
+  #createGlobalObject(packageName: string | undefined): object {
+    return new Proxy(globalThis, {
+      get: (target, name) => Reflect.get(target, name),
+      // The real object also has an accessor for each variable that only other nodes have assigned.
+      has: (target, name) =>
+        Object.hasOwn(this.globals, name) ||
+        'value' in (Object.getOwnPropertyDescriptor(target, name) ?? {}) ||
+        Reflect.get(target, name) !== undefined,
+      set: (target, name, value) => {
+        this.#settings.divideGlobal(name)
+        this.#globalOwners.set(name, packageName)
+        return Reflect.set(target, name, value)
+      },
+    })
   }
 
   #createRequire(importer: string): unknown {

@@ -15,7 +15,7 @@ type ProcessFields = Pick<NodeJS.Process, 'env' | 'argv' | 'pid'> & { send: unde
 
 interface ProcessState {
   readonly fields: ProcessFields
-  /** The properties of `globalThis` that the project's modules have assigned. */
+  /** The properties of `globalThis` that the node's modules have assigned. */
   readonly globals: Record<PropertyKey, unknown>
 }
 
@@ -58,8 +58,6 @@ function simulateProcessMethods(patches: Patches): void {
 }
 
 export class ProcessStates {
-  /** A stand-in for `globalThis`. Its assignments are visible, also as bare names, only until the current node stops. */
-  readonly projectGlobals: object
   readonly #patches: Patches
   readonly #states: WeakMap<Incarnation, ProcessState> = new WeakMap()
   /** By node ID. The object outlives a restart, because a package may have saved it. */
@@ -72,24 +70,23 @@ export class ProcessStates {
     for (const name of ['env', 'argv', 'pid', 'send']) this.#divide(process, name, ({ fields }) => fields)
     simulateProcessMethods(patches)
     this.#unwrapped = Object.fromEntries(wrappedMembers.map((name) => [name, Reflect.get(process, name)]))
-    this.projectGlobals = new Proxy(globalThis, {
-      get: (target, name) => Reflect.get(target, name),
-      set: (target, name, value) => {
-        if (!this.#dividedGlobals.has(name)) this.#divide(target, name, ({ globals }) => globals)
-        this.#dividedGlobals.add(name)
-        return Reflect.set(target, name, value)
-      },
-    })
   }
 
-  start(node: Incarnation, environment: NodeJS.ProcessEnv, args: readonly string[]): void {
+  /** Makes the assignments to a global variable visible, also by its bare name, only to the node that makes them. */
+  divideGlobal(name: PropertyKey): void {
+    if (this.#dividedGlobals.has(name) || Object.getOwnPropertyDescriptor(globalThis, name)?.configurable === false) return
+    this.#dividedGlobals.add(name)
+    this.#divide(globalThis, name, ({ globals }) => globals)
+  }
+
+  start(node: Incarnation, environment: NodeJS.ProcessEnv, args: readonly string[], globals: ProcessState['globals'] = {}): void {
     const env = this.#environments[node.id] ?? {}
     this.#environments[node.id] = env
     for (const name in env) if (!(name in environment)) delete env[name]
     Object.assign(env, environment)
     // `send` would reach the test runner's parent process.
     const fields = { env, argv: [process.execPath, ...args], pid: 1000 * (node.id + 1) + node.restarts, send: undefined }
-    this.#states.set(node, { fields, globals: {} })
+    this.#states.set(node, { fields, globals })
   }
 
   /** Removes the wrappers of a run's packages, which would otherwise pile up. */

@@ -66,11 +66,14 @@ export class ProgramHost implements NodeHost {
   start(_context: ClusterNodeContext, node: Incarnation, _runOutside: RunOutside, isExact: boolean): unknown {
     const settings = this.#nodes[node.id] as ProgramNode
     const { entry, environment, args, isolate } = settings
-    this.#processes.start(node, environment, entry === undefined ? [] : [entry, ...args])
-    if (entry === undefined) return {}
-    if (isExact) return this.#createRegistry(entry, 'all').start()
+    if (entry === undefined) {
+      this.#processes.start(node, environment, [])
+      return {}
+    }
     settings.registry ??= this.#createRegistry(entry, isolate)
-    return settings.registry.start()
+    const registry = isExact ? this.#createRegistry(entry, 'all') : settings.registry
+    this.#processes.start(node, environment, [entry, ...args], registry.globals)
+    return registry.start()
   }
 
   finishEvent(): Promise<unknown> | undefined {
@@ -93,8 +96,8 @@ export class ProgramHost implements NodeHost {
   }
 
   #createRegistry(entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {
-    const { projectGlobals } = this.#processes
-    return new ModuleRegistry({ compiler: this.#compiler, entry, isolated, projectGlobals })
+    const divideGlobal = (name: PropertyKey): void => this.#processes.divideGlobal(name)
+    return new ModuleRegistry({ compiler: this.#compiler, entry, isolated, divideGlobal })
   }
 }
 

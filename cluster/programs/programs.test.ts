@@ -13,6 +13,17 @@ async function listResults(files: Record<string, string>, settings = {}) {
   return [...results].sort().map((text) => JSON.parse(text))
 }
 
+it.each([[[]], [['single']]])('hides the globals of a package from its other copies, with isolate: %j', async (isolate) => {
+  const files = {
+    'main.mjs': `import 'single'; export const run = () => isSingleLoaded`,
+    'node_modules/single/index.js': `if ('isSingleLoaded' in globalThis) throw new Error('loaded twice'); globalThis.isSingleLoaded = true`,
+  }
+  const programs = { app: { entry: createProject(files)('main.mjs'), count: 2, isolate } }
+  const { summary } = await check({ programs, calls: { run: (node) => node.run() } })
+  expect(summary).not.toContain('keeps state')
+  expect(globalThis).not.toHaveProperty('isSingleLoaded')
+})
+
 describe('a crash', () => {
   const remembering = (entry: string, settings = {}): ClusterProgramOptions<'app'> => ({
     programs: { app: { entry, ...settings } },
@@ -24,6 +35,11 @@ describe('a crash', () => {
   it.each([
     ['a module', { 'main.mjs': `export * from './state.cjs'`, 'state.cjs': 'exports.items = new Set()' }, {}],
     ['a global', { 'main.mjs': 'globalThis.savedItems ??= new Set(); export const items = savedItems' }, {}],
+    [
+      "a package's global",
+      { 'main.mjs': `export * from 'store'`, 'node_modules/store/index.js': 'exports.items = global.savedItems ??= new Set()' },
+      {},
+    ],
     ['a listed package', { 'main.mjs': `export * from 'store'`, ...store }, { isolate: ['store'] }],
     ['a package that is not listed', { 'main.mjs': `export * from 'store'`, ...store }, {}],
   ])('empties the variables of %s, also in a replay', async (_, files, settings) => {
