@@ -40,8 +40,23 @@ export function snapshotValue(value: unknown, depth = 0): Json {
   return Object.fromEntries(entries.map(([key, member]) => [String(key), snapshotValue(member, depth + 1)]))
 }
 
+/** Returns whether bytes are UTF-8 without the lowest control characters, which binary protocols use as tags and lengths. */
+export function isText(bytes: Buffer): boolean {
+  return isUtf8(bytes) && bytes.every((byte) => byte >= 0x09)
+}
+
+/** Shows bytes in hexadecimal, except for runs of at least four visible ASCII characters, as in `0x300a0005 items 0x01`. */
+export function formatBinary(bytes: Buffer): string {
+  // The captured runs are at the odd indexes.
+  const parts = bytes.toString('latin1').split(/([!-~]{4,})/)
+  return parts
+    .map((part, index) => (index % 2 === 1 || part === '' ? part : `0x${Buffer.from(part, 'latin1').toString('hex')}`))
+    .join(' ')
+    .trim()
+}
+
 function snapshotBytes(bytes: Buffer): Json {
-  if (!isUtf8(bytes)) return `0x${bytes.toString('hex')}`
+  if (!isText(bytes)) return formatBinary(bytes)
   try {
     return JSON.parse(bytes.toString())
   } catch {

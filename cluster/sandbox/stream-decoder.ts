@@ -2,9 +2,8 @@
  * Reads one direction of a TCP connection for the log, as HTTP/1 and WebSocket messages if it contains those. Each message is attached to
  * the latest segment that carries a part of it. Headers and masks are left out.
  */
-import { isUtf8 } from 'node:buffer'
 import type { LoggedSegment } from '../engine/log.ts'
-import { snapshotValue } from '../engine/values.ts'
+import { formatBinary, isText, snapshotValue } from '../engine/values.ts'
 
 /** A parser that yields whenever it needs more bytes. */
 type Parser<Result = void> = Generator<void, Result>
@@ -152,6 +151,5 @@ function formatBody(body: Buffer): string {
   // Do not cut a character of UTF-8.
   while (end > maxShownBytes - 3 && (body[end] ?? 0) >> 6 === 0b10) end--
   const shown = body.subarray(0, end)
-  const isText = isUtf8(shown) && shown.every((byte) => byte >= 0x09)
-  return `${isText ? shown.toString().replace(/\s*\n\s*/g, ' ') : `0x${shown.toString('hex')}`}${end < body.length ? '…' : ''}`
+  return `${isText(shown) ? shown.toString().replace(/\s*\n\s*/g, ' ') : formatBinary(shown)}${end < body.length ? '…' : ''}`
 }
