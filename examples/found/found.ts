@@ -1,5 +1,6 @@
 /** Helpers for the tests in this folder, which check third-party packages and expect to find faults. */
 import { existsSync, readFileSync } from 'node:fs'
+import { ClusterError } from 'counterpoint/cluster'
 import type { Program } from 'counterpoint/fast-check'
 import { RaceError } from 'counterpoint/races'
 import fc from 'fast-check'
@@ -34,16 +35,16 @@ export async function faultOf(property: fc.IAsyncPropertyWithHooks<[Program]>, {
   return text
 }
 
-/** Awaits a search that is expected to find a race, and returns the report. `--reporter verbose` prints it below the test. */
-export async function reportRace(search: Promise<unknown>, { annotate }: TestContext): Promise<string> {
+/** Awaits a search that is expected to find a violation, and returns the report. `--reporter verbose` prints it below the test. */
+export async function reportViolation(search: Promise<unknown>, { annotate }: TestContext): Promise<string> {
   try {
     await search
   } catch (error) {
-    if (!(error instanceof RaceError)) throw error
+    if (!(error instanceof RaceError || error instanceof ClusterError)) throw error
     await annotate(error.message)
     return error.message
   }
-  throw new Error('The race was not found: the package may have been fixed.')
+  throw new Error('The violation was not found: the package may have been fixed.')
 }
 
 /** Returns whether docs/results/bugs-found.md contains this fault's interleaving. */

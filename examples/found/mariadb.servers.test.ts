@@ -3,7 +3,7 @@ import { checkRaces } from 'counterpoint/races'
 import mysql from 'mysql2'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { mariadbSkipNote, startTestMariadb } from '../../races/testing/mariadb.ts'
-import { isAdmitted, reportRace, skipped, withVersion } from './found.ts'
+import { isAdmitted, reportViolation, skipped, withVersion } from './found.ts'
 
 const reason = skipped || mariadbSkipNote
 
@@ -31,7 +31,7 @@ describe.skipIf(reason !== '')(`${withVersion('rate-limiter-flexible')} on one M
 
   it('refuses both of two overlapping requests if the limit is one', async (context) => {
     const search = checkRaces({ signal: context.signal, setup: reset, calls: { first: consume, second: consume } })
-    expect(await reportRace(search, context)).toMatch(/this schedule:.*first = false, second = false/)
+    expect(await reportViolation(search, context)).toMatch(/this schedule:.*first = false, second = false/)
   })
 
   it('refuses both, without Counterpoint', async () => {

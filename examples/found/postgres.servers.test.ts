@@ -7,7 +7,7 @@ import pg from 'pg'
 import type PgBoss from 'pg-boss'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { postgresSkipNote, startTestPostgres } from '../../races/testing/postgres.ts'
-import { reportRace, skipped, withVersion } from './found.ts'
+import { reportViolation, skipped, withVersion } from './found.ts'
 
 const reason = skipped || postgresSkipNote
 
@@ -70,7 +70,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
 
     it('loses a cancel that overlaps a fail', async (context) => {
       const search = checkRaces({ signal: context.signal, setup: startJob, calls: { fail, cancel }, observe: readState })
-      expect(await reportRace(search, context)).toMatch(/this schedule:.*'retry'/)
+      expect(await reportViolation(search, context)).toMatch(/this schedule:.*'retry'/)
     })
 
     it('delivers the cancelled job again, without Counterpoint', async () => {
@@ -116,7 +116,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
           expect(done).toContain('new')
         },
       })
-      expect(await reportRace(search, context)).toContain("expected [ 'old' ] to include 'new'")
+      expect(await reportViolation(search, context)).toContain("expected [ 'old' ] to include 'new'")
     })
 
     it('never runs the added job, without Counterpoint', async ({ onTestFinished }) => {
@@ -171,7 +171,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
         calls: { first: decrement, second: decrement },
         observe: readHits,
       })
-      expect(await reportRace(search, context)).toMatch(/this schedule:.*observed = 1/)
+      expect(await reportViolation(search, context)).toMatch(/this schedule:.*observed = 1/)
     })
 
     it('keeps one of two hits after two decrements, without Counterpoint', async () => {
@@ -198,7 +198,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
         setup: startTwoStores,
         calls: { first: ([read]) => read(), second: ([, read]) => read() },
       })
-      expect(await reportRace(search, context)).toMatch(/already exists|duplicate key/)
+      expect(await reportViolation(search, context)).toMatch(/already exists|duplicate key/)
     })
 
     it('keeps failing in one store after the table exists, without Counterpoint', async () => {
@@ -249,7 +249,7 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
         calls: { visit: get('/visit'), logout: get('/logout') },
         observe: get('/user'),
       })
-      expect(await reportRace(search, context)).toMatch(/this schedule:.*'ann'/)
+      expect(await reportViolation(search, context)).toMatch(/this schedule:.*'ann'/)
     })
 
     it('accepts the cookie after the logout, without Counterpoint', async ({ onTestFinished }) => {

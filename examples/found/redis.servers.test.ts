@@ -7,7 +7,7 @@ import type { Redis } from 'ioredis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import 'counterpoint/vitest'
 import { redisSkipNote, startTestRedis } from '../../races/testing/redis.ts'
-import { isAdmitted, reportRace, skipped, withVersion } from './found.ts'
+import { isAdmitted, reportViolation, skipped, withVersion } from './found.ts'
 
 const reason = skipped || redisSkipNote
 
@@ -129,7 +129,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
 
     it('undoes a delete that overlaps the request that exceeds the limit', async (context) => {
       const search = checkRaces({ signal: context.signal, setup: reachLimit, calls: { consume, reset } })
-      expect(await reportRace(search, context)).toMatch(/DEL rlflx:ann.*SET rlflx:ann 2 EX 3600/s)
+      expect(await reportViolation(search, context)).toMatch(/DEL rlflx:ann.*SET rlflx:ann 2 EX 3600/s)
     })
 
     it('blocks the deleted key, without Counterpoint', async () => {

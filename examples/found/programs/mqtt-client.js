@@ -3,7 +3,7 @@ import mqtt from 'mqtt'
 
 const qos = Number(process.env.QOS)
 const resubscribe = process.env.RESUBSCRIBE === 'true'
-const client = mqtt.connect('mqtt://broker:1883', { clientId: 'client', clean: false, resubscribe })
+const client = mqtt.connect('mqtt://server:1883', { clientId: 'client', clean: false, resubscribe })
 
 const received = []
 client.on('message', (_topic, payload) => received.push(Number(payload)))

@@ -1,0 +1,121 @@
+/**
+ * Network stacks and file stores under crashes and network faults. Each client in programs/ exports `add(item)`.
+ * A `replay` only saves time: without it, the search finds each bug within 40 runs.
+ */
+import { type ClusterProgramOptions, checkCluster } from 'counterpoint/cluster'
+import { describe, expect, it } from 'vitest'
+import { reportViolation, skipped, withVersion } from './found.ts'
+
+type Options = ClusterProgramOptions<'server' | 'client'>
+
+const common = {
+  calls: {
+    add: {
+      nodes: 'client',
+      async run(client, item) {
+        await client.add(item)
+        return item
+      },
+    },
+  },
+  quiet: true,
+} satisfies Partial<Options>
+
+const durability: NonNullable<ClusterProgramOptions<'client'>['eventually']> = {
+  async noItemLost({ client: [client] }, history) {
+    const items: number[] = await client.list()
+    return history.every(({ type, value }) => type !== 'ok' || items.includes(value))
+  },
+}
+
+const cleanPass = { untested: [], warnings: [] }
+
+describe.skipIf(skipped !== '')(`network stacks${skipped}`, () => {
+  /** Both sides keep the session in memory, so neither may crash. */
+  const createMqttPrograms = (env: { QOS: number; RESUBSCRIBE: boolean }): Options['programs'] => ({
+    server: { entry: './programs/aedes-broker.js', spare: ['crash'] },
+    client: { entry: './programs/mqtt-client.js', spare: ['crash'], env },
+  })
+
+  it(`${withVersion('aedes')} delivers a QoS 2 message twice after a reconnection`, async (context) => {
+    const check = checkCluster({
+      ...common,
+      programs: createMqttPrograms({ QOS: 2, RESUBSCRIBE: false }),
+      always: { atMostOnce: ({ client }) => client.every(({ list }) => new Set(list()).size === list().length) },
+      replay:
+        'c1.q4Z62tLMyNDI1MTUBO57I9y-NzKzNDY2JhgGiSkpmN4yNIMHhBFSQBCh08gArtMYSWdGYk6af0EqlhA0MdQzNDJFDUeQP_CHJMQhxASkgZ4FclAaG1nWxuooFecnZ6eCTDeqBQA',
+    })
+    expect(await reportViolation(check, context)).toContain('atMostOnce is violated')
+  })
+
+  it(`${withVersion('mqtt')} resolves a retried subscription before it exists, unless resubscribe is off`, async (context) => {
+    const check = checkCluster({
+      ...common,
+      programs: createMqttPrograms({ QOS: 1, RESUBSCRIBE: true }),
+      eventually: durability,
+      replay: 'c1.q4Z62tDSxNjU2NLY1BzufSPc3jcxMbI0NcISCClF-QWYXjFA9YuhKSHfQIISh2fyS0vgfjHQQ_GNsZEJUuCixkhiSgqmywzNkaIlVkepOD85OxXkLKNaAA',
+    })
+    expect(await reportViolation(check, context)).toContain('noItemLost is violated')
+
+    const programs = createMqttPrograms({ QOS: 1, RESUBSCRIBE: false })
+    expect(await checkCluster({ ...common, programs, eventually: durability, runs: 15 })).toMatchObject(cleanPass)
+  })
+
+  it(`${withVersion('@automerge/automerge-repo-network-websocket')} crashes if its handshake is reset`, async (context) => {
+    const check = checkCluster({
+      ...common,
+      programs: { server: { entry: './programs/automerge-server.js' }, client: { entry: './programs/automerge-client.js' } },
+      replay:
+        'c1.tZI7DsIwEETvQo3Qfrzr9WEoEHFFkSghFcrdEQJFNonlpEjvtd68mdcvNHlFFQCY01M5PTokV1Vwa5plKs9hVUTTt13hdaoB8SgRKABZMeMQl0BsAjlREKohdTH2G5HgIikUp0gb7LKpznpp361Ts_mW6yqcAeUqJC0H10x8KQoi2vFZ8oBODaprcYb2NxevB7YTNlkSzpksWE3Tjg3DhVMkjzpdz6ehvT_i53ua3g',
+    })
+    expect(await reportViolation(check, context)).toContain('client throws Error: read ECONNRESET')
+  })
+
+  it(`${withVersion('@hocuspocus/provider')} stops reconnecting if its first message is late`, async (context) => {
+    const check = checkCluster({
+      ...common,
+      programs: { server: { entry: './programs/hocuspocus-server.js' }, client: { entry: './programs/hocuspocus-client.js', count: 2 } },
+      eventually: { converged: ({ client: [first, second] }) => first.list().join() === second.list().join() },
+      replay: 'c1.q4Z62tTQzNTSyNzQkBjfmxobm1piCYKU1JzESrhPjGA-MUD1ipmBkYEZIf9AAhPmHSNivWNmYmZqiRS-qJGSmJKCGc6GRkgxE6ujVJyfnJ0KcpdRLQA',
+    })
+    expect(await reportViolation(check, context)).toMatch(/converged is violated.*4401/s)
+  })
+
+  const createSocketIoOptions = (clientPackage: string): Options => ({
+    ...common,
+    programs: {
+      server: { entry: './programs/socket-io-server.js' },
+      client: { entry: './programs/socket-io-client.js', env: { PACKAGE: clientPackage } },
+    },
+    eventually: { settled: ({ client: [client] }) => client.pending.size === 0 },
+  })
+
+  it(`${withVersion('socket.io-client')} never settles emitWithAck after a disconnection`, async (context) => {
+    const check = checkCluster({
+      ...createSocketIoOptions('socket.io-client'),
+      replay: 'c1.q4Z62sjczNDM1MDAAO57I9y-Nzc3NSYYAokpKZieMjHHGgwpRfkF2BUjh4GhIa1CwdDUwKA2VkepOD85OxVkulEtAA',
+    })
+    expect(await reportViolation(check, context)).toContain('settled is violated')
+  })
+
+  it(`${withVersion('socket.io-client-fixed')} settles every emitWithAck`, async () => {
+    expect(await checkCluster({ ...createSocketIoOptions('socket.io-client-fixed'), runs: 10 })).toMatchObject(cleanPass)
+  })
+})
+
+describe.skipIf(skipped !== '')(`file stores whose process is killed${skipped}`, () => {
+  const checkStore = (entry: string) =>
+    checkCluster({ ...common, programs: { client: { entry } }, eventually: durability, faults: ['crash'], runs: 100 })
+
+  it(`${withVersion('node-persist')} leaves an empty file that it cannot read`, async (context) => {
+    expect(await reportViolation(checkStore('./programs/node-persist.js'), context)).toContain('does not look like a valid storage file')
+  })
+
+  it.each([
+    [withVersion('@seald-io/nedb'), './programs/nedb.js'],
+    [withVersion('lowdb'), './programs/lowdb.js'],
+    [withVersion('write-file-atomic'), './programs/write-file-atomic.js'],
+  ])('%s keeps every acknowledged write', async (_, entry) => {
+    expect(await checkStore(entry)).toMatchObject(cleanPass)
+  })
+})
