@@ -7,13 +7,20 @@ import { runAsNode } from './sandbox/context.ts'
 /** Returns a view of a program's exports. Their functions run as the node, and so do those of objects such as `node.store`. */
 export function createProgramView(node: Incarnation, exports: unknown): unknown {
   const views = new WeakMap<object, unknown>()
-  const createView = (object: unknown): unknown =>
-    interceptReads(object, (get) => {
-      const value = runAsNode(node, get)
-      if (typeof value !== 'object' || value === null) return value
-      return getOrMake(views, value, () => (hasOwnCode(value) ? createView(value) : value))
-    })
-  return createView(exports)
+  /** By view, its object. The node's own code may compare objects, or read their private fields. */
+  const originals = new WeakMap<object, object>()
+  const unwrap = (argument: unknown): unknown => originals.get(argument as object) ?? argument
+  const createView = (object: object): object => {
+    const view = interceptReads(object, read, unwrap)
+    originals.set(view, object)
+    return view
+  }
+  const read = (get: () => unknown): unknown => {
+    const value = runAsNode(node, get)
+    if (typeof value !== 'object' || value === null) return value
+    return getOrMake(views, value, () => (hasOwnCode(value) ? createView(value) : value))
+  }
+  return interceptReads(exports, read, unwrap)
 }
 
 /** Plain data and built-in objects are left as they are, which keeps properties fast and comparisons exact. */

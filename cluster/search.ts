@@ -76,7 +76,7 @@ class ClusterSearch {
   readonly #scales: TimeScales = new TimeScales()
   readonly #deadlines: Deadlines
   /** Whether every run is exact; see `RunMode`. Otherwise only audits and reports are. */
-  readonly #isExact: boolean
+  #isExact: boolean
   readonly #warnings: Set<string>
   /** By call, its last error. */
   readonly #errors: Map<string, unknown> = new Map()
@@ -123,7 +123,11 @@ class ClusterSearch {
       const run = await this.#run(plan, mode)
       this.#count(run)
       if (run.simulator.violation !== null) return this.#shrink(run)
-      if (isAudited) this.#requireRepeat(run, await this.#run(plan, { ...mode, isExact: true }))
+      if (isAudited) {
+        const exact = await this.#run(plan, { ...mode, isExact: true })
+        if (run.tookShortcut && exact.simulator.violation !== null) return this.#shrinkExactly(exact)
+        this.#requireRepeat(run, exact)
+      }
       this.#scales.learn(run.simulator)
       events += run.simulator.eventCount
     }
@@ -206,7 +210,11 @@ class ClusterSearch {
 
   async #shrink(found: UserWorkload): Promise<FailedRun> {
     const { defaultRuns } = this.#test.host
-    if (found.tookShortcut) await this.#confirm(found)
+    if (found.tookShortcut) {
+      const exact = await this.#run(found.simulator.plan, reporting)
+      if (exact.simulator.violation === null) throw new UnsafeShortcut()
+      if (exact.simulator.violation.property !== found.simulator.violation?.property) return this.#shrinkExactly(exact)
+    }
     this.#isShrinking = true
     let attempts = 0
     const mayContinue = (events: number): boolean =>
@@ -226,9 +234,10 @@ class ClusterSearch {
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
 
-  async #confirm({ simulator }: UserWorkload): Promise<void> {
-    const exact = await this.#run(simulator.plan, reporting)
-    if (exact.simulator.violation?.property !== simulator.violation?.property) throw new UnsafeShortcut()
+  /** Shrinks a violation that a shortcut hides. A new search might not find it again within the time limit. */
+  #shrinkExactly(found: UserWorkload): Promise<FailedRun> {
+    this.#isExact = true
+    return this.#shrink(found)
   }
 
   /** Different values alone, such as IDs from a global counter, are harmless as long as the same events happen at the same times. */

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { Session } from 'node:inspector'
 import { SourceMap } from 'node:module'
 import { pathToFileURL } from 'node:url'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkCluster } from '../../api/cluster.ts'
+import { clock } from '../../core/clock.ts'
 import { createProject } from '../testing/project.ts'
 
 async function readResult(entry: string) {
@@ -82,6 +83,16 @@ describe('TypeScript', () => {
     expect(await readResult(locate('main.ts'))).toEqual([1, 1, 'function', true, true])
   })
 
+  it('resolves a folder to its index, and not to a file of the same name', async () => {
+    const locate = createProject({
+      'store.ts': `export const name = 'file'`,
+      'store/index.ts': `export const name = 'index'`,
+      'store/main.ts': `import * as a from '.'; import * as b from '../store/'; import * as c from '../store'
+        export const result = [a.name, b.name, c.name]`,
+    })
+    expect(await readResult(locate('store/main.ts'))).toEqual(['index', 'index', 'file'])
+  })
+
   const failing = { 'main.ts': 'interface A {\n  a: 1\n}\nexport function fail(): A {\n  throw new Error("planted")\n}\nfail()' }
 
   it('shows source lines in stacks', async () => {
@@ -128,4 +139,31 @@ it('loads a module that creates a TLS socket only to inspect it', async () => {
   const main = `const { TLSSocket } = require('tls'), { PassThrough } = require('stream')
     exports.result = new TLSSocket(new PassThrough())._handle._parentWrap.constructor.name`
   expect(await readResult(createProject({ 'main.js': main })('main.js'))).toBe('JSStreamSocket')
+})
+
+it('reports a violation that a shared package hides, even if no time is left to search again', async () => {
+  const locate = createProject({
+    'main.js': `exports.isFresh = require('counter').starts++ === 0`,
+    'node_modules/counter/index.js': 'exports.starts = 0',
+  })
+  let nowMs = 0
+  vi.spyOn(clock, 'now').mockImplementation(() => nowMs)
+  onTestFinished(() => void vi.restoreAllMocks())
+  let firstDraw: number | undefined
+  const check = checkCluster({
+    programs: { app: { entry: locate('main.js') } },
+    faults: [],
+    quiet: true,
+    calls: { idle: () => {} },
+    // Time runs out during the audit of the second plan.
+    beforeRun: () => (nowMs += 10_000),
+    eventually: {
+      isFirstPlanOrStale: ([node]) => {
+        node.draw ??= Math.random()
+        firstDraw ??= node.draw
+        return node.draw === firstDraw || !node.isFresh
+      },
+    },
+  })
+  await expect(check).rejects.toThrow('isFirstPlanOrStale is violated')
 })

@@ -23,7 +23,8 @@ export function resolveModule(specifier: string, importer: string, kind: Request
   if (realModule.isBuiltin(specifier)) return specifier
   if (findPackageName(importer) !== undefined) return resolveAsNode(specifier, importer, kind)
   const isPath = /^\.\.?(\/|$)/.test(specifier) || isAbsolute(specifier)
-  const paths = isPath ? [resolve(dirname(importer), specifier)] : matchAliases(specifier)
+  const isFolder = /(^|\/)\.{0,2}$/.test(specifier)
+  const paths = isPath ? [resolve(dirname(importer), specifier, isFolder ? 'index' : '')] : matchAliases(specifier)
   // A compiled file may lie next to its source, and be out of date.
   const source = isTypeScript(importer) ? findSource(paths) : undefined
   if (source !== undefined) return source
