@@ -18,3 +18,9 @@ it('shows the members of exported functions and classes', () => {
 it('passes a node its own objects, and not their views', () => {
   expect(view.isCurrent(view.current)).toBe(true)
 })
+
+it('keeps the identity of an object that is also in a collection', () => {
+  const queue = { current, jobs: [current] }
+  const { current: seen, jobs } = createProgramView({} as Incarnation, queue) as typeof queue
+  expect(jobs.includes(seen)).toBe(true)
+})

@@ -1,4 +1,5 @@
 /** The form in which a property gets a node whose clock, files or environment differ from the property's own. */
+import { types } from 'node:util'
 import { getOrMake } from '../core/get-or-make.ts'
 import type { Incarnation } from './engine/simulator.ts'
 import { interceptReads } from './intercept-reads.ts'
@@ -11,16 +12,25 @@ export function createProgramView(node: Incarnation, exports: unknown): unknown 
   const originals = new WeakMap<object, object>()
   const unwrap = (argument: unknown): unknown => originals.get(argument as object) ?? argument
   const createView = (object: object): object => {
-    const view = interceptReads(object, read, unwrap)
+    const view = interceptReads(object, (get) => read(object, get), unwrap)
     originals.set(view, object)
     return view
   }
-  const read = (get: () => unknown): unknown => {
+  const read = (owner: unknown, get: () => unknown): unknown => {
     const value = runAsNode(node, get)
     if (typeof value !== 'object' || value === null) return value
-    return getOrMake(views, value, () => (hasOwnCode(value) ? createView(value) : value))
+    const view = getOrMake(views, value, () => (hasOwnCode(value) ? createView(value) : value))
+    return view === value || runAsNode(node, () => isInCollectionOf(owner, value)) ? value : view
   }
-  return interceptReads(exports, read, unwrap)
+  return interceptReads(exports, (get) => read(exports, get), unwrap)
+}
+
+/** Tests whether a member of `owner` holds an object. That object must keep its identity, as in `node.peers.includes(node.leader)`. */
+function isInCollectionOf(owner: unknown, object: object): boolean {
+  return Object.values(owner as object).some((member) => {
+    if (Array.isArray(member)) return member.includes(object)
+    return (types.isSet(member) || types.isMap(member)) && (member.has(object) || [...member.values()].includes(object))
+  })
 }
 
 /** Plain data and built-in objects are left as they are, which keeps properties fast and comparisons exact. */

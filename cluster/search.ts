@@ -48,22 +48,23 @@ export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promi
     host.install?.(patches)
     await load?.()
     const test = { options: { ...options, network }, host, sandbox }
-    const deadlines = createDeadlines(options)
-    const search = new ClusterSearch(test, deadlines, false)
+    const startedMs = clock.now()
+    const search = new ClusterSearch(test, createDeadlines(options, startedMs), false)
     try {
       return await (replay === undefined ? search.sample() : search.replay(decodePlan(replay)))
     } catch (error) {
       if (!(error instanceof UnsafeShortcut)) throw error
-      return new ClusterSearch(test, deadlines, true).sample()
+      // By default, a third of the time remains however late this happens.
+      const earliestMs = options.timeMs === undefined ? clock.now() - (2 / 3) * defaultLimitsMs.search : startedMs
+      return new ClusterSearch(test, createDeadlines(options, Math.max(startedMs, earliestMs)), true).sample()
     }
   })
 }
 
-function createDeadlines({ runs, timeMs }: AnyClusterOptions): Deadlines {
-  const now = clock.now()
+function createDeadlines({ runs, timeMs }: AnyClusterOptions, start: number): Deadlines {
   const { search, probing, shrinking } = defaultLimitsMs
-  if (runs === undefined && timeMs === undefined) return { search: now + search, probing: now + probing, shrinking: now + shrinking }
-  const deadline = now + (timeMs ?? Number.POSITIVE_INFINITY)
+  if (runs === undefined && timeMs === undefined) return { search: start + search, probing: start + probing, shrinking: start + shrinking }
+  const deadline = start + (timeMs ?? Number.POSITIVE_INFINITY)
   return { search: deadline, probing: Number.POSITIVE_INFINITY, shrinking: deadline }
 }
 

@@ -24,6 +24,9 @@ const uninheritedPattern = /^(VITEST(_.*)?|JEST_WORKER_ID|NODE_TEST_.*|(npm_conf
 /** The members of `process` that packages such as graceful-fs and signal-exit wrap whenever they are evaluated. */
 const wrappedMembers = ['cwd', 'chdir', 'emit', 'reallyExit'] as const
 
+/** Makes an object convert assigned values, as `process.env` does. */
+const storesStrings: ProxyHandler<NodeJS.ProcessEnv> = { set: (target, name, value) => Reflect.set(target, name, String(value)) }
+
 /** Returns the environment of a node: that of the test, with the node's host name and the program's variables. */
 export function createEnvironment(host: string, variables: ProgramEnvironment): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name, value]) => !uninheritedPattern.test(name) && !isSetByRunner(name, value))
@@ -80,7 +83,7 @@ export class ProcessStates {
   }
 
   start(node: Incarnation, environment: NodeJS.ProcessEnv, args: readonly string[], globals: ProcessState['globals'] = {}): void {
-    const env = this.#environments[node.id] ?? {}
+    const env = this.#environments[node.id] ?? new Proxy({}, storesStrings)
     this.#environments[node.id] = env
     for (const name in env) if (!(name in environment)) delete env[name]
     Object.assign(env, environment)

@@ -77,7 +77,7 @@ describe('a program', () => {
         process.env.STARTS = Number(process.env.STARTS ?? 0) + 1
         export const run = () => [os.hostname(), process.argv[2], ...['INDEX', 'STARTS', 'CONFIGURED', 'VITEST'].map(read)]`,
       'node_modules/configure/index.js': `process.env.CONFIGURED = 'yes'`,
-      'node_modules/read/index.js': `const { env } = require('process'); module.exports = (name) => String(env[name])`,
+      'node_modules/read/index.js': `const { env } = require('process'); module.exports = (name) => env[name] ?? 'undefined'`,
     }
     expect(await listResults(files, { count: 2, args: ['-v'], env: (index: number) => ({ INDEX: index }) })).toEqual([
       ['app-0', '-v', '0', '1', 'yes', 'undefined'],

@@ -34,7 +34,7 @@ export function listMessageSteps(log: readonly LoggedStep[], endsInViolation: bo
         ...taken.map((message) => ({ atMs: step.atMs, node: null, text: '', isLandmark: false, outputs: [], sent: [], taken: [message] })),
         ...(sent.length > 0 ? [{ ...step, node: sent[0]?.from ?? null, text: 'has no such connection', sent, taken: [] }] : []),
       ]
-    const text = describeHandshake(step) ?? step.text
+    const text = describeHandshake(step) ?? (step.text === '' && taken.length === 0 ? 'handles a socket event' : step.text)
     return [{ ...step, node: step.node ?? taken[0]?.to ?? sent[0]?.from ?? null, text, sent, taken }]
   })
 }
