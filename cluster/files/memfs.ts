@@ -11,7 +11,6 @@ export type Core = Volume['_core']
 /** An entry of a folder. */
 export type Link = Core['root']
 export type Inode = Link['node']
-export type OpenFile = ReturnType<Core['openLink']>
 export type VolumeEvent = Parameters<Core['changes']['emit']>[0]
 
 /** The values of `VolumeEvent.type`. */
