@@ -1,0 +1,1 @@
+"""A small lock service with leased sessions, after Burrows, OSDI 2006."""
