@@ -41,7 +41,7 @@ interface TierCosts {
 
 /**
  * The costs for each kind of evaluator. In the benchmarks, a miss costs as much as 4 to 40 direct evaluations of a TypeScript model.
- * Those of a front end, and those in place, are cheaper.
+ * Evaluation by a front end or in place is cheaper.
  */
 const modelCosts: TierCosts = { missCost: 12, missRateMax: 0.35, investmentRateMax: 0.6, investedRuns: 10_000 }
 const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRateMax: 0.15, investedRuns: 10_000 }

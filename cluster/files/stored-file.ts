@@ -95,7 +95,7 @@ export function readRealBytes(path: string, target: Uint8Array, position: number
   })
 }
 
-/** The node owns every real file and may change its copy, whoever runs the check. */
+/** Returns a copy-on-write view of a real file. Its permissions are fixed, so that results do not depend on the user. */
 function findRealFile(path: string): StoredFile | null {
   let stats: fs.Stats | undefined
   try {
