@@ -14,12 +14,13 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { EventEmitter } from 'node:events'
 import { types } from 'node:util'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { isObject, isPlainObject } from '../../core/objects.ts'
 import { formatValue } from '../../races/format-value.ts'
 import { rawContext } from '../../races/scheduler/context.ts'
 import { everything } from '../../races/scheduler/footprint.ts'
 import { scheduleOperation } from '../../races/scheduler/operation.ts'
 import type { Run } from '../../races/scheduler/run.ts'
-import { hasMethods, isObject, isPlainObject } from './plain-data.ts'
+import { hasMethods } from './plain-data.ts'
 
 /** A dependency whose methods return promises. */
 export type Scheduled<T> = T extends (...args: infer A) => infer R

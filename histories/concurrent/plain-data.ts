@@ -1,17 +1,9 @@
 /** Distinguishes data, which a scheduled dependency returns unchanged, from objects whose calls must be scheduled. */
 import { types } from 'node:util'
+import { isObject, isPlainObject } from '../../core/objects.ts'
 
 /** How deep plain objects and arrays are searched for methods. It also ends the search in cyclic data. */
 const maxDepth = 3
-
-export function isObject(value: unknown): value is object {
-  return (typeof value === 'object' && value !== null) || typeof value === 'function'
-}
-
-export function isPlainObject(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === null || prototype === Object.prototype
-}
 
 /** Returns whether a value is a function, or has or contains methods. Built-in types, such as `Date` and `Map`, count as data. */
 export function hasMethods(value: unknown, depth: number = maxDepth): boolean {

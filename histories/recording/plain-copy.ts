@@ -1,11 +1,11 @@
 /** Snapshots values for a recorder, so that later mutations do not change the history. */
 import { types } from 'node:util'
 import { HistoryError } from '../../core/history-error.ts'
+import { isObject, isPlainObject } from '../../core/objects.ts'
 import { keyOf } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import { opaqueKey, requireComparable } from '../../properties/opaque-result.ts'
 import { isOutcomeField, reportsFailure } from '../../properties/outcome-fields.ts'
-import { isObject, isPlainObject } from '../concurrent/plain-data.ts'
 
 /**
  * Returns a deep copy of plain data; `undefined` becomes null.
