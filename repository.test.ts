@@ -172,7 +172,7 @@ describe('the source and documentation', () => {
       // These replace or trap the clocks, or follow a user's fake timers.
       /^(runtime|races|cluster|maelstrom|histories\/recording)\/|^checker\/language\/mistakes/,
       // These systems under test read the virtual clock.
-      /^traces\/replay\/system\/(testing\/|.*\.test\.ts$)/,
+      /^traces\/systems\/(testing\/|.*\.test\.ts$)/,
       // These compare with the timestamps of files.
       /^cli\/(watch\/watch|checkpoint\/directory-lock\.test)\.ts$/,
       // These wait for another thread, or for code that never reads a clock.

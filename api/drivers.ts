@@ -30,10 +30,10 @@ export type {
   ReplicaSetSpec,
   StoreSpec,
   SystemSpec,
-} from '../traces/replay/system/contract.ts'
-export { type DefinedSystem, defineSystem, type SystemCheckOptions } from '../traces/replay/system/define-system.ts'
-export type { SystemResult } from '../traces/replay/system/show-system.ts'
-export type { AnomalyResult } from '../traces/replay/system/system-check.ts'
+} from '../traces/systems/contract.ts'
+export { type DefinedSystem, defineSystem, type SystemCheckOptions } from '../traces/systems/define-system.ts'
+export type { SystemResult } from '../traces/systems/show-system.ts'
+export type { AnomalyResult } from '../traces/systems/system-check.ts'
 
 // Fuzzing
 

@@ -1,7 +1,7 @@
 /** `counterpoint replay --on FILE` without a trace: replays the known anomalies of a model on a user's system. */
 import { badOption } from '../../core/errors.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
-import { isViolation, showSystem } from '../../traces/replay/system/show-system.ts'
+import { isViolation, showSystem } from '../../traces/systems/show-system.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'

@@ -3,8 +3,8 @@
  *
  * Sources: Terry et al., Session guarantees, 1994, and the known bugs of the `replication` and `dynamo` models.
  */
-import { ids } from '../../../checker/index.ts'
-import { uniqBy } from '../../../core/collections.ts'
+import { ids } from '../../checker/index.ts'
+import { uniqBy } from '../../core/collections.ts'
 import type { ReplicaGuarantee, ReplicaSetSpec } from './contract.ts'
 import {
   type Control,

@@ -1,8 +1,8 @@
 /** Runs schedules on a lock, and checks mutual exclusion and fencing. */
-import type { Json } from '../../../core/json.ts'
-import { clip } from '../../../core/text/text.ts'
-import type { HistoryEvent, Value } from '../../../properties/index.ts'
-import { checkFencedLock, checkMutex } from '../locks/check-lock.ts'
+import type { Json } from '../../core/json.ts'
+import { clip } from '../../core/text/text.ts'
+import type { HistoryEvent, Value } from '../../properties/index.ts'
+import { checkFencedLock, checkMutex } from '../replay/locks/check-lock.ts'
 import type { LockSpec } from './contract.ts'
 import { formatResult, RefusalError, requireAccepted, type SystemExecution } from './execution.ts'
 import { listLockAnomalies, lockControls, planLockTrace } from './lock-schedules.ts'

@@ -1,5 +1,5 @@
 /** The interface that stores, replica sets and locks implement for `SystemCheck`. */
-import type { Replay } from '../../document/replay.ts'
+import type { Replay } from '../document/replay.ts'
 import type { SystemExecution } from './execution.ts'
 import type { Control, KnownAnomaly, Observation, ScheduleGenerator, SystemSchedule } from './schedule.ts'
 

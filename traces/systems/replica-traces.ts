@@ -2,13 +2,13 @@
  * Translates traces of `replication` and `dynamo`, and of their `init --from` models, into schedules. An adapter controls links, not
  * messages, so all links are cut, and each is healed while the trace uses it.
  */
-import { ids } from '../../../checker/index.ts'
-import { badOption } from '../../../core/errors.ts'
-import type { CoordinatedOperation } from '../../../models/dynamo/coordinator.ts'
-import type { TraceDocument } from '../../document/format.ts'
-import type { Replay } from '../../document/replay.ts'
-import { collectRequests } from '../garage/trace-requests.ts'
-import { clientName } from '../quorum/quorum-plan.ts'
+import { ids } from '../../checker/index.ts'
+import { badOption } from '../../core/errors.ts'
+import type { CoordinatedOperation } from '../../models/dynamo/coordinator.ts'
+import type { TraceDocument } from '../document/format.ts'
+import type { Replay } from '../document/replay.ts'
+import { collectRequests } from '../replay/garage/trace-requests.ts'
+import { clientName } from '../replay/quorum/quorum-plan.ts'
 import { guaranteeOfProperty } from './check-replica-set.ts'
 import type { KnownAnomaly, SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'

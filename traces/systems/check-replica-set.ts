@@ -1,7 +1,7 @@
 /** Checks the guarantees of a replicated key-value store against the calls of its clients. */
-import { groupsOf } from '../../../core/groups.ts'
-import { type HistoryEvent, keyValue, type LevelName, operationsOf, type Value, verifyOperations } from '../../../properties/index.ts'
-import { auditor, checkSiblings, formatSiblings } from '../quorum/check-siblings.ts'
+import { groupsOf } from '../../core/groups.ts'
+import { type HistoryEvent, keyValue, type LevelName, operationsOf, type Value, verifyOperations } from '../../properties/index.ts'
+import { auditor, checkSiblings, formatSiblings } from '../replay/quorum/check-siblings.ts'
 import type { ReplicaGuarantee } from './contract.ts'
 import type { Observation, SystemCall } from './schedule.ts'
 

@@ -3,8 +3,8 @@
  *
  * Sources: Burrows, The Chubby lock service, 2006, section 2.4; Kleppmann, How to do distributed locking, 2016.
  */
-import type { Replay } from '../../document/replay.ts'
-import { clientName, lockPlan } from '../locks/lock-plan.ts'
+import type { Replay } from '../document/replay.ts'
+import { clientName, lockPlan } from '../replay/locks/lock-plan.ts'
 import type { LockGuarantee } from './contract.ts'
 import { type Control, type KnownAnomaly, notEmptyReason, type SystemCall, type SystemSchedule, type SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'

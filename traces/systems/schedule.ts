@@ -1,7 +1,7 @@
 /** Schedules of client operations and faults, and the anomalies that they provoke. */
-import type { Random } from '../../../core/random.ts'
-import type { HistoryEvent, Value } from '../../../properties/index.ts'
-import type { OperationResult } from '../../../servers/operation-result.ts'
+import type { Random } from '../../core/random.ts'
+import type { HistoryEvent, Value } from '../../properties/index.ts'
+import type { OperationResult } from '../../servers/operation-result.ts'
 
 /** A client's operation or a fault in a schedule. */
 export interface SystemStep {

@@ -6,12 +6,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Socket } from 'node:net'
 import { Worker } from 'node:worker_threads'
-import { installClocks, type VirtualClock } from '../../../runtime/clocks.ts'
-import { type AnyFunction, Patches } from '../../../runtime/patches.ts'
-import { type RealIoObserver, type RealRequest, type RealTimer, watchRealIo } from '../../../runtime/real-io.ts'
-import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../../runtime/real-time.ts'
-import { fileCall } from '../../../runtime/resource-types.ts'
-import { installTimers, type TimerRequest, VirtualTimer } from '../../../runtime/timers.ts'
+import { installClocks, type VirtualClock } from '../../runtime/clocks.ts'
+import { type AnyFunction, Patches } from '../../runtime/patches.ts'
+import { type RealIoObserver, type RealRequest, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
+import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'
+import { fileCall } from '../../runtime/resource-types.ts'
+import { installTimers, type TimerRequest, VirtualTimer } from '../../runtime/timers.ts'
 
 /** The I/O that a system has been seen to do. Files and servers have real clocks, which virtual time must not outrun. */
 export interface IoUsage {

@@ -1,9 +1,9 @@
 /** Formats the check of a system for a terminal or an assertion. */
-import { plural } from '../../../core/text/quantities.ts'
-import { renderLines, type Style, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
-import { recordedRun } from '../recorded-run.ts'
-import type { RealRun } from '../replayer.ts'
-import type { RunTextOptions } from '../show-run.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { recordedRun } from '../replay/recorded-run.ts'
+import type { RealRun } from '../replay/replayer.ts'
+import type { RunTextOptions } from '../replay/show-run.ts'
 import type { AnomalyResult } from './system-check.ts'
 
 /** The result of replaying the catalogue, or a trace, on a system. */

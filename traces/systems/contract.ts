@@ -1,5 +1,5 @@
 /** The adapter interfaces for stores, replica sets and locks. Every function may return a promise. */
-import type { IsolationLevel } from '../../../properties/index.ts'
+import type { IsolationLevel } from '../../properties/index.ts'
 
 /** The fields that all kinds of system have. */
 export interface CommonSystemSpec<Instance> {

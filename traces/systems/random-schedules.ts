@@ -2,8 +2,8 @@
  * Generates schedules from all the operations and faults of a system. Each schedule uses a random subset of them, so that rare combinations
  * are not crowded out (Groce et al., Swarm testing, 2012).
  */
-import { ids } from '../../../checker/index.ts'
-import type { Random } from '../../../core/random.ts'
+import { ids } from '../../checker/index.ts'
+import type { Random } from '../../core/random.ts'
 import type { ScheduleGenerator, SystemStep } from './schedule.ts'
 import { completeTransactions } from './store-schedules.ts'
 

@@ -1,8 +1,8 @@
 /** Runs schedules on a replicated key-value store. Each ends by healing all links and reading every key at every node. */
-import { ids } from '../../../checker/index.ts'
-import { getOrMake } from '../../../core/get-or-make.ts'
-import type { Json } from '../../../core/json.ts'
-import { auditor } from '../quorum/check-siblings.ts'
+import { ids } from '../../checker/index.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { Json } from '../../core/json.ts'
+import { auditor } from '../replay/quorum/check-siblings.ts'
 import { impliesGuarantee, observeReplicas, replicaGuarantees } from './check-replica-set.ts'
 import type { ReplicaSession, ReplicaSetSpec } from './contract.ts'
 import { parseValue, ResultError, requireAccepted, type SystemExecution } from './execution.ts'

@@ -1,6 +1,6 @@
 /** The errors for traces that client operations cannot replay. */
-import { badOption, type UserError } from '../../../core/errors.ts'
-import type { TraceDocument } from '../../document/format.ts'
+import { badOption, type UserError } from '../../core/errors.ts'
+import type { TraceDocument } from '../document/format.ts'
 
 const remedy = 'see docs/reference/systems.md#traces for the traces that a system can replay'
 

@@ -4,15 +4,15 @@
  * Sources: Berenson et al. 1995, Adya 1999 and Kleppmann's Hermitage, as for the workloads of the `transactions` model.
  */
 
-import { uniqBy } from '../../../core/collections.ts'
-import { groupsOf } from '../../../core/groups.ts'
-import { type Random, seeded } from '../../../core/random.ts'
-import { type ControlName, guaranteedLevels } from '../../../models/transactions/controls/controls.ts'
-import type { IsolationLevel } from '../../../properties/index.ts'
-import { isolationLevelOf, meaningOf } from '../../../properties/isolation/lattice.ts'
-import type { Replay } from '../../document/replay.ts'
-import { transactionsPlan } from '../transactions/plan.ts'
-import { actorOf, workloadOf } from '../transactions/requests.ts'
+import { uniqBy } from '../../core/collections.ts'
+import { groupsOf } from '../../core/groups.ts'
+import { type Random, seeded } from '../../core/random.ts'
+import { type ControlName, guaranteedLevels } from '../../models/transactions/controls/controls.ts'
+import type { IsolationLevel } from '../../properties/index.ts'
+import { isolationLevelOf, meaningOf } from '../../properties/isolation/lattice.ts'
+import type { Replay } from '../document/replay.ts'
+import { transactionsPlan } from '../replay/transactions/plan.ts'
+import { actorOf, workloadOf } from '../replay/transactions/requests.ts'
 import { type Control, type KnownAnomaly, listValuesRead, notEmptyReason, type SystemSchedule, type SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
