@@ -15,7 +15,7 @@ import { levels } from './properties/levels/index.ts'
 import { levelNames } from './properties/levels/names.ts'
 import { specs } from './properties/specs/index.ts'
 import { workloads } from './properties/testing/workloads.ts'
-import { targets } from './traces/replay/targets.ts'
+import { targets } from './traces/targets/targets.ts'
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
 
@@ -81,11 +81,11 @@ it('every concurrency control is registered, tested and documented', () => {
 
 it('every replay target is registered and documented', () => {
   const names = targets.map(({ name }) => name)
-  const found = exported(import.meta.glob(['./traces/replay/*/*-{target,targets}.ts', '!**/testing/**'], { eager: true })).filter(
+  const found = exported(import.meta.glob(['./traces/targets/*/*-{target,targets}.ts', '!**/testing/**'], { eager: true })).filter(
     (one) => typeof one?.open === 'function',
   )
   expect(found.length).toBeGreaterThanOrEqual(targets.length)
-  expectIn('traces/replay/targets.ts', found, targets)
+  expectIn('traces/targets/targets.ts', found, targets)
   expectIn('docs/reference/replay-targets.md, the targets', names, listed('docs/reference/replay-targets.md', 'target | replays'))
   expectIn('docs/reference/replay-targets.md, the facts', names, listed('docs/reference/replay-targets.md', 'target | facts'))
 })

@@ -88,7 +88,7 @@ const manifest = JSON.parse(read('package.json')) as Manifest
  */
 const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
-  (name in manifest.optionalDependencies && /^(servers|traces\/replay|cli\/jobs)\//.test(file)) ||
+  (name in manifest.optionalDependencies && /^(servers|traces\/(replay|targets)|cli\/jobs)\//.test(file)) ||
   // The build bundles these and the report page's dependencies.
   ['zod', 'csv-parse', 'bson', 'get-tsconfig', 'import-meta-resolve', 'memfs'].includes(name) ||
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||

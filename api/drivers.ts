@@ -58,7 +58,7 @@ export { type RealRun, replayOn } from '../traces/replay/replayer.ts'
 export type { ReplayedStep, Scenario } from '../traces/replay/scenario.ts'
 export { type RunTextOptions, showRun } from '../traces/replay/show-run.ts'
 export { type OpenTarget, scenarioOf, type Target, type TargetOptions } from '../traces/replay/target.ts'
-export { targetNamed, targets } from '../traces/replay/targets.ts'
+export { targetNamed, targets } from '../traces/targets/targets.ts'
 
 // Log validation
 

@@ -373,7 +373,7 @@ export {
   targetNamed,
   /** @deprecated Import it from `counterpoint/drivers`. */
   targets,
-} from '../../traces/replay/targets.ts'
+} from '../../traces/targets/targets.ts'
 export type {
   /** @deprecated Import it from `counterpoint/drivers`. */
   Difference,

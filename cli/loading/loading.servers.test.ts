@@ -68,7 +68,7 @@ describe('lazy loading', () => {
   it('verify of a register history loads no model, model checker or isolation checker', () => {
     const { files, packages } = listLoadedModules('verify', 'examples/stale-read.edn')
     expect(files).toContain('histories/verdicts/verify-file.ts')
-    const unwanted = /^(checker\/|models\/\w+\/|properties\/isolation\/(inference|order-search)|reports\/|traces\/replay)/
+    const unwanted = /^(checker\/|models\/\w+\/|properties\/isolation\/(inference|order-search)|reports\/|traces\/(replay|systems|targets))/
     expect(files.filter((file) => unwanted.test(file))).toEqual([])
     expect(packages).toEqual(['commander', 'fastest-levenshtein', 'lodash', 'ts-pattern'])
   })

@@ -5,8 +5,8 @@ import { cases as chubbyCases } from '../../traces/drivers/chubby/testing/known-
 import { cases as dynamoCases } from '../../traces/drivers/dynamo/testing/known-bugs.ts'
 import { cases as raftCases } from '../../traces/drivers/raft/testing/known-bugs.ts'
 import type { DriverCase } from '../../traces/drivers/testing/driver-case.ts'
-import { cases as libraryCases } from '../../traces/replay/raft/testing/known-bugs.ts'
-import { cases as targetCases } from '../../traces/replay/testing/known-bugs.ts'
+import { cases as libraryCases } from '../../traces/targets/raft/testing/known-bugs.ts'
+import { cases as targetCases } from '../../traces/targets/testing/known-bugs.ts'
 
 export const knownBugsPath = 'docs/results/known-bugs.md'
 

@@ -4,8 +4,8 @@ import { transactions } from '../../models/index.ts'
 import { postgresPrograms, postgresRemedy, startPostgres } from '../../servers/postgres/postgres-server.ts'
 import { requireInstalled } from '../../servers/require-installed.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
-import { targetNamed } from '../replay/targets.ts'
 import { repeats } from '../replay/testing/repeats.ts'
+import { targetNamed } from '../targets/targets.ts'
 import { type FuzzOptions, type FuzzResult, fuzz } from './fuzz.ts'
 
 const walks = (name: string, control: string, workload: string, options: FuzzOptions): Promise<FuzzResult> =>

@@ -1,7 +1,7 @@
 /** Fuzzes the Redis targets with random walks. */
 import { describe, expect, it } from 'vitest'
 import { chubby, dynamo } from '../../models/index.ts'
-import { targetNamed } from '../replay/targets.ts'
+import { targetNamed } from '../targets/targets.ts'
 import { fuzz } from './fuzz.ts'
 
 const missing = targetNamed('redis-quorum').missing()

@@ -1,7 +1,7 @@
 import { createServer, type Socket } from 'node:net'
 import { expect, it } from 'vitest'
 import { reservePort } from '../../servers/ports.ts'
-import { lockTrace, lostUpdateTrace, replayOnUrl } from './testing/user-servers.ts'
+import { lockTrace, lostUpdateTrace, replayOnUrl } from '../targets/testing/user-servers.ts'
 
 it('every target gives up on a server that accepts connections but never responds', async () => {
   const sockets: Socket[] = []

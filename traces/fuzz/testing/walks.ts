@@ -18,7 +18,7 @@ import {
 import { PathArbitrary } from '../../fast-check-paths.ts'
 import type { Adapter } from '../../replay/adapter.ts'
 import type { Target } from '../../replay/target.ts'
-import { targetNamed } from '../../replay/targets.ts'
+import { targetNamed } from '../../targets/targets.ts'
 import type { StatePath } from '../path.ts'
 
 export interface TargetWalks {

@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest'
 import { check } from '../../../checker/index.ts'
 import { growOnlyCounter, lastWriterWinsRegister } from '../../../models/index.ts'
 import { replay } from '../../document/replay.ts'
+import { hasYjs, yjs, yjsRemedy } from '../../targets/yjs/yjs.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import { checkReplicas } from './check-replicas.ts'
 import { ReplicaGroup } from './replica-group.ts'
 import { kindOf, replicasPlan } from './replicas-plan.ts'
 import type { Replica, ReplicatedData } from './replicated-data.ts'
-import { hasYjs, yjs, yjsRemedy } from './yjs.ts'
 
 const run = async (library: ReplicatedData, bug: string, constants: Record<string, number> = {}): Promise<string> => {
   const model = [lastWriterWinsRegister, growOnlyCounter].find(({ bugs }) => bug in bugs) ?? growOnlyCounter
