@@ -40,7 +40,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   runtime: [],
   races: ['runtime'],
   histories: ['io', 'properties', 'runtime', 'races'],
-  cluster: ['io', 'properties', 'runtime', 'races', 'histories'],
+  cluster: ['io', 'properties', 'runtime', 'histories'],
   servers: ['io'],
   traces: ['io', 'checker', 'properties', 'models', 'runtime', 'cluster', 'servers'],
   maelstrom: ['io', 'checker', 'properties', 'runtime', 'histories', 'cluster'],

@@ -14,11 +14,11 @@ import {
   validateOptions,
 } from '../core/option-rules.ts'
 import { requireOptions } from '../core/options.ts'
+import { formatValue } from '../core/text/format-value.ts'
 import type { Value } from '../core/value.ts'
 import type { RecorderOptions } from '../histories/recording/recorder.ts'
 import type { HistoryEvent } from '../properties/history.ts'
 import { isSpec, type Spec } from '../properties/spec.ts'
-import { formatValue } from '../races/format-value.ts'
 import type { ClusterDisk, Untyped } from './disk.ts'
 import { selectableFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'

@@ -1,7 +1,7 @@
 /** One run of the user's nodes, calls and properties. */
 import { badOption, thrownText } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
-import { formatValue } from '../races/format-value.ts'
+import { formatValue } from '../core/text/format-value.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { CallHistory } from './call-history.ts'
 import { DiskDevice, FrozenReads } from './disk.ts'

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { types } from 'node:util'
 import type { Json } from '../../core/json.ts'
-import { formatValue } from '../../races/format-value.ts'
+import { formatValue } from '../../core/text/format-value.ts'
 
 /** Deeper values may be cyclic. */
 const maxCopyDepth = 64

@@ -1,6 +1,6 @@
 import { badArgument, badOption } from '../../core/errors.ts'
 import { requireOptions } from '../../core/options.ts'
-import { formatValue } from '../format-value.ts'
+import { formatValue } from '../../core/text/format-value.ts'
 import { copyValue } from '../oracle/outcome.ts'
 import { currentCall } from '../scheduler/context.ts'
 import { refuseIfFenced } from '../scheduler/fence.ts'

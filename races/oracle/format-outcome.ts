@@ -1,9 +1,9 @@
 /** Formats the parts in which an outcome differs from serial outcomes. */
 import { sortBy } from '../../core/collections.ts'
 import type { Json } from '../../core/json.ts'
+import { formatValue } from '../../core/text/format-value.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
-import { formatValue } from '../format-value.ts'
 import { isEffectName } from './effects.ts'
 import { elementsOf, errorOf, isJsonObject, type RaceOutcome } from './outcome.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'

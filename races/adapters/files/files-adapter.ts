@@ -5,7 +5,7 @@
 import { constants, readFile } from 'node:fs'
 import { devNull } from 'node:os'
 import { basename, dirname, resolve } from 'node:path'
-import { formatValue } from '../../format-value.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import { currentContext, rawContext, runOutside } from '../../scheduler/context.ts'
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'

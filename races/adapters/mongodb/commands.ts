@@ -1,5 +1,5 @@
 /** Classifies and formats MongoDB commands. */
-import { formatValue } from '../../format-value.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import { type MongoDocument, pick, pickAll } from './messages.ts'
 
 export interface Namespace {

@@ -1,5 +1,5 @@
 /** Performs the commands of one of the application's connections, as operations of a run or directly. */
-import { formatValue } from '../../format-value.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'

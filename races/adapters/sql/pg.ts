@@ -1,9 +1,9 @@
 /** Controls `pg`, and so the query builders and ORMs that use it. */
 import type { EventEmitter } from 'node:events'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import type { Patches } from '../../../runtime/patches.ts'
-import { formatValue } from '../../format-value.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SqlClient } from './database.ts'

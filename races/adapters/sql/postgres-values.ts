@@ -1,5 +1,5 @@
 /** Converts between the values and the texts of PostgreSQL. */
-import { formatValue } from '../../format-value.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 
 /** Returns the parser for the text of a PostgreSQL type, by its OID. It covers booleans, numbers and JSON, and arrays of simple values. */
 export function findPostgresParser(type: number): (text: string) => unknown {

@@ -4,8 +4,8 @@
  */
 import { pathToFileURL } from 'node:url'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import { plural } from '../../../core/text/quantities.ts'
-import { formatValue } from '../../format-value.ts'
 import { currentCall } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import type { RunCall } from '../../scheduler/run.ts'

@@ -1,7 +1,7 @@
 /** Schedules the package `sqlite3`, and so the SQLite dialects of Knex, Sequelize and TypeORM. */
 import { type EventEmitter, once } from 'node:events'
+import { formatValue } from '../../../core/text/format-value.ts'
 import { plural } from '../../../core/text/quantities.ts'
-import { formatValue } from '../../format-value.ts'
 import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'

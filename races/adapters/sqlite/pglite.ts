@@ -3,8 +3,8 @@
  * time. A plain `BEGIN`, with which query builders start a transaction, also keeps other calls out, as the method `transaction` does.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import { plural } from '../../../core/text/quantities.ts'
-import { formatValue } from '../../format-value.ts'
 import { currentCall, runOutside } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'

@@ -1,5 +1,5 @@
 /** Turns the statements of embedded databases, SQLite and PGlite, into operations. */
-import { formatValue } from '../../format-value.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import type { Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, type OperationSpec, scheduleOperation } from '../../scheduler/operation.ts'
 import type { RunCall } from '../../scheduler/run.ts'

@@ -1,7 +1,7 @@
 /** Turns the requests of any MariaDB or MySQL client into statements for the SQL scheduler. */
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { formatValue } from '../../../core/text/format-value.ts'
 import { plural } from '../../../core/text/quantities.ts'
-import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { parseSql } from '../sql/statement.ts'
 import { capabilities, MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'

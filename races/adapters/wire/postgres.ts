@@ -1,6 +1,7 @@
 /** Turns the requests of any PostgreSQL client into statements for the SQL scheduler. */
+
+import { formatValue } from '../../../core/text/format-value.ts'
 import { plural } from '../../../core/text/quantities.ts'
-import { formatValue } from '../../format-value.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { fillParameters } from '../sql/postgres-values.ts'
 import { parseSql } from '../sql/statement.ts'
