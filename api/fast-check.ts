@@ -20,17 +20,6 @@ import * as fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
 import { badArgument, badOption } from '../core/errors.ts'
 import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
-import { byDelays, type Choose, createRoundRobinStrategy } from '../histories/concurrent/delay-bounding.ts'
-import { type ClientCall, ConcurrentProgram, replaceCall, shrinkProgram } from '../histories/concurrent/program.ts'
-import type { ProgramCounts } from '../histories/concurrent/run-program.ts'
-import {
-  attemptProgram,
-  type ClientSchedule,
-  type ProgramAttempt,
-  type ProgramRun,
-  type RunOptions,
-  withProgramRuntime,
-} from '../histories/concurrent/run-program.ts'
 import {
   type CallSummary,
   type ConsistencyLevel,
@@ -39,14 +28,25 @@ import {
   consistencyOptionNames,
 } from '../histories/verdicts/consistency.ts'
 import { type History, HistoryError, keyOf, operations, type Spec, type Value } from '../properties/index.ts'
+import { byDelays, type Choose, createRoundRobinStrategy } from '../races/concurrent/delay-bounding.ts'
+import { type ClientCall, ConcurrentProgram, replaceCall, shrinkProgram } from '../races/concurrent/program.ts'
+import type { ProgramCounts } from '../races/concurrent/run-program.ts'
+import {
+  attemptProgram,
+  type ClientSchedule,
+  type ProgramAttempt,
+  type ProgramRun,
+  type RunOptions,
+  withProgramRuntime,
+} from '../races/concurrent/run-program.ts'
 import { formatSchedule } from '../races/format-schedule.ts'
 import { PathArbitrary, type ShrunkValues, toShrunkValues } from '../traces/fast-check-paths.ts'
 
-export type { Schedule, Scheduled } from '../histories/concurrent/dependency-wrapper.ts'
+export type { Schedule, Scheduled } from '../races/concurrent/dependency-wrapper.ts'
 export {
   type ClientCall,
   ConcurrentProgram,
-} from '../histories/concurrent/program.ts'
+} from '../races/concurrent/program.ts'
 export {
   type ClientSchedule,
   type ProgramCounts,
@@ -54,7 +54,7 @@ export {
   type RunOptions,
   type RunStep,
   runProgram,
-} from '../histories/concurrent/run-program.ts'
+} from '../races/concurrent/run-program.ts'
 export * from './deprecated/fast-check.ts'
 
 /** A step of a walk. `after` maps each slot name to its value in the resulting state. */

@@ -3,8 +3,8 @@
 export {
   /** @deprecated Use `ConcurrentProgram`. */
   ConcurrentProgram as Program,
-} from '../../histories/concurrent/program.ts'
+} from '../../races/concurrent/program.ts'
 export type {
   /** @deprecated Use `ProgramCounts`. */
   ProgramCounts as Tried,
-} from '../../histories/concurrent/run-program.ts'
+} from '../../races/concurrent/run-program.ts'

@@ -1,7 +1,7 @@
 /** Lets a fast-check scheduler choose the steps of a run. */
 
-import type { DelegatingStrategy, StepChoice } from '../../races/scheduler/types.ts'
 import { nextTurn } from '../../runtime/real-time.ts'
+import type { DelegatingStrategy, StepChoice } from '../scheduler/types.ts'
 
 /**
  * The part of `fc.Scheduler` that `runProgram` uses.

@@ -2,12 +2,12 @@
 import mysql from 'mysql2/promise'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { seeded } from '../../core/random.ts'
-import { type IsolationLevel, tableOf, transactionsOf, verifyIsolation } from '../../properties/index.ts'
-import { mariadbSkipNote, startTestMariadb } from '../../races/testing/mariadb.ts'
-import { postgresSkipNote, startTestPostgres } from '../../races/testing/postgres.ts'
-import type { TestServer } from '../../races/testing/twin.ts'
-import { type RecordedTransaction, type TransactionRecorder, transactionRecorder } from './transaction-recorder.ts'
+import { seeded } from '../core/random.ts'
+import { type RecordedTransaction, type TransactionRecorder, transactionRecorder } from '../histories/recording/transaction-recorder.ts'
+import { type IsolationLevel, tableOf, transactionsOf, verifyIsolation } from '../properties/index.ts'
+import { mariadbSkipNote, startTestMariadb } from '../races/testing/mariadb.ts'
+import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
+import type { TestServer } from '../races/testing/twin.ts'
 
 interface Booking {
   readonly id: number

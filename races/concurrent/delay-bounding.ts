@@ -3,7 +3,7 @@
  * skips the step that it would run next. Interleavings are tried in order of their number of delays, because most bugs need few.
  */
 import { sortBy } from '../../core/collections.ts'
-import type { SchedulingStrategy, StepChoice } from '../../races/scheduler/types.ts'
+import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
 /** Returns the index of the next step among `candidates` steps in round-robin order, which is also the number of delays. */
 export type Choose = (candidates: number) => number

@@ -5,8 +5,8 @@ import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type ConcurrentOptions, type ConcurrentProgram, consistent, linearizable, programs, type Schedule } from '../../api/fast-check.ts'
 import { effort, isThorough } from '../../core/testing/effort.ts'
+import { readHistoryFile } from '../../histories/reading/read.ts'
 import { counter, keyValue, queue, register } from '../../properties/index.ts'
-import { readHistoryFile } from '../reading/read.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'concurrent-'))
 afterAll(() => rmSync(folder, { recursive: true }))
