@@ -50,7 +50,7 @@ const folders = [
   'docs',
   'released',
 ]
-const every = ['*.test.ts', '.ci/*.test.ts', `{${folders.join(',')}}/**/*.test.ts`]
+const every = [`{${folders.join(',')}}/**/*.test.ts`]
 /** File name suffixes of slow tests, as in `catalogue.exhaustive.test.ts`. Each has its own project, and quick runs exclude them. */
 const slow = ['exhaustive', 'servers', 'browser'] as const
 /** The example projects cannot use our tags, so their tests run with the exhaustive ones. */
@@ -59,7 +59,12 @@ const examples = 'examples/**/+([a-z0-9-]).test.ts'
  * These files get a process of their own: they reload modules, load nock, or import Vite, which is slow under the CLI's module hooks.
  * outlook.test.ts takes several times as long in a process that has run many other tests.
  */
-const isolated = ['checker/fake-timers.test.ts', 'models/outlook.test.ts', 'races/adapters/http/mock-socket.test.ts', 'repository.test.ts']
+const isolated = [
+  'checker/fake-timers.test.ts',
+  'models/outlook.test.ts',
+  'races/adapters/http/mock-socket.test.ts',
+  'build/repository.test.ts',
+]
 
 /** Run half of each generative test's cases by default, since the fixed seed repeats the same cases in every run. */
 const effort = process.env['EFFORT'] ?? '0.5'
@@ -106,8 +111,8 @@ export default defineConfig({
     ],
   },
   test: {
-    runner: 'vitest.runner.ts',
-    setupFiles: ['vitest.setup.ts'],
+    runner: 'build/vitest.runner.ts',
+    setupFiles: ['build/vitest.setup.ts'],
     execArgv: v8Flags,
     clearMocks: true,
     // Load the sources once per worker instead of once per test file.

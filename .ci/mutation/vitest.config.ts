@@ -23,7 +23,7 @@ export default defineConfig({
     // Stryker runs tests in threads, which accept no V8 flags, and enforces its own timeout.
     execArgv: [],
     testTimeout: 0,
-    setupFiles: ['vitest.setup.ts', '.ci/mutation/vitest.setup.ts'],
+    setupFiles: ['build/vitest.setup.ts', '.ci/mutation/vitest.setup.ts'],
     sequence: { sequencer: ListedOrder },
     // Every sandbox has new paths, so its entries would never be used again.
     experimental: { fsModuleCache: false },

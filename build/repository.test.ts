@@ -8,9 +8,9 @@ import { dirname, join, normalize } from 'node:path/posix'
 import { groupBy } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
-import { taskGroups } from './build/tasks.ts'
-import { sourceFolders } from './core/package-folders.ts'
-import { findDeadLinks } from './docs/testing/links.ts'
+import { sourceFolders } from '../core/package-folders.ts'
+import { findDeadLinks } from '../docs/testing/links.ts'
+import { taskGroups } from './tasks.ts'
 
 const libraries = [
   'io',
@@ -157,7 +157,7 @@ describe('the source folders', () => {
 })
 
 describe('the source and documentation', () => {
-  const texts = files.filter((file) => file !== 'repository.test.ts' && file !== 'package-lock.json')
+  const texts = files.filter((file) => file !== 'build/repository.test.ts' && file !== 'package-lock.json')
 
   it('contain no unfinished work, focused tests or unexplained skips', () => {
     expect(texts.flatMap((file) => bannedWords(file, read(file)))).toEqual([])

@@ -1,8 +1,8 @@
 import process from 'node:process'
 import fc from 'fast-check'
-import { clock } from './core/clock.ts'
-import { installSteppingClock } from './core/testing/clock.ts'
-import { effort } from './core/testing/effort.ts'
+import { clock } from '../core/clock.ts'
+import { installSteppingClock } from '../core/testing/clock.ts'
+import { effort } from '../core/testing/effort.ts'
 
 /** A fixed seed makes generative tests deterministic. Set FUZZ_SEED to try other values. */
 fc.configureGlobal({ seed: Number(process.env['FUZZ_SEED'] ?? 2026), numRuns: effort(100) })

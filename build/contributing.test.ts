@@ -2,22 +2,23 @@
 /** Checks that every addition is registered in all the files that CONTRIBUTING.md lists. A failure names the file and the missing entry. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import type { Variant } from './checker/index.ts'
-import { isModel } from './checker/language/model.ts'
-import { formats } from './histories/formats/formats.ts'
-import { modelNamed, modelNames } from './models/by-name.ts'
-import { models } from './models/index.ts'
-import { controlNames, guaranteedLevels } from './models/transactions/controls/controls.ts'
-import { instances } from './models/transactions/instances.ts'
-import { tables } from './models/transactions/tables.ts'
-import * as properties from './properties/index.ts'
-import { levels } from './properties/levels/index.ts'
-import { levelNames } from './properties/levels/names.ts'
-import { specs } from './properties/specs/index.ts'
-import { workloads } from './properties/testing/workloads.ts'
-import { targets } from './traces/targets/targets.ts'
+import type { Variant } from '../checker/index.ts'
+import { isModel } from '../checker/language/model.ts'
+import { formats } from '../histories/formats/formats.ts'
+import { modelNamed, modelNames } from '../models/by-name.ts'
+import { models } from '../models/index.ts'
+import { controlNames, guaranteedLevels } from '../models/transactions/controls/controls.ts'
+import { instances } from '../models/transactions/instances.ts'
+import { tables } from '../models/transactions/tables.ts'
+import * as properties from '../properties/index.ts'
+import { levels } from '../properties/levels/index.ts'
+import { levelNames } from '../properties/levels/names.ts'
+import { specs } from '../properties/specs/index.ts'
+import { workloads } from '../properties/testing/workloads.ts'
+import { targets } from '../traces/targets/targets.ts'
 
-const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
+const root = new URL('..', import.meta.url)
+const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
 
 /** Returns the words in the first column of the table whose header row starts with `head`. */
 function listed(page: string, head: string): string[] {
@@ -38,7 +39,7 @@ function expectIn(place: string, all: Iterable<Exported>, there: readonly unknow
 }
 
 it('every specification is registered, exported, tested and documented', () => {
-  const found = exported(import.meta.glob(['./properties/specs/*.ts', '!**/*.test.ts'], { eager: true })).filter(
+  const found = exported(import.meta.glob(['../properties/specs/*.ts', '!**/*.test.ts'], { eager: true })).filter(
     (one) => one?.observers instanceof Set,
   )
   expect(found.length).toBeGreaterThanOrEqual(specs.size)
@@ -57,17 +58,17 @@ it('every consistency level is registered and documented', () => {
 })
 
 it('every model is registered, loadable by name and documented', async () => {
-  const found = exported(import.meta.glob(['./models/*/**/*.ts', '!**/*.test.ts', '!**/testing/**'], { eager: true })).filter(isModel)
+  const found = exported(import.meta.glob(['../models/*/**/*.ts', '!**/*.test.ts', '!**/testing/**'], { eager: true })).filter(isModel)
   expect(found.length).toBeGreaterThanOrEqual(models.length)
   expectIn('models/index.ts', found, models)
   expect(modelNames, 'models/by-name.ts').toEqual(models.map(({ name }) => name))
   for (const model of models) expect(await modelNamed(model.name), `models/by-name.ts, ${model.name}`).toBe(model)
-  const described = models.filter(({ name }) => existsSync(new URL(`docs/models/${name}.md`, import.meta.url)))
+  const described = models.filter(({ name }) => existsSync(new URL(`docs/models/${name}.md`, root)))
   expectIn('docs/models (npm run docs -- models)', models, described)
 })
 
 it('every concurrency control is registered, tested and documented', () => {
-  const files = readdirSync(new URL('models/transactions/controls', import.meta.url))
+  const files = readdirSync(new URL('models/transactions/controls', root))
   const sources = files.map((file) => read(`models/transactions/controls/${file}`)).join('')
   const imported = files.filter((file) => file === 'controls.ts' || sources.includes(`'./${file}'`))
   expectIn('models/transactions/controls/controls.ts', files, imported)
@@ -81,7 +82,7 @@ it('every concurrency control is registered, tested and documented', () => {
 
 it('every replay target is registered and documented', () => {
   const names = targets.map(({ name }) => name)
-  const found = exported(import.meta.glob(['./traces/targets/*/*-{target,targets}.ts', '!**/testing/**'], { eager: true })).filter(
+  const found = exported(import.meta.glob(['../traces/targets/*/*-{target,targets}.ts', '!**/testing/**'], { eager: true })).filter(
     (one) => typeof one?.open === 'function',
   )
   expect(found.length).toBeGreaterThanOrEqual(targets.length)
