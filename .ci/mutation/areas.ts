@@ -1,3 +1,5 @@
+import { readdirSync } from 'node:fs'
+
 /** The code that decides verdicts, and the tests nearest to it. */
 export interface MutationArea {
   readonly sampleSize: number
@@ -9,6 +11,17 @@ export interface MutationArea {
 const listFiles = (folder: string, names: string, suffix: string): string[] => names.split(' ').map((name) => `${folder}/${name}${suffix}`)
 const listSources = (folder: string, names: string): string[] => listFiles(folder, names, '.ts')
 const listTests = (folder: string, names: string): string[] => listFiles(folder, names, '.test.ts')
+
+/** Lists the files directly in a folder whose names match a pattern. */
+function findFiles(folder: string, pattern: RegExp): string[] {
+  const names = readdirSync(new URL(`../../${folder}`, import.meta.url)).filter((name) => pattern.test(name))
+  return names.sort().map((name) => `${folder}/${name}`)
+}
+
+/** Returns an area with all sources of a folder, and those of its tests that the gate runs. */
+function describeFolder(folder: string, otherTests: readonly string[] = []): MutationArea {
+  return { sampleSize: 20, sources: findFiles(folder, /^[\w-]+\.ts$/), tests: [...findFiles(folder, /^[\w-]+\.test\.ts$/), ...otherTests] }
+}
 
 export const areas: Readonly<Record<string, MutationArea>> = {
   liveness: {
@@ -35,5 +48,14 @@ export const areas: Readonly<Record<string, MutationArea>> = {
     sampleSize: 50,
     sources: listSources('properties/linearizability', 'configuration-set depth-first just-in-time machine search'),
     tests: listTests('properties/linearizability', 'configuration-set machine search'),
+  },
+  'cluster-programs': describeFolder('cluster/programs'),
+  'cluster-files': describeFolder('cluster/files'),
+  systems: describeFolder('traces/systems'),
+  'race-oracle': describeFolder('races/oracle', listTests('races', 'attempts report')),
+  sessions: {
+    sampleSize: 20,
+    sources: listSources('properties/levels', 'session-guarantees session-threads'),
+    tests: findFiles('properties/levels', /^session-[\w-]+\.test\.ts$/),
   },
 }
