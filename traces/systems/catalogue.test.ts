@@ -1,9 +1,10 @@
 // @module-tag slow
+
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { stat } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../../core/testing/effort.ts'
+import { effort } from '../../core/testing/effort.ts'
 import type { SystemSpec } from './contract.ts'
 import { defineSystem, type SystemCheckOptions } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
@@ -18,7 +19,7 @@ async function expectViolation<Instance, Handle>(spec: SystemSpec<Instance, Hand
 
 /** Returns the anomalies that were reproduced, although the claim holds. */
 async function expectPass<Instance, Handle>(spec: SystemSpec<Instance, Handle>, options: SystemCheckOptions = {}): Promise<string[]> {
-  const { verdict, text, anomalies } = await defineSystem(spec).check({ ...(!isThorough && { schedules: 16 }), ...options })
+  const { verdict, text, anomalies } = await defineSystem(spec).check({ schedules: effort(32), ...options })
   expect(verdict, text).toBe('holds')
   return anomalies.filter((anomaly) => anomaly.verdict === 'reproduced').map(({ name }) => name)
 }
