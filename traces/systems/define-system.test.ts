@@ -13,7 +13,7 @@ import { connectPrimaryBackup, connectQuorum } from './testing/replica-sets.ts'
 import { connectStore, createLockingStore, createOptimisticStore, type TestTransaction } from './testing/stores.ts'
 
 // The starter models import the package by its name, which only the test runner can resolve.
-const loadStarter = async (protocol: string): Promise<Model> => (await import(`../../../examples/protocols/${protocol}-model.ts`)).default
+const loadStarter = async (protocol: string): Promise<Model> => (await import(`../../examples/protocols/${protocol}-model.ts`)).default
 const myChubby = await loadStarter('chubby')
 const myDynamo = await loadStarter('dynamo')
 const myReplication = await loadStarter('replication')
