@@ -10,7 +10,7 @@ import omit from 'lodash/omit.js'
 import once from 'lodash/once.js'
 import { describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
-import { effort, isThorough } from '../core/testing/effort.ts'
+import { effort } from '../core/testing/effort.ts'
 import { Machine } from './engine/machine.ts'
 import { Space } from './engine/space.ts'
 import { StatePropertyChecker } from './engine/state-properties.ts'
@@ -78,7 +78,7 @@ describe('the WebAssembly search', () => {
       fc.property(randomModel, ({ model }) => {
         expect(run(model, setting)).toEqual(run(model, inJavaScript))
       }),
-      { numRuns: effort(isThorough ? 30 : 20) },
+      { numRuns: effort(30) },
     )
   })
 
@@ -101,7 +101,7 @@ describe('the WebAssembly search', () => {
           }
           expectSameStates(model, 200)
         }),
-        { numRuns: effort(isThorough ? 30 : 20) },
+        { numRuns: effort(30) },
       )
       expectSameStates(wideModel, 3000)
     },

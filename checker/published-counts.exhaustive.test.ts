@@ -5,7 +5,6 @@
  * Sources: the TLA+ Examples as counted by TLC, Stateright's examples and tests, and Gray & Lamport's TwoPhase.
  */
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../core/testing/effort.ts'
 import { check } from './check.ts'
 import type { Model } from './language/model.ts'
 import { abdRegister } from './testing/ports/abd-register.ts'
@@ -21,9 +20,6 @@ import { paxosActors } from './testing/ports/paxos-actors.ts'
 import { singleCopyRegister } from './testing/ports/single-copy-register.ts'
 import { twoPhase } from './testing/ports/two-phase.ts'
 import { countHolding, countSpace } from './testing/state-counts.ts'
-
-/** Larger state spaces run only in `npm run test:nightly`. */
-const statesMax = isThorough ? Number.POSITIVE_INFINITY : 40_000
 
 type Constants = Readonly<Record<string, number | string | boolean>>
 
@@ -47,8 +43,7 @@ function row(distinct: number, generated: number, depth: number | string, termin
 
 function testPublishedCounts(model: Model, rows: readonly Row[]): void {
   const named = ([constants, counts]: Row) => [settings(constants), constants, counts] as const
-  const counted = rows.filter(([, { distinct }]) => distinct <= statesMax)
-  it.each(counted.map(named))('%s', (_name, constants, counts) => expectCounts(model, constants, counts))
+  it.each(rows.map(named))('%s', (_name, constants, counts) => expectCounts(model, constants, counts))
 }
 
 function expectCounts(model: Model, constants: Constants, counts: Counts): void {
@@ -108,8 +103,7 @@ describe('two-phase commit has the published states, successors and levels', () 
     [{ resourceManagers: 8 }, { ...row(1_745_408, 18_507_778, 26, 0), holds: { allAbort: 6_562, allCommit: 1 } }],
   ])
 
-  const counted = rows.filter(([rms]) => (distinct[rms - 1] as number) <= statesMax)
-  it.each(counted.map(([rms, , , selfLoops]) => [selfLoops, rms] as const))(
+  it.each(rows.map(([rms, , , selfLoops]) => [selfLoops, rms] as const))(
     'has %i self-loops with %i resource managers',
     (selfLoops, resourceManagers) => {
       const [all, changing] = [true, false].map((kept) => countSpace(twoPhase, { constants: { resourceManagers, selfLoops: kept } }))

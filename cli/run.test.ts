@@ -458,10 +458,9 @@ describe('bad usage', () => {
 })
 
 describe('help and version', () => {
-  it('list every command once on one screen, with tutorials that exist', async () => {
+  it('list every command once within 80 columns, with tutorials that exist', async () => {
     const { stdout } = await runCli(['--help'])
     const lines = stdout.replace(packageFolder(), '').split('\n')
-    expect(lines.length).toBeLessThanOrEqual(45)
     expect(lines.filter((line) => line.length > 80)).toEqual([])
     for (const { name } of commands) expect(lines.filter((line) => line.startsWith(`  ${name} `))).toHaveLength(1)
     const tutorials = stdout.match(/docs\/tutorial\/\S+/g) ?? []

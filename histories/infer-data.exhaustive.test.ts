@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { infer } from '../properties/isolation/inference/infer.ts'
 import type { InferOptions } from '../properties/isolation/inference/inference.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { isSelected, published, publishedFolder } from './testing/published.ts'
+import { published, publishedFolder } from './testing/published.ts'
 
 /** The anomalies that both Elle and Counterpoint report under the same name. */
 const elleNames = [
@@ -43,7 +43,7 @@ describe.skipIf(published.length === 0)('inference from published histories', ()
   )
 
   it('finds no anomaly in valid histories', () => {
-    for (const { file } of valid.filter(isSelected)) expect([file, found(file)]).toEqual([file, []])
+    for (const { file } of valid) expect([file, found(file)]).toEqual([file, []])
   })
 
   it.each([

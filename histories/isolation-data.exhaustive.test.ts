@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type IsolationLevel, verifyIsolation } from '../properties/index.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { isSelected, published, publishedFolder } from './testing/published.ts'
+import { published, publishedFolder } from './testing/published.ts'
 
 const lists = published.filter(({ model }) => model === 'list-append')
 const registers = published.filter(({ levels }) => levels !== undefined)
@@ -31,7 +31,7 @@ describe.skipIf(published.length === 0)('published histories of transactions (sk
     expect(known.filter((name) => !found.has(name))).toEqual([])
   })
 
-  it.each(registers.filter(isSelected))('$file', ({ file, levels = {} }) => {
+  it.each(registers)('$file', ({ file, levels = {} }) => {
     const { table } = readTransactionsFile(join(publishedFolder, file))
     const asked = Object.keys(levels).map((name) => names[name] as IsolationLevel)
     const result = verifyIsolation(table, { levels: asked })

@@ -6,7 +6,7 @@ import { operations } from '../properties/index.ts'
 import type { FormatName } from './formats/formats.ts'
 import { type ReadHistory, readHistoryFile } from './reading/read.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { isSelected, modelOf, published, publishedFolder } from './testing/published.ts'
+import { modelOf, published, publishedFolder } from './testing/published.ts'
 
 const formatNames: Readonly<Record<string, FormatName>> = {
   'jepsen-edn': 'jepsen-edn',
@@ -47,21 +47,18 @@ describe.skipIf(published.length === 0)('published histories', () => {
     }
   })
 
-  it.each(Object.entries(groupBy(transactions.filter(isSelected), 'format')))(
-    'of transactions are read completely, in %s',
-    (format, files) => {
-      for (const entry of files) {
-        const { file, family, ops, txns } = entry
-        const { format: found, model: told, table, events } = readTransactionsFile(join(publishedFolder, file))
-        expect(found, file).toBe(transactionFormats[format])
-        expect(told, file).toBe(modelOf(entry))
-        expect(table.hasTimes, file).toBe(format !== 'plume-text' && format !== 'awdit-test')
-        if (txns !== undefined) expect(table.count, file).toBe(txns)
-        // For Elle's files, `ops` counts pairs of events.
-        if (ops !== undefined) expect(family.startsWith('elle') ? events / 2 : table.kind.length, file).toBe(ops)
-      }
-    },
-  )
+  it.each(Object.entries(groupBy(transactions, 'format')))('of transactions are read completely, in %s', (format, files) => {
+    for (const entry of files) {
+      const { file, family, ops, txns } = entry
+      const { format: found, model: told, table, events } = readTransactionsFile(join(publishedFolder, file))
+      expect(found, file).toBe(transactionFormats[format])
+      expect(told, file).toBe(modelOf(entry))
+      expect(table.hasTimes, file).toBe(format !== 'plume-text' && format !== 'awdit-test')
+      if (txns !== undefined) expect(table.count, file).toBe(txns)
+      // For Elle's files, `ops` counts pairs of events.
+      if (ops !== undefined) expect(family.startsWith('elle') ? events / 2 : table.kind.length, file).toBe(ops)
+    }
+  })
 })
 
 /** Counts operations as the expected counts do: for Knossos's files, without the failed ones. */

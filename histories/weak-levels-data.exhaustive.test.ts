@@ -5,7 +5,7 @@ import type { AnomalyName } from '../properties/index.ts'
 import { infer } from '../properties/isolation/inference/infer.ts'
 import { decideWeak, type WeakBase } from '../properties/isolation/weak-levels/weak-levels.ts'
 import { readTransactionsFile } from './reading/read-transactions.ts'
-import { isSelected, published, publishedFolder } from './testing/published.ts'
+import { published, publishedFolder } from './testing/published.ts'
 
 /** All include session order. These tools' read committed corresponds to monotonic atomic view. */
 const levels: Readonly<Record<string, WeakBase>> = { rc: 'monotonic-atomic-view', ra: 'read-atomic', cc: 'causal' }
@@ -23,7 +23,7 @@ describe.skipIf(published.length === 0)('published histories of registers', () =
     }
   })
 
-  it.each(entries.filter(isSelected).map(({ file }) => file))('%s', (file) => {
+  it.each(entries.map(({ file }) => file))('%s', (file) => {
     const { facts, counts } = infer(readTransactionsFile(join(publishedFolder, file)).table)
     const isConsistent = !inconsistent.some((name) => counts.has(name))
     const verdicts = Object.entries(levels).map(([level, base]): [string, string] => [

@@ -1,7 +1,6 @@
 /** Tests that a common Raft bug is found quickly and shrunk to a few steps, and that a correct Raft passes. */
 import { describe, expect, it } from 'vitest'
 import { seeded } from '../core/random.ts'
-import { isThorough } from '../core/testing/effort.ts'
 import { createScheduler } from './explorer.ts'
 import { type DeliveryScheduler, replayApproximately } from './schedule.ts'
 import { shrink } from './shrink.ts'
@@ -25,7 +24,7 @@ function runner(program: string): (seed: number, scheduler?: DeliveryScheduler) 
 }
 
 describe('the example Raft nodes', () => {
-  it.each(isThorough ? [1, 2, 3, 4, 5] : [1, 3])(
+  it.each([1, 2, 3, 4, 5])(
     'lose a write within 100 schedules, shrunk to at most 30 steps, if followers truncate their logs: seed %i',
     async (first) => {
       const run = runner('lin-kv-raft-truncating.mjs')
@@ -39,8 +38,8 @@ describe('the example Raft nodes', () => {
     },
   )
 
-  it.each([isThorough ? 100 : 40])('pass %i schedules if they are correct', async (count) => {
+  it('pass 100 schedules if they are correct', async () => {
     const run = runner('lin-kv-raft.mjs')
-    for (let seed = 1000; seed < 1000 + count; seed++) expect(await run(seed)).toBeNull()
+    for (let seed = 1000; seed < 1100; seed++) expect(await run(seed)).toBeNull()
   })
 })

@@ -1,39 +1,11 @@
-/** Checks every instance and table of every model against its declared result. Those marked `isSlow` run only in `npm run catalogue`. */
+/** Checks every instance and table of every model against its declared result. */
 import isEqual from 'lodash/isEqual.js'
-import sortBy from 'lodash/sortBy.js'
-import { afterAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { check, checkTable, type Instance, program, simulation } from '../checker/index.ts'
 import { deadlockProperty } from '../checker/language/program.ts'
 import { requireTables } from '../checker/table-plan.ts'
-import { clock } from '../core/clock.ts'
-import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 import { auditTable } from './testing/table-audit.ts'
-
-const isFull = process.env['CATALOGUE'] === 'full'
-/** Larger instances run in `npm run test:nightly`. */
-const statesMax = isThorough ? Number.POSITIVE_INFINITY : 10_000
-const shouldRun = ({ isSlow = false, distinct = 0 }: Pick<Instance, 'isSlow' | 'distinct'>): boolean =>
-  isFull || (!isSlow && distinct <= statesMax)
-const skipped = models.flatMap(({ instances, tables }) => [...instances, ...Object.values(tables)].filter((one) => !shouldRun(one)))
-
-const timings: { readonly what: string; readonly seconds: number }[] = []
-afterAll(() => {
-  const total = timings.reduce((sum, { seconds }) => sum + seconds, 0)
-  const slowest = sortBy(timings, ({ seconds }) => -seconds).slice(0, 5)
-  const lines = [
-    `${timings.length} instances and tables were checked in ${total.toFixed(0)} s; ${skipped.length} slow ones are left to npm run catalogue`,
-    ...slowest.map(({ what, seconds }) => `${seconds.toFixed(1).padStart(6)} s  ${what}`),
-  ]
-  console.info(lines.join('\n'))
-})
-
-function recordTiming<T>(what: string, run: () => T): T {
-  const started = clock.wall()
-  const result = run()
-  timings.push({ what, seconds: (clock.wall() - started) / 1000 })
-  return result
-}
 
 describe('the catalogue', () => {
   it('has unique model names', () => {
@@ -42,10 +14,10 @@ describe('the catalogue', () => {
 })
 
 describe.each(models)('$name', (model) => {
-  it.each(model.instances.filter(shouldRun).map((instance) => [titleOf(instance), instance] as const))(
+  it.each(model.instances.map((instance) => [titleOf(instance), instance] as const))(
     'matches its declared verdict and size: %s',
-    (title, { constants = {}, bugs = [], expect: expected, distinct, generated, depth }) => {
-      const result = recordTiming(`${model.name} ${title}`, () => check(model, { constants, bugs }))
+    (_title, { constants = {}, bugs = [], expect: expected, distinct, generated, depth }) => {
+      const result = check(model, { constants, bugs })
       const violated = result.violations[0]
       expect(violated?.property ?? result.verdict).toBe(expected)
       if (distinct !== undefined) expect(result.distinct).toBe(distinct)
@@ -54,16 +26,13 @@ describe.each(models)('$name', (model) => {
     },
   )
 
-  it.each(Object.keys(model.tables).filter((name) => shouldRun(model.tables[name] ?? {})))(
-    'table %s matches the verdicts of the checker',
-    (name) => {
-      const { cells } = recordTiming(`${model.name}, table ${name}`, () => checkTable(model, name))
-      for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
-    },
-  )
+  it.each(Object.keys(model.tables))('table %s matches the verdicts of the checker', (name) => {
+    const { cells } = checkTable(model, name)
+    for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
+  })
 
   it.each(Object.keys(model.tables))('positive cells of table %s also hold for other workloads', (name) => {
-    const { tried, broken } = auditTable(model, name, isFull)
+    const { tried, broken } = auditTable(model, name)
     expect(tried).toBeGreaterThan(0)
     expect(broken).toEqual([])
   })

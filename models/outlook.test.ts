@@ -5,11 +5,10 @@ import { expect, it } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
 import { withSettings } from '../checker/settings.ts'
 import { createSteppingClock } from '../checker/testing/settings.ts'
-import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 
 /** Smaller searches finish before their progress matters. */
-const [smallest, largest] = [5000, isThorough ? 40_000 : 10_000]
+const [smallest, largest] = [5000, 40_000]
 
 const sizedInstances = models.flatMap((model) =>
   model.instances.flatMap(({ expect: expected, distinct = 0, constants = {}, bugs = [] }) =>
@@ -31,6 +30,6 @@ it('halfway through a search, the estimated range contains the true size for 90%
     expect(most).toBeLessThanOrEqual(10 * least)
     return least <= distinct && distinct <= most ? [] : [`${model.name}: ${distinct} states, not ${least} to ${most}`]
   })
-  expect(sizedInstances.length).toBeGreaterThan(isThorough ? 40 : 10)
+  expect(sizedInstances.length).toBeGreaterThan(40)
   expect(wrong.length, wrong.join('\n')).toBeLessThanOrEqual(sizedInstances.length / 10)
 })

@@ -1,19 +1,17 @@
 /**
- * Checks that each known bug declares the smallest constants that reproduce it. Bugs with large state spaces run only in `npm run
- * catalogue`. bench/smallest.md lists the results for all of them.
+ * Checks that each known bug declares the smallest constants that reproduce it. Bugs with larger state spaces are left to
+ * `npm run bench -- smallest`, which lists its results in bench/smallest.md.
  */
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 import { correctedStates, smallerConstants } from './testing/smaller-constants.ts'
 
-const isFull = process.env['CATALOGUE'] === 'full'
-/** Maximum number of states of the correct model for a bug to be included in the ordinary run. */
-const quickStates = isThorough ? 500 : 200
+/** The most states that the corrected model of a tested bug may have. */
+const statesMax = 500
 
 const cases = models.flatMap((model) =>
   Object.keys(model.bugs)
-    .filter((bug) => isFull || correctedStates(model, bug) <= quickStates)
+    .filter((bug) => correctedStates(model, bug) <= statesMax)
     .map((bug) => ({ model, name: model.name, bug })),
 )
 

@@ -1,12 +1,11 @@
 /**
  * Compares our results with those published for github.com/tlaplus/Examples. The examples are not in this repository, so the tests run only
- * if the folder named by `TLA_EXAMPLES` exists. `npm run test:nightly` adds the large ones.
+ * if the folder named by `TLA_EXAMPLES` exists.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
-import { isThorough } from '../core/testing/effort.ts'
 import { loadTla } from './index.ts'
 
 interface Published {
@@ -28,29 +27,6 @@ const examples = existsSync(list)
 const inconclusive = ['FiniteMonotonic/MCDistributedReplicatedLog', 'FiniteMonotonic/MCReplicatedLog']
 /** Their published depth is one greater: with several workers, TLC may first reach a state by a longer path. */
 const deeper = ['MultiCarElevator/ElevatorSafetySmall', 'Prisoners_Single_Switch/PrisonerLightUnknown', 'ewd840/EWD840']
-/** The CPU seconds of the examples that take more than ten. */
-const long: Readonly<Record<string, number>> = {
-  'Bakery-Boulangerie/MCBakery': 21,
-  'Bakery-Boulangerie/MCBoulanger': 71,
-  'CoffeeCan/CoffeeCan1000Beans': 111,
-  'FiniteMonotonic/MCCRDT': 55,
-  'GameOfLife/GameOfLife': 27,
-  'KeyValueStore/MCKVSSafetyMedium': 91,
-  'KeyValueStore/MCKVSSafetySmall': 19,
-  'KeyValueStore/MCKVsnap': 14,
-  'LeastCircularSubstring/MCLeastCircularSubstringMedium': 43,
-  'MultiCarElevator/ElevatorSafetyMedium': 233,
-  'NanoBlockchain/MCNanoMedium': 20,
-  'PaxosHowToWinATuringAward/MCPaxosSmall': 18,
-  'SimplifiedFastPaxos/FastPaxos': 16,
-  'SlidingPuzzles/SlidingPuzzles': 23,
-  'SlidingPuzzles/SlidingPuzzles_anim': 23,
-  'SpecifyingSystems/AdvancedExamples/MCInnerSerial': 12,
-  'bcastByz/bcastByz': 13,
-  'dag-consensus/TLCSailfish1': 50,
-  'dijkstra-mutex/DijkstraMutex.toolbox/LSpec-model/MC': 41,
-  'dijkstra-mutex/DijkstraMutex.toolbox/Safety-4-processors/MC': 15,
-}
 /** Examples too large to run here. Those that hold were checked in separate runs. */
 const untried: Readonly<Record<string, string>> = {
   'CoffeeCan/CoffeeCan3000Beans':
@@ -66,8 +42,7 @@ const untried: Readonly<Record<string, string>> = {
 }
 
 const nameOf = ({ config }: Published): string => config.replace('.cfg', '')
-const isLarge = (one: Published): boolean => nameOf(one) in long || (one.distinct ?? 0) > 25_000
-const isTried = (one: Published): boolean => !(nameOf(one) in untried) && (isThorough || !isLarge(one))
+const isTried = (one: Published): boolean => !(nameOf(one) in untried)
 
 describe('published results of', () => {
   // The examples are not part of the repository.

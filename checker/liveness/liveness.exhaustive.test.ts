@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import sum from 'lodash/sum.js'
 import { describe, expect, it } from 'vitest'
-import { effort, isThorough } from '../../core/testing/effort.ts'
+import { effort } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { checkLasso } from '../interpreter/check-lasso.ts'
@@ -22,7 +22,7 @@ import { buildPlainSpace, findViolation, hasFairExecution, type PlainSpace } fro
 import { randomLivenessModel } from '../testing/random-model.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
-const numRuns = effort(isThorough ? 120 : 60)
+const numRuns = effort(120)
 
 const statesMax = 9
 

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { isThorough } from '../../core/testing/effort.ts'
 import { cell, cells, check, defineModel, ids, perId } from '../index.ts'
 import { defaultSettings, withSettings } from '../settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from '../testing/memory-journal.ts'
@@ -24,17 +23,14 @@ const mirrored = (copies: number, most: number) =>
 
 const smallBuffers = { windowStates: 2 ** 10, paging: { ...defaultSettings.paging, pages: 64 } }
 /** The default buffers need two million states to amortize them. */
-const [counterValues, buffers] = isThorough ? [38, {}] : [24, smallBuffers]
+const counterValues = 38
 
 it.each([
   ['narrow', 0],
   ['wide', 3],
   ['too wide for the compiled loop', 7],
 ])('uses at most 8 bytes of memory per spilled state when states are %s', (_, copies) => {
-  const { verdict, distinct, generated, bytesPerState } = check(
-    mirrored(copies, counterValues),
-    withSettings(buffers, { journal: new MemoryJournal(true) }),
-  )
+  const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, counterValues), { journal: new MemoryJournal(true) })
   expect([verdict, distinct, generated]).toEqual(['holds', counterValues ** 4, 4 * counterValues ** 4 + 1])
   expect(bytesPerState).toBeLessThanOrEqual(8)
 })
@@ -58,7 +54,7 @@ it('a parallel search spills to disk when it outgrows the shared memory', () => 
 it('uses at most 8 bytes per orbit when there are too many processes for WebAssembly', () => {
   const options = withSettings(smallBuffers, { symmetry: true })
   // An orbit is a multiset of six values, so there are most + 6 choose 6.
-  const [most, orbits] = isThorough ? [23, 475_020] : [18, 134_596]
+  const [most, orbits] = [23, 475_020]
   const model = defineModel({
     name: 'counters',
     about: 'Six counters that are alike',

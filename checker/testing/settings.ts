@@ -1,6 +1,5 @@
 /** Engine settings that several tests share. */
 import type { TimeSource } from '../../core/clock.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import type { CheckResult } from '../search/result.ts'
@@ -12,9 +11,9 @@ export const inWebAssembly: Partial<EngineSettings> = { wasmFrom: 1, statesPerLi
 
 /**
  * For tests of many tiny models. V8 collects all garbage for each WebAssembly memory of the default size, which takes longer than their
- * search. The nightly run uses the default.
+ * search.
  */
-export const smallMemory: Partial<EngineSettings> = isThorough ? {} : { memorySizes: [2 ** 22, ...defaultSettings.memorySizes] }
+export const smallMemory: Partial<EngineSettings> = { memorySizes: [2 ** 22, ...defaultSettings.memorySizes] }
 
 /** Gives small models the cache optimizations that are meant for large ones. */
 export const eagerCaches: Partial<EngineSettings> = {

@@ -11,7 +11,6 @@ import { targetNamed } from '../../api/drivers.ts'
 import { replay, writeTrace } from '../../api/traces.ts'
 import { check, type Model } from '../../checker/index.ts'
 import { clock } from '../../core/clock.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { chubby, chubbyCell, dynamo, replication, transactions } from '../../models/index.ts'
 import { binary, steppingClockFlags } from '../testing/process.ts'
 import { hasProcessList, processesOf, type RunningProcess, segmentsOf } from '../testing/processes.ts'
@@ -145,7 +144,7 @@ const findLeftovers = ({ own, pids }: RunningReplay): object => ({
 describe
   .skipIf(!hasProcessList)
   .concurrent(`a replay that has started servers${hasProcessList ? '' : ' (skipped: there is no /proc)'}`, () => {
-    for (const one of isThorough ? cases : kinds) {
+    for (const one of cases) {
       it.skipIf(one.missing !== null)(`leaves nothing behind after Ctrl-C: ${titleOf(one)}`, async () => {
         const run = await startReplay(one, 'interrupted')
         expect(await killAndWait(run.child, 'SIGINT')).toEqual({ status: 130, signal: null })

@@ -1,7 +1,6 @@
 /** Compares the single-file protocols with the full models, with which they share no protocol code. */
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, check, type Model } from '../../checker/index.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { chubby, dynamo, raft, replication, transactions } from '../../models/index.ts'
 import type { Protocol } from './templates.ts'
 
@@ -23,7 +22,6 @@ const vectors = { nodes: 3, N: 3, versions: 'vector' }
 const failover = { servers: 3, failoverQuorum: 2, mode: 'semi-sync' }
 const delayedMessages = { instantDelivery: false, deaths: 0, isHeld: true }
 
-/** Only the nightly run goes beyond the first comparison of each protocol. */
 const comparisons: Readonly<Record<Protocol, readonly Comparison[]>> = {
   raft: [
     { property: 'electionSafety', both: { maxTerm: 1, maxLog: 1 }, violatedBy: ['vote-not-persisted'] },
@@ -82,13 +80,12 @@ async function loadModel(protocol: Protocol): Promise<Model> {
   return ((await import(`../../examples/protocols/${protocol}-model.ts`)) as { readonly default: Model }).default
 }
 
-if (isThorough)
-  it('the single-file raft loses an entry of an earlier term that is committed by counting replicas', async () => {
-    expect(check(await loadModel('raft'), { bugs: ['commit-earlier-term'] }).properties['leaderCompleteness']?.verdict).toBe('violated')
-  })
+it('the single-file raft loses an entry of an earlier term that is committed by counting replicas', async () => {
+  expect(check(await loadModel('raft'), { bugs: ['commit-earlier-term'] }).properties['leaderCompleteness']?.verdict).toBe('violated')
+})
 
 describe.each(Object.keys(comparisons) as Protocol[])('the single-file %s agrees with the full model', (protocol) => {
-  for (const { property, both, short, full, violatedBy } of comparisons[protocol].slice(0, isThorough ? undefined : 1)) {
+  for (const { property, both, short, full, violatedBy } of comparisons[protocol]) {
     it.each([null, ...violatedBy])(`on ${property} with ${JSON.stringify(both ?? {})} and the change %j`, async (change) => {
       const model = await loadModel(protocol)
       const [bugs, changed] = typeof change === 'string' ? [[change], {}] : [[], change]

@@ -1,7 +1,7 @@
-/** Scales the number of cases in a generative test by the EFFORT environment variable, which defaults to 1. */
+/**
+ * Scales the number of cases in a generated test by the environment variable `EFFORT`. It is 0.5 in `npm test` and in the gate, and
+ * higher in `.ci/run all`.
+ */
 export function effort(cases: number): number {
   return Math.max(1, Math.ceil(cases * Number(process.env['EFFORT'] ?? 1)))
 }
-
-/** Whether to run the slowest tests, such as those on the largest inputs. `npm run test:nightly` enables them. */
-export const isThorough: boolean = effort(1) >= 10

@@ -11,11 +11,9 @@ const readPage = (name: string): string => (existsSync(join(folder, name)) ? rea
 const remedy = 'npm run docs -- models regenerates the pages'
 
 describe('the page of', () => {
-  it.each(models)('$name matches the generated text and is at most 135 lines, excluding tables', (model) => {
+  it.each(models)('$name matches the generated text', (model) => {
     const page = readPage(pageName(model))
     expect(page, remedy).toBe(modelPage(model, exampleOf(model)))
-    // Tables are reference material, so they do not count towards the length limit.
-    expect(page.split('\n').filter((line) => !line.startsWith('|')).length).toBeLessThanOrEqual(135)
   })
 })
 

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { isThorough } from '../../core/testing/effort.ts'
 import { measureLiveMemory } from '../../core/testing/memory.ts'
 import type { HistoryEvent } from '../../properties/index.ts'
 import type { FormatName } from '../formats/formats.ts'
@@ -293,7 +292,7 @@ describe('a large file', () => {
   it.each(Object.keys(lines))('of %s is read in bounded memory', (kind) => {
     const line = lines[kind] as (i: number) => string
     const chunkEvents = 10_000
-    const chunksMax = isThorough ? 36 : 16
+    const chunksMax = 36
     let produced = 0
     function* chunks(): Generator<Uint8Array> {
       for (; produced < chunksMax; produced++) {

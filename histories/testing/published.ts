@@ -1,7 +1,6 @@
 /** Locates histories published by other tools. They are not ours to redistribute, so they are optional and live outside the repository. */
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { isThorough } from '../../core/testing/effort.ts'
 import type { Reading, Value } from '../../properties/index.ts'
 
 /** One entry of verdicts.json: a file and its expected results. */
@@ -27,11 +26,6 @@ const list = resolve(publishedFolder, 'verdicts.json')
 
 /** All entries; empty if the data is not installed. */
 export const published: readonly PublishedHistory[] = existsSync(list) ? JSON.parse(readFileSync(list, 'utf8')) : []
-
-/** Returns whether this run tests an entry. The largest histories are left to `npm run test:nightly`. */
-export function isSelected({ ops = 0 }: PublishedHistory): boolean {
-  return isThorough || ops <= 30_000
-}
 
 const modelNames: Readonly<Record<string, string>> = {
   'rw-txn': 'rw-register',

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { check, type Json, type Model, program, type State, simulation } from '../../checker/index.ts'
 import { referenceExplore } from '../../checker/testing/reference.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { chubbyCache } from './cache.ts'
 import { chubbyCell } from './cell.ts'
 import { chubby } from './chubby.ts'
@@ -169,9 +168,9 @@ describe('the cell', () => {
 describe('the reference explorer', () => {
   it.each([
     [chubby, { clients: 1, grace: 1, failovers: 1 }],
-    [chubby, { clients: 1, lease: 4, grace: 1, driftEvery: 3, assumedDriftEvery: 3, instantDelivery: !isThorough }],
+    [chubby, { clients: 1, lease: 4, grace: 1, driftEvery: 3, assumedDriftEvery: 3 }],
     [chubbyCache, {}],
-    [chubbyCell, { replicas: 2, driftEvery: 2, instantDelivery: !isThorough }],
+    [chubbyCell, { replicas: 2, driftEvery: 2 }],
   ])('finds as many states of $name as the engine', (model, constants) => {
     const { distinct, generated, depth } = referenceExplore(program(model, { constants }))
     expect(check(model, { constants })).toMatchObject({ distinct, generated, depth })

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { check, type Id, type Json, type Model, program } from '../../checker/index.ts'
 import { referenceExplore } from '../../checker/testing/reference.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { raftClients } from './clients/raft-clients.ts'
 import { registerAt } from './clients/session.ts'
 import { raftLeadership } from './leadership/raft-leadership.ts'
@@ -119,7 +118,7 @@ describe('the Raft extension models', () => {
     [raftMembership, { servers: 2, members: 1, changes: 2, method: 'joint', crashes: 1 }],
     [raftSnapshots, { servers: 2, maxTerm: 1, maxLog: 2 }],
     [raftLeadership, { cuts: 1, maxLog: 0, isElected: true }],
-    [raftLeadership, { servers: isThorough ? 3 : 2, maxLog: 0, maxTerm: 1, isTimely: false }],
+    [raftLeadership, { servers: 3, maxLog: 0, maxTerm: 1, isTimely: false }],
   ])('have as many states and steps as the reference explorer finds (%#)', (model, constants) => {
     const given = constants as Record<string, number>
     const { distinct, generated, depth } = check(model, { constants: given })

@@ -7,7 +7,7 @@ import { sampleValues } from '../../checker/language/constants.ts'
 import { planTable } from '../../checker/table-plan.ts'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { seeded } from '../../core/random.ts'
-import { effort, isThorough } from '../../core/testing/effort.ts'
+import { effort } from '../../core/testing/effort.ts'
 import { standardClients } from '../replication/workloads.ts'
 import { workloadNames } from '../transactions/workloads.ts'
 
@@ -98,16 +98,16 @@ export interface TableAudit {
 
 /**
  * Small workloads are searched exhaustively. For the others, a bounded search and random walks can find a violation but not rule one out.
- * @param isFull whether to try all workloads, not a seeded sample
+ * Each seed tries another sample of the workloads.
  */
-export function auditTable(model: Model, table: string, isFull: boolean): TableAudit {
+export function auditTable(model: Model, table: string): TableAudit {
   const { ranges, sample = Number.POSITIVE_INFINITY } = lookUp(workloads, model.name, 'workloads')
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 2026))
   // A table claims nothing about other values of its parameters.
   const varied = Object.entries(ranges).filter(([name]) => !model.tables[table]?.parameters?.includes(name))
   const attempts = listAttempts(model, table, combine(model, Object.fromEntries(varied)))
-  const tried = isFull ? attempts : sortBy(attempts, () => random(2 ** 30)).slice(0, effort(sample))
-  const budget = isFull || isThorough ? { maxStates: 5000, walks: 150 } : { maxStates: 1500, walks: 40 }
+  const tried = sortBy(attempts, () => random(2 ** 30)).slice(0, effort(sample))
+  const budget = { maxStates: 5000, walks: 150 }
   const broken = tried.filter((attempt) => isViolated(model, attempt, budget))
   return { tried: tried.length, broken: broken.map(({ cell, constants }) => `${cell}: ${JSON.stringify(constants)}`) }
 }

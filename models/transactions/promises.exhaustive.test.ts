@@ -1,7 +1,6 @@
 /** Checks each control's isolation level on every small workload. The monitor that decides the level shares no code with the controls. */
 import { expect, it } from 'vitest'
 import { check } from '../../checker/index.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { controlNames, guaranteedLevels } from './controls/controls.ts'
 import { transactions } from './transactions.ts'
 import { hasConflict, resolveWorkload } from './workloads.ts'
@@ -16,15 +15,11 @@ function listPairs(statements: readonly string[], endings: readonly string[]): r
 /** The statements on x come first, so a pair that starts with one on y is a renaming of another pair. */
 const startsWithX = (workload: string): boolean => /^.\[x/.test(workload)
 
-const workloads = (
-  isThorough
-    ? [
-        ...listPairs(['r[x]', 'w[x]', 'u[x]', 'r[y]', 'w[y]', 'u[y]'], ['c']).filter(startsWithX),
-        ...listPairs(['r[x]', 'w[x]'], ['c', 'a']).filter((text) => text.includes('a')),
-        ...listPairs(['r[P]', 'w[p]', 'u[p]', 'w[q]'], ['c']).filter((text) => text.includes('P') && text.includes('w')),
-      ]
-    : listPairs(['r[x]', 'w[x]'], ['c'])
-).filter((text) => hasConflict(resolveWorkload(text).programs))
+const workloads = [
+  ...listPairs(['r[x]', 'w[x]', 'u[x]', 'r[y]', 'w[y]', 'u[y]'], ['c']).filter(startsWithX),
+  ...listPairs(['r[x]', 'w[x]'], ['c', 'a']).filter((text) => text.includes('a')),
+  ...listPairs(['r[P]', 'w[p]', 'u[p]', 'w[q]'], ['c']).filter((text) => text.includes('P') && text.includes('w')),
+].filter((text) => hasConflict(resolveWorkload(text).programs))
 
 function findViolation(control: string, bugs: readonly string[] = []): string | undefined {
   return workloads.find(

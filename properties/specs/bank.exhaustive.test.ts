@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { effort, isThorough } from '../../core/testing/effort.ts'
+import { effort } from '../../core/testing/effort.ts'
 import type { Value } from '../../core/value.ts'
 import { sequenceOf, verdictOf } from '../testing/verdict-of.ts'
 import { bank } from './index.ts'
@@ -39,7 +39,7 @@ describe('a bank with unknown initial balances', () => {
         expect(`${verdictOf(bank, sequence)}: ${sequence}`).toBe(`${expected}: ${sequence}`)
         seen.add(expected)
       }),
-      { numRuns: effort(isThorough ? 100 : 40) },
+      { numRuns: effort(100) },
     )
     expect([...seen].sort()).toEqual(['holds', 'violated'])
   })

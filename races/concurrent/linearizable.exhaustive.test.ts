@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type ConcurrentOptions, type ConcurrentProgram, consistent, linearizable, programs, type Schedule } from '../../api/fast-check.ts'
-import { effort, isThorough } from '../../core/testing/effort.ts'
+import { effort } from '../../core/testing/effort.ts'
 import { readHistoryFile } from '../../histories/reading/read.ts'
 import { counter, keyValue, queue, register } from '../../properties/index.ts'
 
@@ -170,7 +170,7 @@ describe('a read that is torn only if two writes overlap it', () => {
   const property = (interleavings: number) => linearizable(register, { initial: 0, commands, system, interleavings, clients: 2 })
 
   it('needs three delays, and is found with a large budget', async () => {
-    const { program } = await findFailure(property(isThorough ? 600 : 200), 1)
+    const { program } = await findFailure(property(600), 1)
     expect(program).toMatch(/^client 0: write [12], write [12]; client 1: read$/)
   })
 

@@ -1,10 +1,11 @@
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkRaces, RaceError } from '../../api/races.ts'
+import { effort } from '../../core/testing/effort.ts'
 import { racePrograms } from './testing/programs.ts'
 import { formatSkipNote, ProgramServers } from './testing/servers.ts'
 
-/** The budget for a fix. `EFFORT=10` raises it to the default of `checkRaces`. */
-const schedules = Math.ceil(100 * Number(process.env['EFFORT'] ?? 1))
+/** The budget for a fix. It is below the default of `checkRaces`, which `EFFORT=10` reaches. */
+const schedules = effort(100)
 const servers = new ProgramServers()
 afterAll(() => servers.stop())
 

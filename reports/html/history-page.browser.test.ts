@@ -1,7 +1,6 @@
 import { resolve } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { isThorough } from '../../core/testing/effort.ts'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
@@ -164,27 +163,26 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     })
   })
 
-  if (isThorough)
-    it('renders only the visible bars of 20,000 operations, with a note', async () => {
-      await opened(syntheticHistory(20_000), async (page) => {
-        await expect.poll(() => page.getByText('Only the visible part is drawn').count()).toBe(1)
-        await expect.poll(() => chosen(page)).toBe('write 1 19999')
-        await expect.poll(() => page.locator('.label.failing').textContent()).toBe('✗ write 1 19999')
-        await expect.poll(() => page.locator('.bar').count()).toBeLessThan(400)
-        await page.keyboard.press('Home')
-        await expect.poll(() => page.locator('.label.chosen').textContent()).toBe('write 1 0')
-        for (let i = 0; i < 40; i++) await page.keyboard.press('ArrowRight')
-        await expect.poll(() => chosen(page)).toBe('write 1 40')
-        await page.keyboard.press('0')
-        // Zoomed out, the bars are merged into a single path.
-        const crowd = page.locator('.bars .many')
-        await expect.poll(() => crowd.evaluate((path) => path.getAttribute('d')?.match(/M/g)?.length ?? 0)).toBeGreaterThan(9)
-        await expect
-          .poll(async () => ((await crowd.boundingBox())?.width ?? 0) / ((await page.locator('.bars').boundingBox())?.width ?? 1))
-          .toBeGreaterThan(0.8)
-        await expect.poll(() => page.locator('.bar').count()).toBeLessThan(10)
-      })
+  it('renders only the visible bars of 20,000 operations, with a note', async () => {
+    await opened(syntheticHistory(20_000), async (page) => {
+      await expect.poll(() => page.getByText('Only the visible part is drawn').count()).toBe(1)
+      await expect.poll(() => chosen(page)).toBe('write 1 19999')
+      await expect.poll(() => page.locator('.label.failing').textContent()).toBe('✗ write 1 19999')
+      await expect.poll(() => page.locator('.bar').count()).toBeLessThan(400)
+      await page.keyboard.press('Home')
+      await expect.poll(() => page.locator('.label.chosen').textContent()).toBe('write 1 0')
+      for (let i = 0; i < 40; i++) await page.keyboard.press('ArrowRight')
+      await expect.poll(() => chosen(page)).toBe('write 1 40')
+      await page.keyboard.press('0')
+      // Zoomed out, the bars are merged into a single path.
+      const crowd = page.locator('.bars .many')
+      await expect.poll(() => crowd.evaluate((path) => path.getAttribute('d')?.match(/M/g)?.length ?? 0)).toBeGreaterThan(9)
+      await expect
+        .poll(async () => ((await crowd.boundingBox())?.width ?? 0) / ((await page.locator('.bars').boundingBox())?.width ?? 1))
+        .toBeGreaterThan(0.8)
+      await expect.poll(() => page.locator('.bar').count()).toBeLessThan(10)
     })
+  })
 
   it('escapes markup, is accessible in the dark theme and hides controls in print', async () => {
     await opened(syntheticHistory(60, hostile, hostile), async (page) => {

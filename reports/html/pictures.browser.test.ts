@@ -2,7 +2,6 @@ import { resolve } from 'node:path'
 import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, program } from '../../checker/index.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../../histories/verdicts/verify-transactions.ts'
 import { peterson, raft } from '../../models/index.ts'
@@ -152,37 +151,35 @@ describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === 
       })
   })
 
-  if (isThorough)
-    it('of 8,000 operations are complete as SVG and cropped around the selection as PNG', async () => {
-      await opened(
-        syntheticHistory(8000, 'write'),
-        async (page) => {
-          await expect.poll(() => page.locator('.exports').textContent()).toContain('The PNG shows the operations around the selected one')
-          const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
-          expect(svg.match(/<text class="label/g)).toHaveLength(8000)
-          const [width, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
-          expect(width * height).toBeLessThan(61_000_000)
-          expect(Math.max(width, height)).toBeLessThanOrEqual(16_000)
-        },
-        '#view=0&operation=4000',
-      )
-    })
+  it('of 8,000 operations are complete as SVG and cropped around the selection as PNG', async () => {
+    await opened(
+      syntheticHistory(8000, 'write'),
+      async (page) => {
+        await expect.poll(() => page.locator('.exports').textContent()).toContain('The PNG shows the operations around the selected one')
+        const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
+        expect(svg.match(/<text class="label/g)).toHaveLength(8000)
+        const [width, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
+        expect(width * height).toBeLessThan(61_000_000)
+        expect(Math.max(width, height)).toBeLessThanOrEqual(16_000)
+      },
+      '#view=0&operation=4000',
+    )
+  })
 
-  if (isThorough)
-    it('of 1,500 steps are complete as SVG and cropped around the selection as PNG', async () => {
-      await opened(
-        syntheticTrace(1500),
-        async (page) => {
-          await expect
-            .poll(() => page.locator('.exports').textContent())
-            .toMatch(/The PNG shows the states after steps 5\d\d to 9\d\d, around/)
-          const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
-          expect(svg.match(/<g class="row /g)).toHaveLength(1501)
-          const [, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
-          expect(height).toBeGreaterThan(15_000)
-          expect(height).toBeLessThanOrEqual(16_000)
-        },
-        '#view=0&step=750',
-      )
-    })
+  it('of 1,500 steps are complete as SVG and cropped around the selection as PNG', async () => {
+    await opened(
+      syntheticTrace(1500),
+      async (page) => {
+        await expect
+          .poll(() => page.locator('.exports').textContent())
+          .toMatch(/The PNG shows the states after steps 5\d\d to 9\d\d, around/)
+        const svg = (await downloadFrom(page, button(page, 'SVG'))).toString()
+        expect(svg.match(/<g class="row /g)).toHaveLength(1501)
+        const [, height] = sizeOf(await downloadFrom(page, button(page, 'PNG')))
+        expect(height).toBeGreaterThan(15_000)
+        expect(height).toBeLessThanOrEqual(16_000)
+      },
+      '#view=0&step=750',
+    )
+  })
 })

@@ -2,7 +2,6 @@ import { resolve } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, program } from '../../checker/index.ts'
-import { isThorough } from '../../core/testing/effort.ts'
 import { verifyTransactionsFile } from '../../histories/verdicts/verify-transactions.ts'
 import { peterson } from '../../models/index.ts'
 import { checkReport } from './check-report.ts'
@@ -71,19 +70,18 @@ describe.skipIf(browserProgram === null)(`printed reports${browserProgram === nu
     })
   })
 
-  if (isThorough)
-    it('contain 2,000 rows around the selected step of a longer trace, with a note', async () => {
-      await printed(
-        syntheticTrace(2600),
-        async (page) => {
-          await expect.poll(() => page.locator('.printed .row').count()).toBe(2000)
-          await expect.poll(() => page.locator('.trace').textContent()).toContain('the states after steps 500 to 2,499 are printed')
-          await expect.poll(() => page.locator('.printed .row').first().textContent()).toContain('500')
-          await expect.poll(() => page.locator('.printed .row').last().textContent()).toContain('2499')
-        },
-        '#view=0&step=1500',
-      )
-    })
+  it('contain 2,000 rows around the selected step of a longer trace, with a note', async () => {
+    await printed(
+      syntheticTrace(2600),
+      async (page) => {
+        await expect.poll(() => page.locator('.printed .row').count()).toBe(2000)
+        await expect.poll(() => page.locator('.trace').textContent()).toContain('the states after steps 500 to 2,499 are printed')
+        await expect.poll(() => page.locator('.printed .row').first().textContent()).toContain('500')
+        await expect.poll(() => page.locator('.printed .row').last().textContent()).toContain('2499')
+      },
+      '#view=0&step=1500',
+    )
+  })
 
   it('scale wide traces to the page and keep the text of tree buttons', async () => {
     const { header, views } = syntheticTrace(30)
@@ -117,19 +115,18 @@ describe.skipIf(browserProgram === null)(`printed reports${browserProgram === nu
     })
   })
 
-  if (isThorough)
-    it('contain 2,000 operations around the selection of a larger history, with a note', async () => {
-      await printed(
-        syntheticHistory(6000, 'w'),
-        async (page) => {
-          await expect.poll(() => page.locator('.history').textContent()).toContain('Of 6,000 operations, 2,001 to 4,000 are printed')
-          await expect.poll(() => page.locator('.printed .bar.chosen').count()).toBeGreaterThan(0)
-          // Times are relative to the whole history, in which operation 2,000 is called at 2 ms.
-          await expect.poll(() => page.locator('.printed .axis').nth(2).textContent()).toBe('2 ms')
-        },
-        '#view=0&operation=3000',
-      )
-    })
+  it('contain 2,000 operations around the selection of a larger history, with a note', async () => {
+    await printed(
+      syntheticHistory(6000, 'w'),
+      async (page) => {
+        await expect.poll(() => page.locator('.history').textContent()).toContain('Of 6,000 operations, 2,001 to 4,000 are printed')
+        await expect.poll(() => page.locator('.printed .bar.chosen').count()).toBeGreaterThan(0)
+        // Times are relative to the whole history, in which operation 2,000 is called at 2 ms.
+        await expect.poll(() => page.locator('.printed .axis').nth(2).textContent()).toBe('2 ms')
+      },
+      '#view=0&operation=3000',
+    )
+  })
 
   it('contain the proof, cycle and timeline of transactions', async () => {
     const example = resolve(import.meta.dirname, '../../examples/write-skew.edn')

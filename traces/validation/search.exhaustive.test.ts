@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Json, type Model, program, simulation } from '../../checker/index.ts'
 import { canonicalKey } from '../../core/json.ts'
-import { isThorough } from '../../core/testing/effort.ts'
+import { effort } from '../../core/testing/effort.ts'
 import { replay } from '../document/replay.ts'
 import { actionNames, randomActions } from '../testing/random-model.ts'
 import type { LogEvent } from './log.ts'
@@ -13,7 +13,7 @@ import { type ValidateOptions, type Validation, validate } from './validate.ts'
 /** The source of all random choices in a test case. It shrinks towards zeros. */
 const choices = fc.array(fc.nat(1_000), { minLength: 60, maxLength: 60 })
 const hiddenSets = fc.subarray([...actionNames])
-const numRuns = isThorough ? 300 : 120
+const numRuns = effort(150)
 
 /** Returns a function that uses the next number to choose an index below `count`. */
 function chooser(numbers: readonly number[]): (count: number) => number {

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { checkCluster } from '../../../api/cluster.ts'
 import { check, type Trace } from '../../../checker/index.ts'
-import { effort, isThorough } from '../../../core/testing/effort.ts'
+import { effort } from '../../../core/testing/effort.ts'
 import { raft } from '../../../models/index.ts'
 import { checkDriver } from '../check-driver.ts'
 import type { DriverNode } from '../driver-host.ts'
@@ -43,7 +43,7 @@ describe('the simulation of a protocol family', () => {
     ['chubby-cell', 'chubby', 'lease-not-checked'],
   ])('tells the example of %s from one with a bug', async (model, name, bug) => {
     expect((await simulate(model, example(name, bug))).trace).not.toBeNull()
-    expect((await simulate(model, example(name), { walks: effort(isThorough ? 60 : 20) })).trace).toBeNull()
+    expect((await simulate(model, example(name), { walks: effort(60) })).trace).toBeNull()
   })
 })
 
