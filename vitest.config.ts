@@ -51,8 +51,8 @@ const folders = [
   'released',
 ]
 const every = [`{${folders.join(',')}}/**/*.test.ts`]
-/** File name suffixes of slow tests, as in `catalogue.exhaustive.test.ts`. Each has its own project, and quick runs exclude them. */
-const slow = ['exhaustive', 'servers', 'browser'] as const
+/** File name suffixes of heavy tests, as in `catalogue.exhaustive.test.ts`. Each has its own project, and quick runs exclude them. */
+const slow = ['reference', 'exhaustive', 'servers', 'browser'] as const
 /** The example projects cannot use our tags, so their tests run with the exhaustive ones. */
 const examples = 'examples/**/+([a-z0-9-]).test.ts'
 /**
@@ -66,7 +66,7 @@ const isolated = [
   'build/repository.test.ts',
 ]
 
-/** Run half of each generative test's cases by default, since the fixed seed repeats the same cases in every run. */
+/** Run half of each generated test's cases by default, since the fixed seed repeats the same cases in every run. `.ci/run all` raises it. */
 const effort = process.env['EFFORT'] ?? '0.5'
 /** A quick test takes under a second. The margin is for loading modules on a busy machine. */
 const quickTimeoutMs = 60_000 * Math.max(1, Number(effort))
@@ -127,7 +127,10 @@ export default defineConfig({
     },
     testTimeout: quickTimeoutMs,
     hookTimeout: quickTimeoutMs,
-    tags: [{ name: 'slow', description: 'Takes more than about half a second, so `npm test` leaves it out', timeout: slowTimeoutMs }],
+    tags: [
+      { name: 'slow', description: 'Takes more than about half a second, so `npm test` leaves it out', timeout: slowTimeoutMs },
+      { name: 'smoke', description: 'The one test of a server or the browser that the gate runs' },
+    ],
     expect: { poll: { timeout: slowTimeoutMs / 2 } },
     projects: [
       project('unit', every, {

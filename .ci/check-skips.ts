@@ -36,6 +36,8 @@ console.log(`tests: ${numPassedTests} passed, ${numFailedTests} failed, ${skippe
 
 const unexpected = skipped.filter((test) => !allowedSkips.some((pattern) => pattern.test(test)))
 if (unexpected.length > 0) {
-  console.error(`unexpected skips; run .ci/run tools install, or list them in .ci/check-skips.ts:\n${unexpected.join('\n')}`)
+  console.error(
+    `unexpected skips; run .ci/run, which installs what the tests need, or list them in .ci/check-skips.ts:\n${unexpected.join('\n')}`,
+  )
   process.exitCode = 1
 }

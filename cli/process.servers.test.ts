@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { root, runSequentially, shell, start } from './testing/process.ts'
+import { locateExport, root, runSequentially, shell, start } from './testing/process.ts'
 import { lockModel } from './testing/user-model.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-user-'))
@@ -382,7 +382,7 @@ fs.writeFileSync = (...given) => {
   process.kill(process.pid, '${signal}')
 }
 syncBuiltinESMExports()
-const { writeFileAtomically } = await import(${JSON.stringify(join(root, 'dist/io/whole-file.js'))})
+const { writeFileAtomically } = await import('${locateExport('io/whole-file.ts', 'writeFileAtomically')}')
 writeFileAtomically('page.html', 'whole')
 setTimeout(() => console.log('went on'), 10_000)
 `,

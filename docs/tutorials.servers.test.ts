@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { binary, root, steppingClockFlags } from '../cli/testing/process.ts'
+import { binary, createClockFlag, root } from '../cli/testing/process.ts'
 import { applyDiffs, type CodeBlock, readCodeBlocks, replaceInFile, saveFiles } from './testing/code-blocks.ts'
 
 /** A reader's project, which starts with the files that the tutorial's code fences name. */
@@ -49,7 +49,7 @@ class TutorialProject {
   }
 
   #runNode(args: readonly string[], expectedStatus: number): string {
-    const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: undefined, NODE_OPTIONS: steppingClockFlags.join(' ') }
+    const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: undefined, NODE_OPTIONS: createClockFlag() }
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: this.#folder, env, encoding: 'utf8' })
     expect(status, stdout + stderr).toBe(expectedStatus)
     return stdout + stderr

@@ -5,22 +5,19 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { pathToFileURL } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { CheckResult } from '../../checker/index.ts'
+import { defaultSettings } from '../../checker/settings.ts'
 import { seeded } from '../../core/random.ts'
-import { binary, root, runSequentially, shell, start } from '../testing/process.ts'
+import { binary, createClockFlag, locateExport, runSequentially, shell, start } from '../testing/process.ts'
+
+/** Saves a checkpoint after every level, because the interval between checkpoints has passed whenever it reads the clock. */
+const eagerProgram = [createClockFlag(defaultSettings.checkpointIntervalMs), binary]
 
 let folder: string
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'counterpoint-kept-'))
-  // Saves a checkpoint after every level, instead of at most every two seconds.
-  const href = (path: string): string => JSON.stringify(pathToFileURL(path).href)
-  writeFileSync(
-    join(folder, 'eager.mjs'),
-    `import { Checkpointer } from ${href(join(root, 'dist/checker/strategies/checkpointer.js'))}\nObject.defineProperty(Checkpointer.prototype, 'isDue', { value: true })\nawait import(${href(binary)})\n`,
-  )
   writeFileSync(join(folder, 'Queue.cfg'), 'CONSTANT a = a INIT Init NEXT Next INVARIANT Short CHECK_DEADLOCK FALSE')
   writeFileSync(
     join(folder, 'Queue.tla'),
@@ -40,7 +37,7 @@ const random = seeded(1)
 
 /** Starts a check, and kills it at a random moment after it has saved `levels` checkpoints. */
 async function runAndKill(levels: number, argv: readonly string[]): Promise<void> {
-  const child = spawn(process.execPath, [join(folder, 'eager.mjs'), 'check', ...argv], { cwd: folder, stdio: 'ignore' })
+  const child = spawn(process.execPath, [...eagerProgram, 'check', ...argv], { cwd: folder, stdio: 'ignore' })
   const ended = new Promise((resolve) => child.on('close', resolve))
   const summary = join(folder, 'kept/search.json')
   const saved = (): string => (existsSync(summary) ? readFileSync(summary, 'utf8') : '')
@@ -77,7 +74,7 @@ it.each([
 it('a search that fills the disk reports it, and can be resumed', async () => {
   const argv = ['check', 'two-phase-commit', '--set', 'resourceManagers=7', '--json']
   // The states take more than 3 MB. A file size limit makes a write fail halfway, as a full disk does.
-  const full = shell(`ulimit -f 1000; "${process.execPath}" eager.mjs ${argv.join(' ')} --disk full`, folder)
+  const full = shell(`ulimit -f 1000; "${process.execPath}" ${[...eagerProgram, ...argv].join(' ')} --disk full`, folder)
   expect(full.status).toBe(2)
   expect(full.stderr).toMatch(/^error: --disk full: cannot write \(.*\); free some space, and continue with --resume\n$/)
   const [whole, resumed] = await Promise.all([start(argv, folder), start([...argv, '--resume', 'full'], folder)])
@@ -119,7 +116,7 @@ it('rejects a checkpoint that is missing, damaged, in use or of another search',
       check('--resume', 'kept', '--strategy', 'dfs'),
       check('--resume', 'kept', '--symmetry'),
       check('--disk', 'no/new'),
-      check('--disk', 'eager.mjs'),
+      check('--disk', 'Queue.cfg'),
     ],
     folder,
   ).map(({ stderr }) => stderr)
@@ -131,7 +128,7 @@ it('rejects a checkpoint that is missing, damaged, in use or of another search',
     expect.stringMatching(/^error: .*(breadth-first|bfs)/),
     expect.stringMatching(/^error: --resume kept: the checkpoint belongs to a different search: --symmetry was off\./),
     'error: --disk no/new: folder no not found; create it first\n',
-    'error: --disk eager.mjs: not a folder; choose another name\n',
+    'error: --disk Queue.cfg: not a folder; choose another name\n',
   ])
   expect(existsSync(join(folder, 'new'))).toBe(false)
   const resumed = (): string => (runSequentially([check('--resume', 'kept')], folder)[0] as { stderr: string }).stderr
@@ -177,7 +174,7 @@ it('exactly one of several processes takes over the lock of a killed search', as
     writeFileSync(join(one, 'process'), '4194305 7')
   }
   const script = `
-    import { DirectoryLock } from ${JSON.stringify(pathToFileURL(join(root, 'dist/cli/checkpoint/directory-lock.js')).href)}
+    import { DirectoryLock } from '${locateExport('cli/checkpoint/directory-lock.ts', 'DirectoryLock')}'
     process.on('message', (folders) => process.send(folders.filter((one) => DirectoryLock.acquire(one) instanceof DirectoryLock)))
     process.send('ready')`
   writeFileSync(join(folder, 'rival.mjs'), script)

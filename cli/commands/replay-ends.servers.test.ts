@@ -12,7 +12,7 @@ import { replay, writeTrace } from '../../api/traces.ts'
 import { check, type Model } from '../../checker/index.ts'
 import { clock } from '../../core/clock.ts'
 import { chubby, chubbyCell, dynamo, replication, transactions } from '../../models/index.ts'
-import { binary, steppingClockFlags } from '../testing/process.ts'
+import { binary, createClockFlag } from '../testing/process.ts'
 import { hasProcessList, processesOf, type RunningProcess, segmentsOf } from '../testing/processes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-ends-'))
@@ -92,7 +92,7 @@ async function startReplay({ title, on, trace, server, servers }: ServerCase, ho
   const tempDir = join(folder, `${title} ${how}`.replaceAll(/\W+/g, '-'))
   mkdirSync(tempDir)
   chmodSync(tempDir, 0o1777)
-  const args = [...steppingClockFlags, binary, 'replay', `${trace}.json`, '--on', on, '--runs', '1000000', '--json']
+  const args = [createClockFlag(), binary, 'replay', `${trace}.json`, '--on', on, '--runs', '1000000', '--json']
   const child = spawn(process.execPath, args, {
     cwd: folder,
     env: { ...process.env, TMPDIR: tempDir },

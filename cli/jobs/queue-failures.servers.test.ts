@@ -1,24 +1,13 @@
 /** Tests the built CLI's queue with restricted, failing and restarting servers, and with submitters and workers that die or differ. */
 import { spawn, spawnSync } from 'node:child_process'
-import {
-  appendFileSync,
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { appendFileSync, chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { findProgram } from '../../io/programs.ts'
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
-import { binary, root, steppingClockFlags } from '../testing/process.ts'
+import { binary, createClockFlag, root } from '../testing/process.ts'
 
 /**
  * A counter modulo `top`. While a file `hold-TOP` exists in the current folder, its check blocks after creating `began-TOP`.
@@ -80,7 +69,7 @@ async function setUp(settings: readonly string[] = []) {
   const host = `127.0.0.1:${server.port}`
 
   function launch(words: string, { cwd = folder, env = {}, url = `redis://${host}`, main = binary }: LaunchOptions = {}): Command {
-    const argv = [...steppingClockFlags, main, ...words.split(' '), '--queue', url]
+    const argv = [createClockFlag(), main, ...words.split(' '), '--queue', url]
     const child = spawn(process.execPath, argv, { cwd, env: { ...process.env, COUNTERPOINT_QUEUE_TIMEOUT: '600', ...env } })
     const output = { stdout: '', stderr: '' }
     for (const stream of ['stdout', 'stderr'] as const)
@@ -357,7 +346,7 @@ suite(`workers${needs}`, () => {
     const { launch, startWorker, folder } = await setUp()
     const copy = join(folder, 'copy')
     for (const name of ['dist', 'package.json']) cpSync(join(root, name), join(copy, name), { recursive: true })
-    for (const name of ['node_modules', ...readdirSync(join(copy, 'dist'))]) symlinkSync(join(root, name), join(copy, name))
+    symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
     const options = { main: join(copy, 'dist/cli/main.js') }
     const replaced = await startWorker(undefined, options)
     appendFileSync(join(copy, 'dist/cli/jobs/thread.js'), '\n// A later version.\n')

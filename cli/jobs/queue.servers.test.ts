@@ -113,7 +113,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(mismatched.stderr).toContain(`no compatible worker, waiting up to 10 s for one: ${difference}\n`)
   })
 
-  it.concurrent('passes the TLA+ configuration and the search options to the worker', async () => {
+  it.concurrent('passes the TLA+ configuration and the search options to the worker', { tags: 'smoke' }, async () => {
     const lease = join(root, 'examples/tla/Lease.tla')
     cpSync(lease, join(folder, 'Lease.tla'))
     const text = readFileSync(lease.replace('.tla', '.cfg'), 'utf8')

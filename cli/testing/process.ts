@@ -1,15 +1,36 @@
-/** Runs the built CLI in a child process, for behaviour that in-process tests cannot observe. */
+/** Runs the bundled CLI, as it is published, in a child process, for behaviour that in-process tests cannot observe. */
 import { spawn, spawnSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { installSteppingClock } from '../../core/testing/clock.ts'
 
 export const root: string = fileURLToPath(new URL('../..', import.meta.url))
 export const binary: string = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
 
-const clockModule = new URL('../../dist/core/clock.js', import.meta.url).href
-const preload = `import { clock } from ${JSON.stringify(clockModule)}; (${installSteppingClock})(clock)`
-/** The flags of Node that give the built CLI the same clock as the tests. Its threads and forks inherit them. */
-export const steppingClockFlags: readonly string[] = [`--import=data:text/javascript;base64,${Buffer.from(preload).toString('base64')}`]
+/**
+ * Returns the URL of the bundle that exports a declaration, so that a child process can import the copy that the CLI uses.
+ * @param file the source file that declares `name`, relative to the root
+ */
+export function locateExport(file: string, name: string): string {
+  // A bundle stays in the top-level folder of its sources.
+  const folder = join(root, 'dist', file.replace(/\/.*/, ''))
+  const declaration = new RegExp(`^(?:const|var|(?:async )?function) ${name}\b[^]*^export \{.* ${name}[, ]`, 'm')
+  const bundles = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((bundle) => bundle.endsWith('.js'))
+  const [found, ...others] = bundles.filter((bundle) => declaration.test(readFileSync(join(folder, bundle), 'utf8')))
+  if (found === undefined || others.length > 0) throw new Error(`expected exactly one bundle in ${folder} to export ${name} of ${file}`)
+  return pathToFileURL(join(folder, found)).href
+}
+
+/** Returns the flag of Node that runs a module's source text before the program. Threads and forks inherit it. */
+export function createPreloadFlag(source: string): string {
+  return `--import=data:text/javascript;base64,${Buffer.from(source).toString('base64')}`
+}
+
+/** Returns the flag of Node that gives the CLI the same clock as the tests, which advances by `stepMs` on every read. */
+export function createClockFlag(stepMs = 1): string {
+  return createPreloadFlag(`import { clock } from '${locateExport('core/clock.ts', 'clock')}'; (${installSteppingClock})(clock, ${stepMs})`)
+}
 
 export interface ProcessResult {
   /** `null` if a signal ended the process. */
@@ -27,7 +48,7 @@ export function start(
   env: Readonly<Record<string, string>> = {},
 ): Promise<ProcessResult> {
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, [...steppingClockFlags, binary, ...argv], { cwd, env: { ...process.env, NO_COLOR: '1', ...env } })
+    const child = spawn(process.execPath, [createClockFlag(), binary, ...argv], { cwd, env: { ...process.env, NO_COLOR: '1', ...env } })
     const texts = { stdout: '', stderr: '' }
     for (const stream of ['stdout', 'stderr'] as const) {
       child[stream].setEncoding('utf8').on('data', (text: string) => {
@@ -41,8 +62,8 @@ export function start(
 
 /** Runs several commands sequentially in one child process, to save startup time. None of them may exit the process. */
 export function runSequentially(commandLines: readonly (readonly string[])[], cwd: string): readonly Omit<ProcessResult, 'signal'>[] {
-  const run = new URL('../../dist/cli/run.js', import.meta.url).href
-  const args = [...steppingClockFlags, '--input-type=module', '-e', sequentialScript, run, JSON.stringify(commandLines)]
+  const run = locateExport('cli/run.ts', 'run')
+  const args = [createClockFlag(), '--input-type=module', '-e', sequentialScript, run, JSON.stringify(commandLines)]
   const { stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', env: { ...process.env, NO_COLOR: '1' } })
   if (stderr !== '') throw new Error(stderr)
   return JSON.parse(stdout) as readonly Omit<ProcessResult, 'signal'>[]
@@ -67,7 +88,7 @@ export function shell(command: string, cwd: string): ProcessResult {
   const { status, signal, stdout, stderr } = spawnSync('bash', ['-c', command], {
     cwd,
     encoding: 'utf8',
-    env: { ...process.env, NO_COLOR: '1', COUNTERPOINT: [process.execPath, ...steppingClockFlags, binary].join(' ') },
+    env: { ...process.env, NO_COLOR: '1', COUNTERPOINT: [process.execPath, createClockFlag(), binary].join(' ') },
   })
   return { status, signal, stdout, stderr }
 }

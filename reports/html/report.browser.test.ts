@@ -82,7 +82,7 @@ describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram 
     }
   })
 
-  it('shows its verdict with no network requests, console errors or serious accessibility violations', async () => {
+  it('shows its verdict with no network requests, console errors or serious accessibility violations', { tags: 'smoke' }, async () => {
     const browser = await startBrowser()
     try {
       const { page, requests, errors, close } = await openHtml(browser, reportHtml(document()))

@@ -57,7 +57,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     })
   })
 
-  it('finds a lock that is released without comparing its token, and passes compare-and-delete', async () => {
+  it('finds a lock that is released without comparing its token, and passes compare-and-delete', { tags: 'smoke' }, async () => {
     const search = (release: (token: string) => Promise<unknown>) => {
       async function work(token: string): Promise<void> {
         if ((await redis.set('lock:1', token, 'PX', 2000, 'NX')) === null) return

@@ -164,7 +164,7 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     expect(schedules).toBeLessThanOrEqual(level === 'serializable' ? 20 : 1)
   })
 
-  it('finds write skew at REPEATABLE READ', async () => {
+  it('finds write skew at REPEATABLE READ', { tags: 'smoke' }, async () => {
     const claim = (id: number) => () =>
       transact('set transaction isolation level repeatable read', 'select 1', `${bump(id)} and (select sum(n) from counters) = 0`)
     await expect(checkRaces({ setup: reset, calls: { a: claim(1), b: claim(2) }, separate: true })).rejects.toThrow('table counters')

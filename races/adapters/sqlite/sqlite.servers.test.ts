@@ -91,7 +91,7 @@ const readNumber = async (db: Db, sql: string) => Object.values((await db.query(
 const readCount = (db: Db) => readNumber(db, 'select count from stock where id = 1')
 const take = async (db: Db) => void (await db.query('update stock set count = ? where id = 1', [(await readCount(db)) - 1]))
 const decrement = (db: Db) => db.query('update stock set count = count - 1 where id = 1')
-const skipNote = sqlite3 === undefined ? ' (skipped: the package sqlite3 is not built; run .ci/run tools install)' : ''
+const skipNote = sqlite3 === undefined ? ' (skipped: the package sqlite3 is not built; run .ci/run)' : ''
 
 for (const [name, open] of Object.entries<(file: string) => Db>({ libsql: openLibsql, sqlite3: openSqlite3 }))
   describe.skipIf(name === 'sqlite3' && sqlite3 === undefined)(`SQLite through ${name}${name === 'sqlite3' ? skipNote : ''}`, () => {

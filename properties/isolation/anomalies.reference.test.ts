@@ -9,7 +9,7 @@
  *   reported as G0, G1a or a thin-air read.
  * - If list reads contradict each other, their appenders or their reader, only that contradiction must be reported.
  *
- * For a deeper run: FUZZ_SEED=7 EFFORT=50 npx vitest run properties/isolation/anomalies.exhaustive.test.ts
+ * For a deeper run: FUZZ_SEED=7 EFFORT=50 npx vitest run properties/isolation/anomalies.reference.test.ts
  */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -2,7 +2,7 @@
  * Compares the engine with the reference explorer on random models that use the whole modelling language. A failure prints fast-check's
  * seed and the shrunk model, ready to paste into a file.
  *
- * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/differential.exhaustive.test.ts
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/differential.reference.test.ts
  */
 
 import fc from 'fast-check'

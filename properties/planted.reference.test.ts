@@ -2,7 +2,7 @@
  * Checks verdicts and their evidence on histories that are linearizable or violated by construction.
  *
  * To test more histories of each workload:
- *   FUZZ_SEED=7 EFFORT=100 npx vitest run properties/planted.exhaustive.test.ts --testTimeout=3600000
+ *   FUZZ_SEED=7 EFFORT=100 npx vitest run properties/planted.reference.test.ts --testTimeout=3600000
  */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,7 +1,7 @@
 /**
  * Compares the checker with the reference interpreter on random specifications.
  *
- * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run tla/reference.exhaustive.test.ts
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run tla/specifications.reference.test.ts
  */
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'

@@ -1,7 +1,7 @@
 /**
  * Compares the WebAssembly search with the JavaScript engine. State IDs, parents and results must be identical.
  *
- * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/compiled.exhaustive.test.ts
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/compiled.reference.test.ts
  */
 
 import { availableParallelism } from 'node:os'
