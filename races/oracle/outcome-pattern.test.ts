@@ -56,6 +56,5 @@ describe('a pattern of stored data', () => {
     })
     const pattern = learn(rows(1, 30), rows(100_001, 30))
     expect([30, 31].map((done) => pattern.matches(outcomeOf(rows(500, done))))).toEqual([true, false])
-    expect(pattern.hasGivenUp).toBe(false)
   })
 })

@@ -36,8 +36,6 @@ export class RaceOutcomePattern {
   readonly outcome: RaceOutcome
   /** The paths of the fields that have holes. */
   readonly generated: Set<string> = new Set()
-  /** Whether a match has been assumed because there were too many ways to pair rows. */
-  hasGivenUp = false
   readonly #ids: ReadonlySet<string>
   readonly #results: Map<string, ValuePattern>
   readonly #state: readonly { readonly name: string; readonly key: ValuePattern; readonly entry: ValuePattern; readonly place: Place }[]
@@ -60,17 +58,18 @@ export class RaceOutcomePattern {
     this.#state = Object.entries(outcome.state).map(([name, value]) => ({ name, ...this.#compileEntry(name, value, state) }))
   }
 
-  /** @param ignores returns whether the result of a call may differ */
-  matches(actual: RaceOutcome, ignores: (call: string) => boolean = () => false): boolean {
+  /**
+   * Returns whether an outcome matches, or `assumed` if its values do but there are too many ways to pair its rows to follow their IDs.
+   * @param ignores returns whether the result of a call may differ
+   */
+  matches(actual: RaceOutcome, ignores: (call: string) => boolean = () => false): boolean | 'assumed' {
     const conditions: MatchConditions = { pairs: [], choices: [] }
     const { expected, entries } = this.#listLiveState(actual)
     const patterns = expected.map(({ entry }) => entry)
     if (![...this.#results].every(([name, { match }]) => ignores(name) || match(actual.results[name] ?? null, actual.clock, conditions)))
       return false
     if (!matchUnordered(patterns, entries, actual.clock, conditions)) return false
-    const verdict = isSatisfiable(conditions)
-    this.hasGivenUp ||= verdict === undefined
-    return verdict !== false
+    return isSatisfiable(conditions) ?? 'assumed'
   }
 
   /** Returns whether any call has this result. */

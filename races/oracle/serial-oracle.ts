@@ -1,5 +1,6 @@
 /**
- * Decides whether a schedule shows a race, by comparing it with runs in which the calls do not overlap.
+ * Decides whether a schedule shows a race, by comparing it with runs in which the calls do not overlap. This file performs those runs;
+ * the rules by which an outcome must match them are in comparison.ts.
  *
  * A key that can expire may do so between two calls without any race, so those serial runs count for a schedule in which a key
  * expires. If `check` rejects one of them, the test evidently assumes that the key lives on, and the search does not let it expire.
@@ -17,14 +18,23 @@ import type { AnyRaceOptions } from '../options.ts'
 import { CallSleeps } from '../scheduler/call-sleeps.ts'
 import { leasesOf } from '../scheduler/leases.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import {
+  type ComparisonRules,
+  compareExecution,
+  hasState,
+  listOmittable,
+  type SerialReference,
+  selectPatterns,
+  type Violation,
+} from './comparison.ts'
+import { type Diagnosis, diagnose } from './diagnosis.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
+import { OracleFindings } from './findings.ts'
 import { formatDifference } from './format-outcome.ts'
 import { LateRetryProbe } from './late-retry.ts'
-import { describeLateUnlock, LateUnlockProbe } from './late-unlock.ts'
+import { LateUnlockProbe } from './late-unlock.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
-import { hasStatus, isDefect, isFailure, isRejection } from './refusal.ts'
-import { explainRetries, suggestConflict, suggestIgnoringResults } from './remedies.ts'
 import { containsWholeSeconds, listIntegers } from './text-pattern.ts'
 
 export interface SerialOutcome {
@@ -34,12 +44,9 @@ export interface SerialOutcome {
 }
 
 /** The runs of one serial order with the same expiries. */
-interface SerialSamples {
-  /** The names of the calls in order, without those that a conflict has aborted or a fault has left undone. */
-  readonly order: readonly string[]
+interface SerialSamples extends SerialReference {
   /** Whether no key expires and no job is postponed. */
   readonly isPlain: boolean
-  readonly hasExpiry: boolean
   readonly outcomes: RaceOutcome[]
   /** The outcomes of the runs that skipped some IDs. Their IDs do not coincide by chance, so they become the patterns. */
   readonly varied: RaceOutcome[]
@@ -62,21 +69,11 @@ interface SerialVariant {
 }
 
 /** The reason why a schedule is a race. */
-export type RaceProblem = {
-  /** Whether only results differ, while the data is right. */
-  readonly isMinor?: boolean
-  /** The run to report, if the problem shows in a follow-up of the schedule. It has the schedule's replay string. */
-  readonly followUp?: RaceExecution
-  /** Whether the data and effects are known to be right, also for the calls that were refused. */
-  readonly hasRightData?: boolean
-  /** Sentences that name the cause, or the option that accepts the outcome. */
-  readonly remedies?: readonly string[]
-} & (
-  | { readonly kind: 'stuck'; readonly calls: readonly string[] }
-  | { readonly kind: 'threw'; readonly call: string; readonly cause: unknown }
-  | { readonly kind: 'check'; readonly message: string; readonly cause: unknown }
-  | { readonly kind: 'outcome' }
-)
+export type RaceProblem = Violation &
+  Diagnosis & {
+    /** The run to report, if the problem shows in a follow-up of the schedule. It has the schedule's replay string. */
+    readonly followUp?: RaceExecution
+  }
 
 /** With `check`, serial runs only show which errors are normal, so a sample of the orders is enough. */
 const maxOrdersWithCheck = 24
@@ -87,44 +84,46 @@ const maxVariantsPerOrder = 32
 const maxDeferredVariants = 256
 
 export class SerialOracle {
-  /** Keys with this time to live or more must not expire early. */
-  expiryLimitMs: number = Number.POSITIVE_INFINITY
-  #expiryLimitReason = ''
   readonly #options: AnyRaceOptions
+  readonly #rules: ComparisonRules
   readonly #executor: RaceExecutor
+  readonly #lateRetries: LateRetryProbe
+  readonly #lateUnlocks: LateUnlockProbe
+  readonly #findings: OracleFindings = new OracleFindings()
+  /** The serial runs so far, by their order and answers as JSON. */
   readonly #samples: Map<string, SerialSamples> = new Map()
   /** The effects and files whose contents differ between runs of one serial order, so that only their number can be compared. */
   readonly #counted: Set<string> = new Set()
-  /** The calls that a schedule has refused in other words than the serial orders do. */
-  readonly #reworded: Set<string> = new Set()
   /** By the key of `#samples`, the variants that have yet to run, and the sleeps of the calls. */
   readonly #deferred: Map<string, SerialVariant> = new Map()
   readonly #sleeps: Map<string, CallSleeps> = new Map()
-  #deferredBudget: number = maxDeferredVariants
-  /** Remarks on the serial runs, as sentences. */
-  readonly #caveats: Set<string> = new Set()
-  /** Where the serial runs were not serial, as sentences. */
-  readonly #overlaps: Set<string> = new Set()
-  /** For each order without variants, the operations of its calls and their results. */
-  readonly #operations: Map<string, string> = new Map()
   /** The sets of calls, as JSON, without which the orders have run since the last `runSerialOrders`. */
   readonly #omissions: Set<string> = new Set()
-  /** The calls that some schedule has passed without. */
-  readonly #aborted: Set<string> = new Set()
   /** By call, the result of `#isRepeatable`. */
   readonly #repeatable: Map<string, boolean> = new Map()
-  readonly #lateRetries: LateRetryProbe
-  readonly #lateUnlocks: LateUnlockProbe
-  /** The warning for the first late unlock that did no visible damage. */
-  #lateUnlockWarning: string | undefined
-  #hasWrittenAtServer = false
+  #deferredBudget: number = maxDeferredVariants
+  /** The shortest time to live whose expiry the test does not allow, and a clause that says why. */
+  #expiryLimit: { readonly ttlMs: number; readonly reason: string } | undefined
+  /** Whether the operations of the calls, or their results, differ between the latest runs of the serial orders. */
+  #doOperationsDependOnOrder = false
   #hasWaitedForSecond = false
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor) {
     this.#options = options
+    this.#rules = {
+      calls: Object.keys(options.calls),
+      hasCheck: options.check !== undefined,
+      retries: options.retry !== false,
+      ignoresResults: options.results?.ignore === true,
+    }
     this.#executor = executor
     this.#lateRetries = new LateRetryProbe(executor)
     this.#lateUnlocks = new LateUnlockProbe(executor)
+  }
+
+  /** Keys with this time to live or more must not expire early. */
+  get expiryLimitMs(): number {
+    return this.#expiryLimit?.ttlMs ?? Number.POSITIVE_INFINITY
   }
 
   /** The latest outcome of each order in which no key expires. */
@@ -140,28 +139,17 @@ export class SerialOracle {
   }
 
   get notes(): string[] {
-    const patterns = this.#options.check === undefined ? this.#listPatterns() : []
-    const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
-    return [
-      ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
-      ...[...this.#reworded].map((name) => `Some schedules refuse ${name} in other words than the serial orders do.`),
-      ...(this.#aborted.size > 0
-        ? [`These calls counted as aborted when they were refused as a conflict: ${[...this.#aborted].sort().join(', ')}.`]
-        : []),
-      ...(patterns.some(({ hasGivenUp }) => hasGivenUp) ? ['Too many rows are alike to compare the references between them.'] : []),
-      ...this.#caveats,
-      ...this.#overlaps,
-    ]
+    return this.#findings.listNotes(this.#rules.hasCheck ? [] : this.#listPatterns())
   }
 
   /** The notes which mean that a race may have passed for a serial outcome, or was never tried. */
   get warnings(): string[] {
+    const limit = this.#expiryLimit
     return [
-      ...(this.#options.check === undefined ? this.#overlaps : []),
-      ...(this.#lateUnlockWarning === undefined ? [] : [this.#lateUnlockWarning]),
-      ...(Number.isFinite(this.expiryLimitMs)
-        ? [`Keys that live ${formatCount(this.expiryLimitMs)} ms or more never expired early, because ${this.#expiryLimitReason}.`]
-        : []),
+      ...this.#findings.listWarnings(this.#rules.hasCheck),
+      ...(limit === undefined
+        ? []
+        : [`Keys that live ${formatCount(limit.ttlMs)} ms or more never expired early, because ${limit.reason}.`]),
     ]
   }
 
@@ -169,15 +157,15 @@ export class SerialOracle {
   async findsChange(): Promise<boolean> {
     const patterns = this.serialOutcomes.map(({ pattern }) => pattern)
     const [first] = patterns
-    if (first === undefined || patterns.some(({ outcome }) => !first.matches(outcome))) return true
+    if (first === undefined || patterns.some(({ outcome }) => !this.#matches(first, outcome))) return true
     if (Object.keys(first.outcome.state).some((name) => name !== 'observed')) return true
-    if (this.#options.observe === undefined && this.#options.check === undefined) return false
+    if (this.#options.observe === undefined && !this.#rules.hasCheck) return false
     // The calls may preserve the observed value, as they do a total.
-    if (this.#hasWrittenAtServer || new Set(this.#operations.values()).size > 1) return true
-    const settings = { isSerial: true, omitted: Object.keys(this.#options.calls), limitsObserve: true }
+    if (this.#doOperationsDependOnOrder) return true
+    const settings = { isSerial: true, omitted: this.#rules.calls, limitsObserve: true }
     // `observe` may fail without the data that the calls create.
     const idle = await this.#executor.execute({ choose: () => 0 }, settings).catch(() => this.#options.signal?.throwIfAborted())
-    return idle === undefined || idle.checkFailure !== null || !first.matches(idle.outcome, () => true)
+    return idle === undefined || idle.checkFailure !== null || !this.#matches(first, idle.outcome, true)
   }
 
   /**
@@ -185,13 +173,13 @@ export class SerialOracle {
    * @throws Error if the test fails without concurrency, or checks nothing
    */
   async runSerialOrders(): Promise<void> {
-    const { calls, check, faults } = this.#options
-    const names = Object.keys(calls)
+    const { calls: names, hasCheck } = this.#rules
     const countedBefore = this.#counted.size
     const hidden = new Set<string>()
+    const operations = new Set<string>()
     let [count, haveAllThrown] = [0, true]
     for (const order of permutations(names)) {
-      if (check !== undefined && count++ === maxOrdersWithCheck) break
+      if (hasCheck && count++ === maxOrdersWithCheck) break
       const plain = await this.#runInOrder(order, [])
       const { stuck, checkFailure, run } = plain.execution
       const recovery = run.calls[names.length]?.outcome
@@ -203,11 +191,11 @@ export class SerialOracle {
         })
       for (const io of [...run.uncontrolled, ...run.unseen]) hidden.add(io)
       haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
-      this.#hasWrittenAtServer ||= run.log.some(({ footprint }) => footprint?.writes.length)
-      this.#operations.set(String(order), JSON.stringify(sortBy(run.log, ({ call }) => call).map(({ text, result }) => [text, result])))
+      operations.add(JSON.stringify(sortBy(run.log, ({ call }) => call).map(({ text, result }) => [text, result])))
       await this.#learn(order, [], plain.execution.outcome)
       await this.#runVariants(order, plain.ttls)
     }
+    this.#doOperationsDependOnOrder = operations.size > 1
     this.#omissions.clear()
     if (this.#counted.size > countedBefore) {
       this.#samples.clear()
@@ -217,18 +205,7 @@ export class SerialOracle {
     const [first = ''] = names
     if (haveAllThrown)
       throw badOption(`checkRaces: nothing was checked, because every call fails: ${first} throws ${errorOf(outcomes[0]?.results[first])}`)
-    if (check !== undefined || outcomes.some(hasState)) return
-    const cause = hidden.size === 0 ? '' : `. The search cannot see ${[...hidden].join(', ')}`
-    if (this.#options.results?.ignore)
-      throw badOption(
-        `checkRaces: nothing was checked, because results.ignore is set and the calls have no stored data or effects; give observe${cause}`,
-      )
-    if (outcomes.every(({ results }) => Object.values(results).every((value) => value === null)))
-      throw badOption(`checkRaces: nothing was checked, because the calls return and store nothing; give check or observe${cause}`)
-    if (faults?.crash || faults?.lostReply || faults?.duplicate)
-      throw badOption(
-        `checkRaces: the faults were not checked, because the calls have no stored data or effects; give check or observe${cause}`,
-      )
+    if (!hasCheck && !outcomes.some(hasState)) requireComparableResults(outcomes, [...hidden], this.#options)
   }
 
   /** Returns why a schedule or one of its follow-ups is a race, or `null`. */
@@ -246,7 +223,7 @@ export class SerialOracle {
     yield schedule.hasExhaustedRetries ? await this.#retryLate(schedule) : schedule
     const { lateUnlock } = leasesOf(schedule.run)
     if (lateUnlock === undefined) return
-    this.#lateUnlockWarning ??= describeLateUnlock(lateUnlock)
+    this.#findings.lateUnlock ??= lateUnlock
     const { maxPause = raceDefaults.maxPause } = this.#options
     if (lateUnlock.ttlMs <= maxPause && lateUnlock.ttlMs < this.expiryLimitMs) yield* this.#lateUnlocks.runFollowUps(schedule, lateUnlock)
   }
@@ -265,7 +242,7 @@ export class SerialOracle {
   /** Returns whether a call succeeds twice in a row after all other calls. A refusal of its retry then cannot mean "already done". */
   async #isRepeatable(name: string): Promise<boolean> {
     if (!this.#repeatable.has(name)) {
-      const order = sortBy(Object.keys(this.#options.calls), (other) => other === name)
+      const order = sortBy(this.#rules.calls, (other) => other === name)
       const { run, conflicts } = (await this.#runInOrder(order, [], { repeated: name })).execution
       const outcome = run.calls.find((call) => call.name === name)?.outcome
       this.#repeatable.set(name, outcome?.isError === false && !isUnsuccessful(outcome.value) && !conflicts.includes(name))
@@ -273,46 +250,25 @@ export class SerialOracle {
     return this.#repeatable.get(name) === true
   }
 
-  /** Finds out which option would accept a failed run, by comparing it again as if that option were set. */
-  async #diagnose(execution: RaceExecution, problem: RaceProblem): Promise<Pick<RaceProblem, 'hasRightData' | 'remedies'>> {
-    const { run, conflicts, outcome } = execution
-    const isNew = (name: string): boolean =>
-      !this.#listPatterns().some((pattern) => pattern.hasResult(outcome.results[name] ?? null, outcome.clock))
-    const { lateUnlock } = leasesOf(run)
-    const remedies = lateUnlock === undefined ? [] : [describeLateUnlock(lateUnlock)]
-    if (problem.kind === 'stuck') return { remedies }
-    if (run.fault !== undefined && this.#options.retry !== false) remedies.push(...explainRetries(execution, isNew(run.fault.call.name)))
-    if (problem.kind === 'check') return { remedies }
-    const hasRightData = problem.isMinor === true && this.#options.check === undefined
-    if (hasRightData && this.#compare(execution, true) === null)
-      return { hasRightData, remedies: [...remedies, suggestIgnoringResults(this.#options)] }
-
-    const refused = run.calls.filter(({ name, outcome: result }) => {
-      const isRefused =
-        isRejection(outcome.results[name]) || (this.#options.check === undefined && isNew(name) && !hasStatus(result?.value, 200))
-      return isRefused && name in this.#options.calls && !conflicts.includes(name) && !isDefect(result?.value)
+  #diagnose(execution: RaceExecution, violation: Violation): Promise<Diagnosis> {
+    return diagnose(execution, violation, {
+      options: this.#options,
+      rules: this.#rules,
+      patterns: this.#listPatterns(),
+      passesIgnoringResults: () => this.#compare(execution, { ...this.#rules, ignoresResults: true }) === null,
+      passesWithConflicts: async (conflicts) =>
+        (await this.#compareWithOmissions({ ...execution, conflicts }, { limitsObserve: true })) === null,
     })
-    const example = refused.find(({ name }) => isNew(name)) ?? refused[0]
-    const marked = { ...execution, conflicts: [...conflicts, ...refused.map(({ name }) => name)] }
-    if (example !== undefined && (await this.#compareWithOmissions(marked, { limitsObserve: true })) === null)
-      return { hasRightData, remedies: [...remedies, suggestConflict(example.name, example.outcome?.value)] }
-
-    const unexplained = run.fault === undefined ? conflicts.find(isNew) : undefined
-    if (unexplained !== undefined && this.#listOmittable(execution).length === 0)
-      remedies.push('Every call is refused, but one must win a conflict.')
-    else if (unexplained !== undefined && problem.kind === 'outcome')
-      remedies.push(`${unexplained} is refused as a conflict and so must change nothing, but no order without it has this outcome either.`)
-    return { hasRightData: hasRightData && conflicts.length === 0 && example === undefined, remedies }
   }
 
   /**
    * Returns why a run is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
    * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
    */
-  async #confirmProblem(execution: RaceExecution, ignoresMinor: boolean): Promise<RaceProblem | null> {
+  async #confirmProblem(execution: RaceExecution, ignoresMinor: boolean): Promise<Violation | null> {
     const problem = await this.#compareWithOmissions(execution)
     if (problem === null && execution.conflicts.length > 0 && this.#compare({ ...execution, conflicts: [] }) !== null)
-      for (const name of execution.conflicts) this.#aborted.add(name)
+      for (const name of execution.conflicts) this.#findings.aborted.add(name)
     if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
     const mayBeVariant = execution.run.hasExpiredKey || execution.run.hasStartedJob
@@ -324,10 +280,7 @@ export class SerialOracle {
     }
     await this.runSerialOrders()
     const confirmed = await this.#compareWithOmissions(execution)
-    if (confirmed !== null && mayBeVariant && this.#deferred.size > 0)
-      this.#caveats.add(
-        'Keys can expire and jobs can run between the calls in more ways than were tried; one of those may have this outcome.',
-      )
+    if (confirmed !== null && mayBeVariant && this.#deferred.size > 0) this.#findings.hasUntriedVariants = true
     return confirmed?.isMinor && ignoresMinor ? null : confirmed
   }
 
@@ -348,10 +301,10 @@ export class SerialOracle {
   }
 
   /** Like `#compare`, but first runs as many of the orders without the omittable calls as it takes to explain the outcome. */
-  async #compareWithOmissions(execution: RaceExecution, settings: ExecutionSettings = {}): Promise<RaceProblem | null> {
+  async #compareWithOmissions(execution: RaceExecution, settings: ExecutionSettings = {}): Promise<Violation | null> {
     let problem = this.#compare(execution)
-    if (this.#options.check !== undefined || problem?.kind === 'stuck') return problem
-    for (const omitted of listSubsets(this.#listOmittable(execution))) {
+    if (this.#rules.hasCheck || problem?.kind === 'stuck') return problem
+    for (const omitted of listSubsets(listOmittable(execution, this.#rules))) {
       if (problem === null || omitted.length === 0 || this.#omissions.has(JSON.stringify(omitted))) continue
       this.#omissions.add(JSON.stringify(omitted))
       for (const order of permutations(this.#listOmitted(omitted))) {
@@ -366,77 +319,25 @@ export class SerialOracle {
     return problem
   }
 
-  /** Lists the calls that may count as not having run. A call that is retried after a fault must get through in the end. */
-  #listOmittable({ run, conflicts, outcome, hasExhaustedRetries }: RaceExecution): string[] {
-    const names = Object.keys(this.#options.calls)
-    const broken = run.fault?.kind === 'crash' || run.fault?.kind === 'lostReply' ? run.fault.call.name : undefined
-    const undone = this.#options.retry === false ? broken : undefined
-    const isRefused = (name: string): boolean => conflicts.includes(name) || isRejection(outcome.results[name])
-    // A single conflict has a winner, which may then be refused for a reason of its own.
-    const hasNoWinner = names.every(isRefused) && (conflicts.length > 1 || names.length === 1)
-    // The broken attempt may have won the conflict, even if its retry is refused.
-    if (broken === undefined && hasNoWinner) return []
-    return names.filter((name) => name === undone || (conflicts.includes(name) && !(name === broken && hasExhaustedRetries)))
+  /** Compares a run with the serial runs so far, and keeps the notes of the comparison. */
+  #compare(execution: RaceExecution, rules: ComparisonRules = this.#rules): Violation | null {
+    const restricted = { ...execution, outcome: this.restrict(execution.outcome) }
+    const { violation, reworded, assumed } = compareExecution(restricted, [...this.#samples.values()], rules)
+    for (const name of reworded) this.#findings.reworded.add(name)
+    for (const pattern of assumed) this.#findings.assumed.add(pattern)
+    return violation
   }
 
-  #compare(execution: RaceExecution, ignoresResults: boolean = this.#options.results?.ignore === true): RaceProblem | null {
-    const { run, stuck, checkFailure, inspected, conflicts } = execution
-    if (stuck.length > 0) return { kind: 'stuck', calls: stuck }
-    const outcome = this.restrict(execution.outcome)
-    const { results, clock } = outcome
-    const hasCheck = this.#options.check !== undefined
-    // These faults perform part of a call twice, so no order of single calls need explain the results.
-    const broken = run.fault?.kind === 'replicaLag' ? undefined : run.fault?.call.name
-    const undone = this.#options.retry === false && run.fault?.kind !== 'duplicate' ? broken : undefined
-    const omittable = this.#listOmittable(execution)
-    // Otherwise a lost update of a counter would pass for the expiry of its key.
-    const patterns = this.#listPatterns(run.hasExpiredKey, omittable)
-    const failed = run.calls.flatMap(({ name, index, outcome: result }) =>
-      (!conflicts.includes(name) && isFailure(result?.value, results[name], run.serverErrors)) ||
-      (result?.isError && index === Object.keys(this.#options.calls).length)
-        ? [name]
-        : [],
-    )
-    const mayDiffer = (name: string, { outcome: serial }: RaceOutcomePattern): boolean => {
-      // With `check`, no order omits a call, and `check` decides whether the call has changed anything.
-      if (name === undone || !(name in serial.results) || (hasCheck && omittable.includes(name))) return true
-      if (failed.includes(name)) return false
-      if (broken !== undefined) return true
-      return conflicts.includes(name) || isRejection(results[name]) ? isRejection(serial.results[name]) : ignoresResults
-    }
-    const noteWording = (name: string): void => {
-      if (omittable.includes(name) && !patterns.some((pattern) => isRejection(pattern.outcome.results[name]))) return
-      if (broken === undefined && !patterns.some((pattern) => pattern.hasResult(results[name] ?? null, clock))) this.#reworded.add(name)
-    }
-    if (!hasCheck && patterns.some((pattern) => pattern.matches(outcome, (name) => mayDiffer(name, pattern)))) {
-      for (const name of Object.keys(results)) if (isRejection(results[name])) noteWording(name)
-      return null
-    }
-
-    const errors = run.calls.filter(({ outcome: result }) => result?.isError)
-    const unexpected = errors.filter(
-      ({ name }) => !patterns.some((pattern) => mayDiffer(name, pattern) || pattern.hasResult(results[name] ?? null, clock)),
-    )
-    const isMinor = hasCheck
-      ? checkFailure === null
-      : patterns.some((pattern) => hasState(pattern.outcome) && pattern.matches(outcome, () => true))
-    // An unexpected error usually explains a failed check too.
-    const thrown = checkFailure === null ? unexpected.find(({ name }) => !inspected.has(name)) : unexpected[0]
-    if (thrown !== undefined) return { kind: 'threw', call: thrown.name, cause: thrown.outcome?.value, isMinor }
-    if (checkFailure !== null) return { kind: 'check', ...checkFailure }
-    if (!hasCheck) return { kind: 'outcome', isMinor }
-    for (const { name } of errors) if (!inspected.has(name)) noteWording(name)
-    return null
+  /** Returns whether the outcome of one serial run matches the pattern of another, and notes if that was only assumed. */
+  #matches(pattern: RaceOutcomePattern, outcome: RaceOutcome, ignoresResults = false): boolean {
+    const verdict = pattern.matches(outcome, () => ignoresResults)
+    if (verdict === 'assumed') this.#findings.assumed.add(pattern)
+    return verdict !== false
   }
 
-  /**
-   * Lists the serial outcomes that a run may match.
-   * @param omittable the calls that may also be missing from the order
-   */
-  #listPatterns(includesExpiries = true, omittable: readonly string[] = []): RaceOutcomePattern[] {
-    return [...this.#samples.values()].flatMap(({ order, patterns, hasExpiry }) =>
-      (hasExpiry && !includesExpiries) || this.#listOmitted(order).some((name) => !omittable.includes(name)) ? [] : patterns,
-    )
+  /** Lists the outcomes of the orders that have all calls, with and without expiries. */
+  #listPatterns(): RaceOutcomePattern[] {
+    return selectPatterns([...this.#samples.values()], this.#rules.calls, true, [])
   }
 
   /**
@@ -446,7 +347,7 @@ export class SerialOracle {
   async #learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, hasExpiry = false): Promise<void> {
     const create = (): SerialSamples => ({ order, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
     const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
-    const hasCheck = this.#options.check !== undefined
+    const { hasCheck, ignoresResults } = this.#rules
     const isCompared = !hasCheck || Object.values(outcome.results).some((result) => errorOf(result) !== undefined)
     if (isCompared && !this.#executor.tracksIds) {
       this.#executor.tracksIds = true
@@ -468,9 +369,10 @@ export class SerialOracle {
       const repeated = (await this.#runInOrder(order, answers, { avoidedIds })).execution.outcome
       samples.varied.push(repeated)
       const pattern = addSample(repeated)
-      if (hasCheck || pattern.matches(previous, () => this.#options.results?.ignore === true)) return
+      if (hasCheck || this.#matches(pattern, previous, ignoresResults)) return
       // A run that skips no IDs shows which numbers are computed from them.
-      if (repeated.clock.idRanges?.size && addSample((await this.#runInOrder(order, answers)).execution.outcome).matches(previous)) return
+      if (repeated.clock.idRanges?.size && this.#matches(addSample((await this.#runInOrder(order, answers)).execution.outcome), previous))
+        return
       if (repetition === maxRepetitions) {
         const { expectedState, actualState } = pattern.compare(previous)
         const differing = [...expectedState, ...actualState]
@@ -493,7 +395,7 @@ export class SerialOracle {
     for (const [i, variant] of queue.entries()) {
       if (i < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
       // A failure of `check` is never compared with further variants, so an expiry that it may reject must not happen.
-      else if (this.#options.check !== undefined && variant.ttlMs > 0)
+      else if (this.#rules.hasCheck && variant.ttlMs > 0)
         this.#limitExpiries(variant.ttlMs, 'they can expire between calls in too many ways')
       else this.#defer(variant)
     }
@@ -519,7 +421,7 @@ export class SerialOracle {
   }
 
   #limitExpiries(ttlMs: number, reason: string): void {
-    if (ttlMs > 0 && ttlMs < this.expiryLimitMs) [this.expiryLimitMs, this.#expiryLimitReason] = [ttlMs, reason]
+    if (ttlMs > 0 && ttlMs < this.expiryLimitMs) this.#expiryLimit = { ttlMs, reason }
   }
 
   /**
@@ -528,7 +430,7 @@ export class SerialOracle {
    */
   async #runInOrder(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
     const ttls: number[] = []
-    const positions = Object.keys(this.#options.calls).map((name) => order.indexOf(name))
+    const positions = this.#rules.calls.map((name) => order.indexOf(name))
     const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
     const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers, settings.repeated]), () => new CallSleeps())
     let startedCall = -1
@@ -548,16 +450,14 @@ export class SerialOracle {
     const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
     const { trace, calls, overlappedCalls } = execution.run
     if (sleeps.endRun(trace)) return this.#runInOrder(order, answers, settings)
-    const noteOverlap = (name: string | undefined, awaited: string): unknown =>
-      this.#overlaps.add(`${name} seems to wait for ${awaited}, so the two overlap even in the serial orders; give check.`)
-    for (const call of sleeps.waitingCalls) noteOverlap(calls[call]?.name, 'a job')
-    for (const name of overlappedCalls) noteOverlap(name, 'another call')
+    for (const call of sleeps.waitingCalls) this.#findings.addOverlap(calls[call]?.name, 'a job')
+    for (const name of overlappedCalls) this.#findings.addOverlap(name, 'another call')
     const results = Object.fromEntries(Object.entries(execution.outcome.results).filter(([name]) => !omitted.includes(name)))
     return { execution: { ...execution, outcome: this.restrict({ ...execution.outcome, results }) }, ttls }
   }
 
   #listOmitted(order: readonly string[]): string[] {
-    return Object.keys(this.#options.calls).filter((name) => !order.includes(name))
+    return this.#rules.calls.filter((name) => !order.includes(name))
   }
 }
 
@@ -581,8 +481,23 @@ export function chooseSerially(steps: readonly StepChoice[], positions: readonly
   return ranks.indexOf(Math.min(...ranks))
 }
 
-function hasState({ state }: RaceOutcome): boolean {
-  return Object.keys(state).some((name) => name !== 'observed' || state[name] !== null)
+/**
+ * Rejects a search that has neither `check` nor any data, unless it can compare the results of the calls.
+ * @param hidden the I/O and the writes that the search cannot see, as noun phrases
+ * @throws UserError `bad-option`
+ */
+function requireComparableResults(outcomes: readonly RaceOutcome[], hidden: readonly string[], { results, faults }: AnyRaceOptions): void {
+  const cause = hidden.length === 0 ? '' : `. The search cannot see ${hidden.join(', ')}`
+  if (results?.ignore)
+    throw badOption(
+      `checkRaces: nothing was checked, because results.ignore is set and the calls have no stored data or effects; give observe${cause}`,
+    )
+  if (outcomes.every((outcome) => Object.values(outcome.results).every((value) => value === null)))
+    throw badOption(`checkRaces: nothing was checked, because the calls return and store nothing; give check or observe${cause}`)
+  if (faults?.crash || faults?.lostReply || faults?.duplicate)
+    throw badOption(
+      `checkRaces: the faults were not checked, because the calls have no stored data or effects; give check or observe${cause}`,
+    )
 }
 
 /** Waits until the real clock, rounded down to a multiple of `unitMs`, has changed. */

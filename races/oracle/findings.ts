@@ -1,0 +1,46 @@
+/** Collects what the oracle learns beside its verdicts, and words it for a report. No verdict depends on it. */
+import type { LateUnlock } from '../scheduler/leases.ts'
+import { describeLateUnlock } from './late-unlock.ts'
+import type { RaceOutcomePattern } from './outcome-pattern.ts'
+
+export class OracleFindings {
+  /** The calls that a schedule has refused in other words than the serial orders do. */
+  readonly reworded: Set<string> = new Set()
+  /** The calls that some schedule has passed without. */
+  readonly aborted: Set<string> = new Set()
+  /** The patterns that an outcome was assumed to match; see `RaceOutcomePattern.matches`. */
+  readonly assumed: WeakSet<RaceOutcomePattern> = new WeakSet()
+  /** Whether a run has failed although some ways in which keys can expire or jobs can run were never tried. */
+  hasUntriedVariants = false
+  /** The first late unlock of the search. */
+  lateUnlock: LateUnlock | undefined
+  /** Where the serial runs were not serial, as sentences. */
+  readonly #overlaps: Set<string> = new Set()
+
+  /** Records that a call of a serial run was still under way when something else started. */
+  addOverlap(name: string | undefined, awaited: 'a job' | 'another call'): void {
+    this.#overlaps.add(`${name} seems to wait for ${awaited}, so the two overlap even in the serial orders; give check.`)
+  }
+
+  /** @param patterns the serial outcomes with which the data was compared */
+  listNotes(patterns: readonly RaceOutcomePattern[]): string[] {
+    const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
+    return [
+      ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
+      ...[...this.reworded].map((name) => `Some schedules refuse ${name} in other words than the serial orders do.`),
+      ...(this.aborted.size > 0
+        ? [`These calls counted as aborted when they were refused as a conflict: ${[...this.aborted].sort().join(', ')}.`]
+        : []),
+      ...(patterns.some((pattern) => this.assumed.has(pattern)) ? ['Too many rows are alike to compare the references between them.'] : []),
+      ...(this.hasUntriedVariants
+        ? ['Keys can expire and jobs can run between the calls in more ways than were tried; one of those may have this outcome.']
+        : []),
+      ...this.#overlaps,
+    ]
+  }
+
+  /** Lists the findings which mean that a race may have passed. An overlap is harmless if `check` judges the outcomes. */
+  listWarnings(hasCheck: boolean): string[] {
+    return [...(hasCheck ? [] : this.#overlaps), ...(this.lateUnlock === undefined ? [] : [describeLateUnlock(this.lateUnlock)])]
+  }
+}
