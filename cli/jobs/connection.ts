@@ -6,6 +6,7 @@ import { thrownText, UserError } from '../../core/errors.ts'
 import { hasUnescapedPassword, redactText, redactUrl } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import type { Io } from '../io.ts'
+import { queueTimeouts } from './timeouts.ts'
 
 export interface QueueConnection {
   readonly bullmq: typeof import('bullmq')
@@ -15,10 +16,6 @@ export interface QueueConnection {
   /** Never waits for the server. Pending commands may never settle. */
   close(): void
 }
-
-const connectTimeoutMs = 10_000
-/** How long a command that is ending waits for the server to clean up. Keys that remain expire. */
-const cleanupTimeoutMs = 3000
 
 const clientOptions = {
   lazyConnect: true,
@@ -50,7 +47,8 @@ export async function openQueue(address: string, { env }: Pick<Io, 'env'>): Prom
   try {
     // A server that requires a password accepts the connection and rejects only the first command.
     const ping = redis.connect().then(() => redis.ping())
-    if (!(await settlesWithin(connectTimeoutMs, Promise.race([failure, ping])))) throw new Error(`no reply in ${connectTimeoutMs / 1000} s`)
+    if (!(await settlesWithin(queueTimeouts.connectMs, Promise.race([failure, ping]))))
+      throw new Error(`no reply in ${queueTimeouts.connectMs / 1000} s`)
   } catch (error) {
     redis.disconnect()
     throw new UserError('bad-option', `--queue: ${explain(error)}`)
@@ -145,13 +143,12 @@ async function settlesWithin(ms: number, work: Promise<unknown>): Promise<boolea
 
 /** Waits briefly for a cleanup, and ignores its failure. */
 export async function tryCleanup(cleanup: Promise<unknown>): Promise<void> {
-  await settlesWithin(cleanupTimeoutMs, cleanup).catch(() => {})
+  await settlesWithin(queueTimeouts.cleanupMs, cleanup).catch(() => {})
 }
 
 /** The server stayed unavailable. A command that already has results prints them before it reports this error. */
 export class QueueOutageError extends UserError {}
 
-const noticeAfterSeconds = 5
 const recoveryMs = 2000
 
 /** Reports an outage of the server once, and measures how long it lasts. */
@@ -177,7 +174,7 @@ export class OutageMonitor {
     this.timedOut.catch(() => {})
     this.#timer = setInterval(() => {
       this.#seconds++
-      if (this.#seconds >= noticeAfterSeconds && this.#notice === null) this.#report('the queue is not responding')
+      if (this.#seconds >= queueTimeouts.outageNoticeSeconds && this.#notice === null) this.#report('the queue is not responding')
       if (this.#seconds < timeoutSeconds) return
       const reason = connection.explain(this.#lastError ?? new Error('no reply'))
       giveUp(new QueueOutageError('bad-option', `--queue: timed out after ${timeoutSeconds} s (COUNTERPOINT_QUEUE_TIMEOUT): ${reason}`))

@@ -17,6 +17,7 @@ import { runInThread } from './job-runner.ts'
 import { Channel, describeMismatch, type Failed, type JobData, maxTries, type SubmitterPeer } from './queue.ts'
 import type { RunningJobs } from './running-jobs.ts'
 import { type FileSnapshot, hasChanged, type WithLateFiles } from './snapshot.ts'
+import { queueTimeouts } from './timeouts.ts'
 import type { WorkerSource } from './worker-source.ts'
 
 export interface JobResult {
@@ -52,11 +53,6 @@ export interface WorkerContext {
 const pollMs = 250
 /** The interval at which locks are extended and files are compared. A new submitter also triggers this. */
 const upkeepMs = 1000
-/** The duration of a job's lock. If its worker dies, the next check for stalled jobs after this time restarts it. */
-const lockMs = 10_000
-const stalledCheckMs = 5000
-/** How long a submitter's lease must be missing before its jobs are cancelled. It may only have been evicted, or lost in a restart. */
-const orphanGraceMs = 3000
 const reloadRetryMs = 5000
 /** After this many rejections of a result, such as for its size, the worker reports the server's error instead. */
 const maxStoreTries = 20
@@ -163,8 +159,8 @@ export class Consumer {
     if (existing !== undefined) return existing
     const options = {
       ...channel.options,
-      lockDuration: lockMs,
-      stalledInterval: stalledCheckMs,
+      lockDuration: queueTimeouts.lockMs,
+      stalledInterval: queueTimeouts.stalledCheckMs,
       maxStalledCount: maxTries,
       removeOnComplete: { count: 0 },
     }
@@ -183,7 +179,7 @@ export class Consumer {
     const isUpkeep = clock.wall() - this.#lastUpkeep >= upkeepMs || this.#submitters.some(({ id }) => !existing.has(id))
     if (isUpkeep) {
       this.#lastUpkeep = clock.wall()
-      for (const { job, token } of this.#held.values()) await job.extendLock(token, lockMs)
+      for (const { job, token } of this.#held.values()) await job.extendLock(token, queueTimeouts.lockMs)
       this.#inspectMismatches()
     }
     await this.#releaseJobs()
@@ -210,7 +206,7 @@ export class Consumer {
     const now = clock.wall()
     for (const held of this.#held.values()) {
       held.orphanedSince = this.#isAlive(held.job.data.submitter) ? null : (held.orphanedSince ?? now)
-      if (held.orphanedSince === null || now - held.orphanedSince < orphanGraceMs || held.cancel.signal.aborted) continue
+      if (held.orphanedSince === null || now - held.orphanedSince < queueTimeouts.orphanGraceMs || held.cancel.signal.aborted) continue
       if (held.ending === null) this.#log(`${this.#service.name}: cancelled a job because its submitter disconnected`)
       else held.ending = 'drop'
       held.cancel.abort()

@@ -8,6 +8,7 @@ import { findProgram } from '../../io/programs.ts'
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { binary, createClockFlag, root } from '../testing/process.ts'
+import { overrideTimeouts } from '../testing/queue-timeouts.ts'
 
 /**
  * A counter modulo `top`. While a file `hold-TOP` exists in the current folder, its check blocks after creating `began-TOP`.
@@ -232,16 +233,17 @@ suite(`server failures${needs}`, () => {
   it('a suspended server makes submitters exit with 2 and their results so far, and does not block a stopping worker', async () => {
     const { launch, startWorker, server, hold, began, redis } = await setUp()
     hold(3)
-    const worker = await startWorker()
-    const sweep = launch(`${check} --sweep top=2..3`, { env: { COUNTERPOINT_QUEUE_TIMEOUT: '8' } })
+    const env = overrideTimeouts({ cleanupMs: 200, outageNoticeSeconds: 2 })
+    const worker = await startWorker(undefined, { env })
+    const sweep = launch(`${check} --sweep top=2..3`, { env: { ...env, COUNTERPOINT_QUEUE_TIMEOUT: '4' } })
     await began(3)
     // The submitter has acknowledged the first result.
     await expect.poll(() => redis('KEYS', '*:results:*')).toEqual([])
     server.server.pause()
-    const late = launch(check)
-    expect(await sweep.verdicts()).toEqual(['holds', expect.stringContaining('timed out after 8 s')])
+    const late = launch(check, { env: overrideTimeouts({ connectMs: 1000 }) })
+    expect(await sweep.verdicts()).toEqual(['holds', expect.stringContaining('timed out after 4 s')])
     expect([await sweep.status, await late.status]).toEqual([2, 2])
-    expect(late.output.stderr).toMatch(/^error: --queue: cannot reach a Redis server at .*: no reply in 10 s;.*\n$/)
+    expect(late.output.stderr).toMatch(/^error: --queue: cannot reach a Redis server at .*: no reply in 1 s;.*\n$/)
     await worker.printed('the queue is not responding')
     worker.kill('SIGINT')
     expect(await worker.status).toBe(0)
@@ -266,8 +268,8 @@ suite(`submitters that end early${needs}`, () => {
   ] as const)('after %s the running job is cancelled and the waiting one never starts', async (signal, status) => {
     const { launch, startWorker, hold, began, folder, keysWithoutExpiry } = await setUp()
     for (const top of [3, 4]) hold(top)
-    const worker = await startWorker()
-    const sweep = launch(`${check} --sweep top=3..4`)
+    const worker = await startWorker(undefined, { env: overrideTimeouts({ orphanGraceMs: 500 }) })
+    const sweep = launch(`${check} --sweep top=3..4`, { env: overrideTimeouts({ leaseMs: 4000 }) })
     await began(3)
     sweep.kill(signal)
     expect(await sweep.status).toBe(status)

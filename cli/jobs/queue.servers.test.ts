@@ -6,9 +6,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { type ProcessResult, root, start } from '../testing/process.ts'
+import { overrideTimeouts } from '../testing/queue-timeouts.ts'
 import { lockModel } from '../testing/user-model.ts'
 
 const sweep = ['check', 'two-phase-commit', '--sweep', 'resourceManagers=3..7']
+/** For workers that die, whose jobs are restarted once their locks have expired. Workers extend the locks every second. */
+const shortLocks = overrideTimeouts({ lockMs: 4000, stalledCheckMs: 250 })
 const comparableResults = ({ stdout }: ProcessResult) =>
   JSON.parse(stdout).checks.map(({ constants, verdict, distinct }: Record<string, unknown>) => ({ constants, verdict, distinct }))
 const verdicts = ({ stdout }: ProcessResult): string[] =>
@@ -57,12 +60,17 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     let ready = 0
     const stops: ((signal: NodeJS.Signals) => void)[] = []
     const workers = [0, 1, 2].map((i) =>
-      start(['worker', 'two-phase-commit', '--workers', '1', '--queue', apart], tmpdir(), (text, kill) => {
-        stops[i] = kill
-        if (text.includes('waiting for jobs')) ready++
-        // The worker has logged a result. After 50 ms it has taken its next job.
-        else if (i === 0) setTimeout(() => kill('SIGKILL'), 50)
-      }),
+      start(
+        ['worker', 'two-phase-commit', '--workers', '1', '--queue', apart],
+        tmpdir(),
+        (text, kill) => {
+          stops[i] = kill
+          if (text.includes('waiting for jobs')) ready++
+          // The worker has logged a result. After 50 ms it has taken its next job.
+          else if (i === 0) setTimeout(() => kill('SIGKILL'), 50)
+        },
+        shortLocks,
+      ),
     )
     await expect.poll(() => ready).toBe(3)
     const remote = await start([...sweep, '--json', '--queue', apart], tmpdir())
@@ -87,7 +95,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     const apart = ['--queue', `${url}/2`]
     const checked = start(['check', './lock.ts', '--sweep', 'clients=1..2', '--json', ...apart], there)
     const work = () =>
-      start(['worker', './lock.ts', '--workers', '2', ...apart], there, (_, kill) => void checked.then(() => kill('SIGTERM')))
+      start(['worker', './lock.ts', '--workers', '2', ...apart], there, (_, kill) => void checked.then(() => kill('SIGTERM')), shortLocks)
     for (let i = 0; i < 3; i++) expect((await work()).signal).toBe('SIGKILL')
     await work()
     expect(verdicts(await checked)).toEqual(['holds', '3 workers died while running this job'])
@@ -107,10 +115,10 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     const check = ['./lock.ts', '--bug', 'no-guard']
     expect(verdicts(await checkOnWorker(check, ['./lock.ts'], there))).toEqual(['violated'])
     writeFileSync(join(there, 'allowed.ts'), 'export const allowed = 9\n')
-    const mismatched = await checkOnWorker(check, ['./lock.ts'], there, { COUNTERPOINT_QUEUE_TIMEOUT: '10' })
+    const mismatched = await checkOnWorker(check, ['./lock.ts'], there, { COUNTERPOINT_QUEUE_TIMEOUT: '5' })
     const difference = 'a worker has a different version of the model (allowed.ts); copy the files to it'
     expect([mismatched.status, verdicts(mismatched)]).toEqual([3, [difference]])
-    expect(mismatched.stderr).toContain(`no compatible worker, waiting up to 10 s for one: ${difference}\n`)
+    expect(mismatched.stderr).toContain(`no compatible worker, waiting up to 5 s for one: ${difference}\n`)
   })
 
   it.concurrent('passes the TLA+ configuration and the search options to the worker', { tags: 'smoke' }, async () => {

@@ -19,6 +19,7 @@ import { sortBy } from '../../core/collections.ts'
 import { findChangedFiles, type SourceDigests } from '../loading/source-digests.ts'
 import type { QueueConnection } from './connection.ts'
 import type { LateFiles } from './snapshot.ts'
+import { queueTimeouts } from './timeouts.ts'
 
 export interface Topic {
   /** Starts with `counterpoint` and contains no colon. */
@@ -75,8 +76,6 @@ export interface Failed {
 /** A job fails after this many workers have died while running it. */
 export const maxTries = 3
 
-/** The time after its last announcement at which a submitter or worker counts as gone. */
-const leaseMs = 15_000
 const dataMs = 60_000
 
 /** Describes how a worker differs from a submitter, to follow the word "worker". Returns `null` if they match. */
@@ -160,7 +159,7 @@ export class Channel {
   /** Creates or renews a lease, and returns the live peers of all versions of the topic. */
   async announce(self: Peer): Promise<readonly Peer[]> {
     const keys = ['peers', `peer:${self.id}`].map(this.#topicKey)
-    const peers = await this.#run(announceScript, keys, [this.#topicKey('peer:'), self.id, JSON.stringify(self), leaseMs])
+    const peers = await this.#run(announceScript, keys, [this.#topicKey('peer:'), self.id, JSON.stringify(self), queueTimeouts.leaseMs])
     return (peers as readonly string[]).map((peer) => JSON.parse(peer) as Peer)
   }
 
