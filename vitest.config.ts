@@ -128,7 +128,7 @@ export default defineConfig({
     testTimeout: quickTimeoutMs,
     hookTimeout: quickTimeoutMs,
     tags: [
-      { name: 'slow', description: 'Takes more than about half a second, so `npm test` leaves it out', timeout: slowTimeoutMs },
+      { name: 'slow', description: 'Takes more than about a quarter of a second, so `npm test` leaves it out', timeout: slowTimeoutMs },
       { name: 'smoke', description: 'The one test of a server or the browser that the gate runs' },
     ],
     expect: { poll: { timeout: slowTimeoutMs / 2 } },

@@ -4,13 +4,15 @@
  * node:test, Mocha, pnpm, the oldest and newest peers, newer versions of Node and installing from Git. No project has a lock file, so
  * each gets the newest dependencies that the package allows. Deletes its temporary files.
  *
- * Usage: tsx .ci/tarball-check.ts [FILE.tgz]. Without an argument it runs `npm pack` first.
+ * Usage: tsx .ci/tarball-check.ts [FILE.tgz] [--readme]. Without a file it runs `npm pack` first. With `--readme`, it installs the package
+ * once, and stops after checking its contents and the README's examples.
  */
-import { spawnSync } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { parseArgs, promisify } from 'node:util'
 import xor from 'lodash/xor.js'
 import { readCodeBlocks } from '../docs/testing/code-blocks.ts'
 import { findDeadLinks } from '../docs/testing/links.ts'
@@ -58,6 +60,7 @@ const runners = {
   },
 } satisfies Record<string, TestRunner>
 
+const { values: options, positionals } = parseArgs({ allowPositionals: true, options: { readme: { type: 'boolean' } } })
 const root = resolve(import.meta.dirname, '..')
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
 const work = mkdtempSync(join(tmpdir(), 'counterpoint-tarball-'))
@@ -77,7 +80,8 @@ step('npm pack reports a missing npm ci in a fresh clone', () => {
   expectEqual('remedy', /run npm ci first/.exec(run('sh', ['-c', 'npm pack 2>&1'], 1, clone))?.[0], 'run npm ci first')
 })
 
-const tarball = process.argv[2] === undefined ? pack() : resolve(process.argv[2])
+const tarball = positionals[0] === undefined ? pack() : resolve(positionals[0])
+const install = ['install', '--no-audit', '--no-fund', '--prefer-offline']
 
 step('the package installs from its tarball without warnings about it', () => {
   const printed = run('sh', ['-c', `npm install --no-audit --no-fund '${tarball}' 2>&1`])
@@ -143,6 +147,29 @@ step('the binary prints its version', () => {
   expectEqual('version', run('npx', ['--no-install', 'counterpoint', '--version']).trim(), manifest.version)
 })
 
+if (postgresSkipNote !== '') throw new Error('the race examples need PostgreSQL; run .ci/install-servers')
+const postgres = await startTestPostgres()
+
+step("the binary finds the counterexample of the README's model", () => {
+  writeFileSync(join(project, 'seats.ts'), readReadmeExamples().model)
+  expectText(counterpoint(['check', 'seats.ts'], 1), '4 steps')
+})
+
+step("the README's commands find a bug in Raft, and reproduce it on a library", () => {
+  const commands = readFileSync(join(installed, 'README.md'), 'utf8').match(/(?<=^(?:npm ci && )?npm start -- ).*/gm) ?? []
+  // The README runs them in a clone, which has the library.
+  const environment = `NODE_PATH=${join(root, 'node_modules')}`
+  const printed = commands.map((command) => run('env', [environment, localBinary, ...command.split(' ')], 1))
+  expectText(printed.join(''), 'reproduced: server 0 and server 2 both led term 1')
+})
+
+step("the README's examples work in node:test", () => runReadmeExamples(runners['node:test'], project, process.execPath))
+
+if (options.readme) {
+  await postgres.stop()
+  process.exit(0)
+}
+
 step('the binary checks a bundled model', () => {
   const result = checkJson(['two-phase-commit', '--set', 'resourceManagers=3'])
   expectEqual('verdict', result.verdict, 'holds')
@@ -194,9 +221,41 @@ step('the binary reads CSV, runs jobs in threads, and writes a page', () => {
 const prefix = join(work, 'global')
 const globalBinary = join(prefix, process.platform === 'win32' ? '' : 'bin', 'counterpoint')
 
+const cache = 'examples/fast-check-oracle/cache.ts'
+const commonJs = createProject('commonjs', { jest: { preset: 'ts-jest', testMatch: ['**/*.test.ts'] } }, ['my-model.ts', cache])
+const compilerOptions = { strict: true, esModuleInterop: true, target: 'es2022', module: 'commonjs', types: ['jest', 'node'] }
+writeFileSync(join(commonJs, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
+const runTool = (name: string, args: readonly string[], cwd: string): string => run(join(commonJs, 'node_modules/.bin', name), args, 0, cwd)
+const pnpm = createProject('pnpm', { type: 'module' }, [cache, 'examples/model-based-testing'])
+const gitUser = createProject('consumer', { type: 'module' }, [])
+const peerRanges = Object.entries(manifest.peerDependencies)
+const peerProjects = [
+  { age: 'oldest', node: process.execPath, packages: peerRanges.map(([name, range]) => `${name}@${findLowerBound(range)}`) },
+  { age: 'newest', node: locateNode('node-latest'), packages: peerRanges.map(([name, range]) => `${name}@${range}`) },
+].map((peers) => ({ ...peers, folder: createProject('peers', { type: 'module' }, ['my-model.ts', cache, 'examples/model-based-testing']) }))
+
+// An installation mostly waits for the registry and the disk, so they all run at once.
+await stepConcurrently('the package installs globally, from a Git URL, with pnpm, in a CommonJS project and beside its peers', [
+  runInstaller('npm', [...install, '--global', '--prefix', prefix, tarball], work),
+  runInstaller('npm', [...install, `git+${pathToFileURL(commitWorkingTree())}`], gitUser),
+  installTools(),
+  ...peerProjects.map(({ node, packages, folder }) =>
+    runInstaller(
+      'env',
+      [formatPathVariable(node), 'npm', 'install', '--no-audit', '--no-fund', tarball, ...packages, '@types/node@22'],
+      folder,
+    ),
+  ),
+])
+
+step('the package from a Git URL has the same files, and checks a user model', () => {
+  expectNone('files that differ from the tarball', xor(listFiles(join(gitUser, 'node_modules/counterpoint')), listFiles(installed)))
+  run(localBinary, ['check', 'my-model.ts'], 0, gitUser)
+  run(localBinary, ['check', 'my-model.ts', '--bug', 'no-test', '--html', 'report.html'], 1, gitUser)
+})
+
 step('the binary works when installed globally', () => {
   const elsewhere = join(work, 'elsewhere')
-  run('npm', ['install', '--global', '--prefix', prefix, '--no-audit', '--no-fund', '--prefer-offline', tarball])
   mkdirSync(elsewhere)
   cpSync(join(project, 'my-model.ts'), join(elsewhere, 'my-model.ts'))
   run(globalBinary, ['check', 'two-phase-commit'], 0, elsewhere)
@@ -215,23 +274,6 @@ for (const [server, client] of Object.entries({ postgres: 'pg', mariadb: 'mysql2
   })
 }
 
-step('the package installs from a Git URL, and checks a user model', () => {
-  const [repository, user] = [join(work, 'repository.git'), join(work, 'git-user')]
-  // A commit of the working tree, which is also what the tarball was made of.
-  const settings = ['user.name=ci', 'user.email=ci', 'commit.gpgsign=false'].flatMap((setting) => ['-c', setting])
-  const git = (...args: string[]): string => run('git', [...settings, '--git-dir', repository, '--work-tree', root, ...args], 0, root)
-  run('git', ['init', '--quiet', '--bare', repository])
-  git('add', '--all')
-  git('commit', '--quiet', '--message', 'Snapshot')
-  mkdirSync(user)
-  writeFileSync(join(user, 'package.json'), '{ "private": true, "type": "module" }\n')
-  cpSync(join(project, 'my-model.ts'), join(user, 'my-model.ts'))
-  run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', `git+${pathToFileURL(repository)}`], 0, user)
-  expectNone('files that differ from the tarball', xor(listFiles(join(user, 'node_modules/counterpoint')), listFiles(installed)))
-  run(localBinary, ['check', 'my-model.ts'], 0, user)
-  run(localBinary, ['check', 'my-model.ts', '--bug', 'no-test', '--html', 'report.html'], 1, user)
-})
-
 step('the library works in plain JavaScript', () => run(process.execPath, ['use.js']))
 
 for (const unchecked of ['true', 'false']) {
@@ -242,18 +284,6 @@ for (const unchecked of ['true', 'false']) {
     tsc([...compile, ...nodeTypes]),
   )
 }
-
-const cache = 'examples/fast-check-oracle/cache.ts'
-const install = ['install', '--no-audit', '--no-fund', '--prefer-offline']
-const commonJs = createProject('commonjs', { jest: { preset: 'ts-jest', testMatch: ['**/*.test.ts'] } }, ['my-model.ts', cache])
-const runTool = (name: string, args: readonly string[], cwd: string): string => run(join(commonJs, 'node_modules/.bin', name), args, 0, cwd)
-
-step('the package installs in a CommonJS project', () => {
-  const tools = ['jest@30', 'ts-jest@29', 'typescript@5.9', '@types/jest@30', '@types/node@20', 'fast-check@4', 'pnpm@10', 'mocha@11']
-  run('npm', [...install, tarball, ...tools], 0, commonJs)
-  const compilerOptions = { strict: true, esModuleInterop: true, target: 'es2022', module: 'commonjs', types: ['jest', 'node'] }
-  writeFileSync(join(commonJs, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
-})
 
 // The declarations of fast-check itself need --skipLibCheck in this mode.
 step('the types compile with "module": "commonjs"', () => runTool('tsc', ['--noEmit', '--skipLibCheck'], commonJs))
@@ -289,10 +319,7 @@ for (const [runner, existing] of [
   })
 }
 
-const pnpm = createProject('pnpm', { type: 'module' }, [cache, 'examples/model-based-testing'])
-
 step('the binary and the library work with pnpm and fast-check 5', () => {
-  runTool('pnpm', ['add', '--store-dir', join(work, 'store'), tarball, 'fast-check@5', '@types/node@20', 'core-js@3'], pnpm)
   const compile = ['--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2022', '--lib', 'esnext', 'shrink.ts']
   runTool('tsc', compile, pnpm)
   // fast-check 5 needs the iterator helpers of Node 22.
@@ -323,8 +350,6 @@ step('the binary runs the example Maelstrom nodes and detects the faulty one', (
   counterpoint(node('lin-kv-cached'), 1)
 })
 
-if (postgresSkipNote !== '') throw new Error('the example races needs PostgreSQL; run .ci/install-servers')
-const postgres = await startTestPostgres()
 const races = join(project, 'examples/races')
 
 step('the example races passes its tests with its own copy of pg, and without fast-check', () => {
@@ -341,12 +366,7 @@ step('a race search intercepts postgres.js at its socket', () => {
   rmSync(program)
 })
 
-step("the binary finds the counterexample of the README's model", () => {
-  writeFileSync(join(project, 'seats.ts'), readReadmeExamples().model)
-  expectText(counterpoint(['check', 'seats.ts'], 1), '4 steps')
-})
-
-for (const name of ['node:test', 'Jest', 'Mocha'] as const)
+for (const name of ['Jest', 'Mocha'] as const)
   step(`the README's examples work in ${name}`, () => runReadmeExamples(runners[name], commonJs, process.execPath))
 
 step('the Jest recipe fails until it is fixed', () => {
@@ -357,10 +377,6 @@ step('the Jest recipe fails until it is fixed', () => {
   rmSync(folder, { recursive: true })
 })
 
-step('the packages of the other recipes install with pnpm', () => {
-  runTool('pnpm', ['add', '--store-dir', join(work, 'store'), 'vitest@4', 'drizzle-orm@0', 'pg@8'], pnpm)
-})
-
 const recipeDatabase = await startTestPostgres(readCodeBlocks('how-to/recipes.md').find(({ language }) => language === 'sql')?.text)
 for (const name of ['Vitest', 'pnpm', 'Drizzle'] as const) {
   const path = [join(commonJs, 'node_modules/.bin'), process.env['PATH']].join(delimiter)
@@ -368,17 +384,9 @@ for (const name of ['Vitest', 'pnpm', 'Drizzle'] as const) {
 }
 await recipeDatabase.stop()
 
-const peerRanges = Object.entries(manifest.peerDependencies)
-const peerSelections = [
-  { age: 'oldest', node: process.execPath, packages: peerRanges.map(([name, range]) => `${name}@${findLowerBound(range)}`) },
-  { age: 'newest', node: locateNode('node-latest'), packages: peerRanges.map(([name, range]) => `${name}@${range}`) },
-]
-for (const { age, node, packages } of peerSelections) {
-  const folder = createProject('peers', { type: 'module' }, ['my-model.ts', cache, 'examples/model-based-testing'])
-
+for (const { age, node, folder } of peerProjects) {
   step(`the types, matchers, properties and fuzzer work with the ${age} peers`, () => {
     const path = formatPathVariable(node)
-    run('env', [path, 'npm', 'install', '--no-audit', '--no-fund', tarball, ...packages, '@types/node@22'], 0, folder)
     tsc(['--noEmit', '--strict', '--module', 'nodenext', '--target', 'esnext', '--types', 'node', 'peers.test.ts'], folder)
     run('env', [path, 'node_modules/.bin/vitest', 'run', '--testTimeout=250000'], 0, folder)
   })
@@ -411,7 +419,7 @@ step('the dependencies of the examples install', () => {
   const versions = { ...manifest.optionalDependencies, ...manifest.devDependencies }
   const exampleDependencies = examples.flatMap(({ name }) => readDevDependencies(join(project, 'examples', name)))
   const names = [...new Set([...peers, ...exampleDependencies])].filter((name) => name !== 'counterpoint')
-  run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...names.map((name) => `${name}@${versions[name]}`)])
+  run('npm', [...install, ...names.map((name) => `${name}@${versions[name]}`)])
 })
 
 for (const { name } of examples) {
@@ -424,11 +432,54 @@ function step(claim: string, check: () => unknown): void {
   const started = performance.now()
   try {
     check()
-    console.log(`ok: ${claim} (${Math.round((performance.now() - started) / 1000)} s)`)
+    reportSuccess(claim, started)
   } catch (error) {
-    console.error(`not ok: ${claim}\n${error instanceof Error ? error.message : error}`)
-    process.exit(1)
+    reportFailure(claim, error)
   }
+}
+
+/** Waits for all the checks even if one fails, because they write to files that are deleted on exit. */
+async function stepConcurrently(claim: string, checks: readonly Promise<void>[]): Promise<void> {
+  const started = performance.now()
+  for (const result of await Promise.allSettled(checks)) if (result.status === 'rejected') reportFailure(claim, result.reason)
+  reportSuccess(claim, started)
+}
+
+function reportSuccess(claim: string, started: number): void {
+  console.log(`ok: ${claim} (${Math.round((performance.now() - started) / 1000)} s)`)
+}
+
+function reportFailure(claim: string, error: unknown): never {
+  console.error(`not ok: ${claim}\n${error instanceof Error ? error.message : error}`)
+  process.exit(1)
+}
+
+async function runInstaller(command: string, args: readonly string[], cwd: string): Promise<void> {
+  try {
+    await promisify(execFile)(command, args, { cwd })
+  } catch (error) {
+    // The message has the command and its stderr, but pnpm prints its errors to stdout.
+    throw new Error(`${(error as Error).message}${(error as { stdout?: string }).stdout ?? ''}`)
+  }
+}
+
+/** Installs the CommonJS project, which has the test runners and pnpm, and then the project that uses pnpm. */
+async function installTools(): Promise<void> {
+  const tools = ['jest@30', 'ts-jest@29', 'typescript@5.9', '@types/jest@30', '@types/node@20', 'fast-check@4', 'pnpm@10', 'mocha@11']
+  await runInstaller('npm', [...install, tarball, ...tools], commonJs)
+  const packages = ['fast-check@5', '@types/node@20', 'core-js@3', 'vitest@4', 'drizzle-orm@0', 'pg@8']
+  await runInstaller(join(commonJs, 'node_modules/.bin/pnpm'), ['add', '--store-dir', join(work, 'store'), tarball, ...packages], pnpm)
+}
+
+/** Returns a new Git repository with one commit of the working tree, which is also what the tarball was made of. */
+function commitWorkingTree(): string {
+  const repository = join(work, 'repository.git')
+  const settings = ['user.name=ci', 'user.email=ci', 'commit.gpgsign=false'].flatMap((setting) => ['-c', setting])
+  const git = (...args: string[]): string => run('git', [...settings, '--git-dir', repository, '--work-tree', root, ...args], 0, root)
+  run('git', ['init', '--quiet', '--bare', repository])
+  git('add', '--all')
+  git('commit', '--quiet', '--message', 'Snapshot')
+  return repository
 }
 
 /** Returns the code blocks of the installed README. Throws if it has others, which would go untested. */

@@ -156,6 +156,21 @@ describe('the source folders', () => {
   })
 })
 
+describe('the full tier of CI', () => {
+  const script = read('.ci/run')
+
+  it('runs the tests of every folder', () => {
+    const staged = [...script.matchAll(/^ {2}\[\w+\]='(.*)'$/gm)].flatMap(([, folders = '']) => folders.split(' '))
+    const tested = files.filter((file) => file.endsWith('.test.ts') && !file.startsWith('.ci/')).map((file) => file.split('/')[0])
+    expect(new Set([...staged, 'examples'])).toEqual(new Set(tested))
+  })
+
+  it('has a nightly job for every stage', () => {
+    const jobs = read('.github/workflows/ci.yml').match(/(?<="all )\w+/g)
+    expect(jobs).toEqual(/^stages=\((.*)\)$/m.exec(script)?.[1]?.split(' '))
+  })
+})
+
 describe('the source and documentation', () => {
   const texts = files.filter((file) => file !== 'build/repository.test.ts' && file !== 'package-lock.json')
 

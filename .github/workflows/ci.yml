@@ -4,19 +4,30 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   checks:
+    name: ${{ matrix.arguments || 'gate' }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # Pushes and pull requests run the gate. Nightly and manual runs have one job for each stage of the full tier.
+        arguments: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]' ||
+          '["all static", "all checker", "all models", "all histories", "all races", "all clusters", "all traces",
+          "all reports", "all cli", "all examples", "all latest", "all package", "all bench"]') }}
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
     # .ci/install-servers needs root and the packages of Debian 12. The image has the oldest supported major version of Node.
     container:
       image: node:20-bookworm
@@ -33,12 +44,12 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: npm install --global npm@11
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.arguments }}
       - name: Keep the screenshots of the browser tests
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: screenshots
+          name: screenshots-${{ strategy.job-index }}
           path: ${{ env.SCREENSHOTS }}
           if-no-files-found: ignore
           retention-days: 7
