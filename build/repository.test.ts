@@ -174,7 +174,7 @@ describe('the full tier of CI', () => {
 describe('the source and documentation', () => {
   const texts = files.filter((file) => file !== 'build/repository.test.ts' && file !== 'package-lock.json')
 
-  it('contain no unfinished work, focused tests or unexplained skips', () => {
+  it('contain no unfinished work, focused tests or unexplained skips', { tags: 'slow' }, () => {
     expect(texts.flatMap((file) => bannedWords(file, read(file)))).toEqual([])
     expect(bannedWords('a.ts', "// TODO\nit.only('a', a)\nit.skip('b', b)")).toHaveLength(3)
     expect(bannedWords('a.ts', "// Skipped because Node 20 cannot.\nit.skip('b', b)")).toEqual([])

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Object identity as docs/reference/slot-values.md defines it, and errors that a model cannot swallow. The engine, cached or not, must agree with the interpreter. */
 import { isDeepStrictEqual } from 'node:util'
 import { compileFunction } from 'node:vm'
@@ -166,7 +167,7 @@ describe('across a step', () => {
     ['JSON.stringify', 'JSON.stringify(a[slot]) === JSON.stringify(b[slot])'],
     ['structuredClone', 'isDeepStrictEqual(structuredClone(a)[slot], structuredClone(b)[slot])'],
   ])('%s finds the slot that has changed', (_name, same) => {
-    it.each(changes)('%s: %s', { tags: 'slow' }, (slot, change) => {
+    it.each(changes)('%s: %s', (slot, change) => {
       const step = `(a, b) => 'changed ' + ${JSON.stringify(slots)}.filter((slot) => !(${same}))`
       expect(findings(modelOf(`{ then: (s) => void (${change}) }`, step), 'step')).toEqual([`changed ${slot}`])
     })
@@ -232,7 +233,7 @@ describe('an error fails the check at its line even if the model catches it', ()
     ['when', 's.out = 1', /only `then` may change the state/],
     ['when', 's.bag.add(1)', /only `then` may change the state/],
     ['when', 'choose([1])', /can be called only in `then`/],
-  ])('in %s: %s', { tags: 'slow' }, (part, code, message) => {
+  ])('in %s: %s', (part, code, message) => {
     const model = modelOf(`{ then() {}, ${part}(s) { try { ${code} } catch {} return true } }`)
     for (const memoize of [true, false]) expect(() => check(model, { memoize })).toThrow(message)
     if (!/this\./.test(code)) expect(() => check(model)).toThrow(/^\/models\/user\.js:1:\d+: /)

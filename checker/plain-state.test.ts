@@ -1,3 +1,4 @@
+// @module-tag slow
 import { EventEmitter } from 'node:events'
 import { inspect } from 'node:util'
 import { produce } from 'immer'
@@ -305,12 +306,12 @@ describe('a model with plain fields', () => {
     expect(check(pool, { maxViolations: 9 }).properties).toMatchObject({ served: { verdict: 'holds' }, expired: { verdict: 'violated' } })
   })
 
-  it('resumes from a checkpoint', { tags: 'slow' }, () => {
+  it('resumes from a checkpoint', () => {
     const options = { properties: ['once' as const] }
     expect(comparableResult(checkWithResumes(pool, options, [5, 30, 80]))).toEqual(comparableResult(check(pool, options)))
   })
 
-  it('has the same states with workers', { tags: 'slow' }, () => {
+  it('has the same states with workers', () => {
     const options = { properties: ['once' as const] }
     expect(check(pool, withSettings(inWebAssembly, { ...options, workers: 2 })).distinct).toBe(check(pool, options).distinct)
   })

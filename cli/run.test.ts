@@ -79,7 +79,7 @@ describe('counterpoint list', () => {
 })
 
 describe('counterpoint check', () => {
-  it('prints the verdict, the properties, one line of statistics and the reproduce command', async () => {
+  it('prints the verdict, the properties, one line of statistics and the reproduce command', { tags: 'slow' }, async () => {
     const { status, stdout, stderr } = await runCli(['check', ...small])
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout.replace(/[\d.]+ m?s$/m, '<time>')).toMatchInlineSnapshot(`
@@ -104,7 +104,7 @@ describe('counterpoint check', () => {
     `)
   })
 
-  it('prints the counterexample between the verdict and the statistics, and measures it in steps', async () => {
+  it('prints the counterexample between the verdict and the statistics, and measures it in steps', { tags: 'slow' }, async () => {
     const { status, stdout } = await runCli(['check', 'examples/lost-update.ts'])
     expect(status).toBe(1)
     expect(stdout).toContain('search\n\n✗ violated: noLostUpdate\n\nlost-update · 4 steps')
@@ -225,7 +225,7 @@ describe('counterpoint check', () => {
     expect(existsSync(out)).toBe(false)
   })
 
-  it('prints a partial result when interrupted', async () => {
+  it('prints a partial result when interrupted', { tags: 'slow' }, async () => {
     const long = ['check', 'two-phase-commit', '--set', 'resourceManagers=8']
     const { status, stdout, stderr } = await runCli(long, { interruptsAt: [1000] })
     expect(status).toBe(130)
@@ -237,7 +237,7 @@ describe('counterpoint check', () => {
     expect(await runCli(long, { interruptsAt: [1000, 2000] })).toMatchObject({ status: 130, exited: true })
   })
 
-  it('uses colour according to the terminal, NO_COLOR and FORCE_COLOR', async () => {
+  it('uses colour according to the terminal, NO_COLOR and FORCE_COLOR', { tags: 'slow' }, async () => {
     const coloured = async (options: Parameters<typeof runCli>[1]) => (await runCli(['check', ...small], options)).stdout.includes('\x1b[')
     expect(await coloured({})).toBe(false)
     expect(await coloured({ outputTerminal: 100 })).toBe(true)
@@ -351,7 +351,7 @@ describe('bad usage', () => {
     expect(await refusal('check', 'two-phase-commit', '--set', '=3')).toContain('expected name=value')
   })
 
-  it('rejects an option that would have no effect', async () => {
+  it('rejects an option that would have no effect', { tags: 'slow' }, async () => {
     const parallel = ['check', 'raft', '--workers', '2']
     expect(await refusal(...parallel, '--strategy', 'dfs')).toBe('a depth-first search uses one thread; remove --workers')
     expect((await runCli(['check', 'two-phase-commit', '--symmetry', '--workers', '2'])).status).toBe(0)

@@ -1,3 +1,4 @@
+// @module-tag slow
 import assert from 'node:assert'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -23,7 +23,7 @@ describe('canonicalKey', () => {
     expect(() => canonicalKey(runInNewContext('new (class Account {})()'))).toThrow('value is a Account')
   })
 
-  it('is equal for two values exactly when lodash considers them equal', () => {
+  it('is equal for two values exactly when lodash considers them equal', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(value, value, (a, b) => {
         expect(canonicalKey(a) === canonicalKey(b)).toBe(isEqual(a, b))
@@ -101,7 +101,7 @@ describe('non-plain data is rejected with its path:', () => {
     expect(errorMessageOf(() => plain(holes, 'n'))).toMatch(/^n\[1\] is undefined/)
   })
 
-  it('a cyclic value', () => {
+  it('a cyclic value', { tags: 'slow' }, () => {
     const loop: { in: unknown[] } = { in: [] }
     loop.in.push(loop)
     expect(errorMessageOf(() => canonicalKey(loop, 'n'))).toMatch(/^n\.in\[0\]/)

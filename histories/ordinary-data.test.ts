@@ -94,12 +94,12 @@ describe('generated programs', () => {
     return fc.assert(property, { numRuns: 20 })
   }
 
-  it('release only the locks that their client holds', async () => {
+  it('release only the locks that their client holds', { tags: 'slow' }, async () => {
     await expect(checkLock(true)).resolves.toBeUndefined()
     await expect(checkLock(false)).rejects.toThrow(/client 0: \w: acquire; client 1: \w: acquire/)
   })
 
-  it('may leave items in an exactly-once queue', async () => {
+  it('may leave items in an exactly-once queue', { tags: 'slow' }, async () => {
     const system = () => {
       const items: number[] = []
       return { enqueue: (item: number) => void items.push(item), dequeue: () => items.shift() }

@@ -88,7 +88,7 @@ function checkWithHint(check: (map?: FieldMap) => string | undefined, text: stri
   }
 }
 
-it('gets the right verdict in every layout, after at most the first option that an error suggests', () => {
+it('gets the right verdict in every layout, after at most the first option that an error suggests', { tags: 'slow' }, () => {
   const counts = { holds: 0, violated: 0, questions: 0 }
   const path = join(folder, 'table')
   const runs = simulatedRuns.filter((run) => run.some(({ f, value }) => f === 'get' && value !== null))

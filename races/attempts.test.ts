@@ -75,12 +75,12 @@ describe('faults', () => {
     faults: { crash: true },
   })
 
-  it('retries after a lease of minutes, but not after one of a day', async () => {
+  it('retries after a lease of minutes, but not after one of a day', { tags: 'slow' }, async () => {
     expect((await checkRaces(withLease(30, payToOutbox))).exhausted).toBe(true)
     expect((await raceOf(checkRaces(withLease(1440, payToOutbox)))).message).toContain('pay still fails after 59 minutes')
   })
 
-  it('finds an effect that the retry after a lease repeats, and replays it', async () => {
+  it('finds an effect that the retry after a lease repeats, and replays it', { tags: 'slow' }, async () => {
     const options = withLease(10, ({ mail }) => mail('paid'))
     const { message, replay } = await raceOf(checkRaces(options))
     expect(message).toMatch(/mail sent 2 times.*retry after 15 min/s)

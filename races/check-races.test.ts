@@ -30,7 +30,7 @@ describe('checkRaces', () => {
     expect(message).toContain(`replay: '${replay}'`)
   })
 
-  it('repeats a failure from its replay string, and accepts the string after a fix', async () => {
+  it('repeats a failure from its replay string, and accepts the string after a fix', { tags: 'slow' }, async () => {
     const found = await raceOf(checkRaces(twice((counter) => counter.racy())))
     const again = await raceOf(checkRaces({ ...twice((counter) => counter.racy()), replay: found.replay }))
     expect([again.message, again.schedules]).toEqual([found.message, 1])
@@ -38,7 +38,7 @@ describe('checkRaces', () => {
     expect(fixed).toMatchObject({ schedules: 1, exhausted: false, notes: [expect.stringContaining('does not fit')] })
   })
 
-  it('reports a lost update across hundreds of sleeps', async () => {
+  it('reports a lost update across hundreds of sleeps', { tags: 'slow' }, async () => {
     const increment = async ({ store, get }: Counter) => {
       const next = (await get()) + 1
       for (let i = 0; i < 600; i++) await sleep(10)
@@ -113,7 +113,7 @@ describe('checkRaces', () => {
     await expect(checkRaces({ ...twice(({ atomic }) => atomic()), setup: () => counter })).rejects.toThrow('make setup reset all state')
   })
 
-  it('finds a race although no run repeats the steps of an earlier one', async () => {
+  it('finds a race although no run repeats the steps of an earlier one', { tags: 'slow' }, async () => {
     let runs = 0
     const noise = controlled(async () => {})
     const setup = () => ({ ...createCounter(), extraSteps: runs++ % 7 })
@@ -214,7 +214,7 @@ describe('a pass that shows little', () => {
     expect(await listWarnings(twice(async ({ atomic }) => ({ ok: (await atomic()) === 1 })))).toEqual([])
   })
 
-  it('warns if neither data nor results can show a race', async () => {
+  it('warns if neither data nor results can show a race', { tags: 'slow' }, async () => {
     const blind = twice(async ({ racy }) => (await racy()) && 'done')
     expect(await listWarnings(blind)).toEqual([expect.stringContaining('No call changed data that the search can see')])
     await raceOf(checkRaces({ ...blind, observe: ({ store }) => store }))
@@ -235,7 +235,7 @@ describe('a pass that shows little', () => {
       expect(await listWarnings({ ...mark, observe })).toEqual([])
   })
 
-  it('warns if a call waits for another, unless check decides', async () => {
+  it('warns if a call waits for another, unless check decides', { tags: 'slow' }, async () => {
     const poll = async ({ get }: Counter) => {
       while ((await get()) === 0) await sleep(10)
     }
@@ -267,7 +267,7 @@ describe('I/O that is not controlled', () => {
     expect((await raceOf(checkRaces(twice(increment)))).message).toContain('first, then second: first = 1, second = 2')
   })
 
-  it('is named if it uses a socket, unless the function is marked', async () => {
+  it('is named if it uses a socket, unless the function is marked', { tags: 'slow' }, async () => {
     const server = createServer((socket) => socket.pipe(socket)).listen(0, '127.0.0.1')
     await new Promise((resolve) => server.once('listening', resolve))
     const { port } = server.address() as { port: number }

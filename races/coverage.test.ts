@@ -35,7 +35,7 @@ describe('calls that reach no scheduling point', () => {
     await expect(checkRaces(twice(inject))).rejects.toThrow(/nothing was explored.*no such route/)
   })
 
-  it('are an error that names the request if the route is mistyped', async () => {
+  it('are an error that names the request if the route is mistyped', { tags: 'slow' }, async () => {
     const server = createServer((_, response) => response.writeHead(404).end())
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     onTestFinished(() => server.close().closeAllConnections())

@@ -57,7 +57,7 @@ describe('the report of a race', () => {
 })
 
 describe('the report of a large application', () => {
-  it('fits on a screen, with the differing column and the steps on its table', async () => {
+  it('fits on a screen, with the differing column and the steps on its table', { tags: 'slow' }, async () => {
     const columns = Array.from({ length: 40 }, (_, i) => `column_${i}`)
     const setup = () => new Set([1, 2].map((id) => ({ id, ...Object.fromEntries(columns.map((name) => [name, name])), stock: 10 })))
     const query = controlled(async (_sql: string) => {}, 'query')

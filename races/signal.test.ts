@@ -14,7 +14,7 @@ describe('the signal of checkRaces', () => {
     expect(options.setup).not.toHaveBeenCalled()
   })
 
-  it('allows no operation after an abort at any point, and tears down every setup', async () => {
+  it('allows no operation after an abort at any point, and tears down every setup', { tags: 'slow' }, async () => {
     for (let limit = 1; limit <= 40; limit++) {
       const controller = new AbortController()
       let [count, open] = [0, 0]

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Runs the same snippets in plain Node and in each user of the runtime. Node is the reference, so no result is written down here. */
 import { join } from 'node:path'
 import { build } from 'rolldown'

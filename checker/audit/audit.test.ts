@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { canonicalKey } from '../../core/json.ts'
@@ -317,7 +318,7 @@ describe.each([{}, { field: 0 }])('beside the plain fields %j', (fields) => {
   })
 })
 
-it('warns of most random programs that differ from plain JavaScript, and of no others', { tags: 'slow' }, () => {
+it('warns of most random programs that differ from plain JavaScript, and of no others', () => {
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
   const pick = (choices: readonly string[]): string => choices[random(choices.length)] as string
   const place = (): string => pick(['s.x', 's.y', 's.l[0]', 's.l[1]'])

@@ -88,7 +88,7 @@ describe('the clock and random numbers', () => {
   })
 })
 
-it('restores the built-in functions at each yield and after an error', () => {
+it('restores the built-in functions at each yield and after an error', { tags: 'slow' }, () => {
   const listBuiltIns = () => [structuredClone, Date, Date.now, Math.random, Array.prototype.every, performance.now, nodeCrypto.randomUUID]
   const before = listBuiltIns()
   const run = explore(compileModel({ effect: 'Date.now()' }), withSettings({ clock: createSteppingClock(1000) }, {}))

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Assigning, moving and mutating parts of cells in `then` must have the same result as in plain JavaScript, for small and large values. */
 import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'

@@ -147,7 +147,7 @@ describe('the transition cache', () => {
     )
   })
 
-  it('is correct when over combines collections, is a generator, or lists nested data', () => {
+  it('is correct when over combines collections, is a generator, or lists nested data', { tags: 'slow' }, () => {
     expectSame(
       defineModel({
         name: 'm',

@@ -61,7 +61,7 @@ describe('grouping by read set', () => {
     expect(groups.filter((_, i) => i % 2 === 1).map(({ tier }) => tier.isDirect)).toEqual(ids(4).map(() => false))
   })
 
-  it('reports violations in declaration order after properties are split into groups', () => {
+  it('reports violations in declaration order after properties are split into groups', { tags: 'slow' }, () => {
     const model = defineModel({
       name: 'm',
       about: '',

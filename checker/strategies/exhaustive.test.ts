@@ -41,7 +41,7 @@ const bad = fc.uniqueArray(fc.integer({ min: 1, max: nodes - 1 }), { maxLength: 
 const collect = { maxViolations: Number.POSITIVE_INFINITY }
 
 describe('breadth-first search', () => {
-  it('finds every node at its distance, with shortest traces', () => {
+  it('finds every node at its distance, with shortest traces', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(edges, bad, (all, wrong) => {
         const model = graph(all, wrong)
@@ -127,7 +127,7 @@ describe('depth-first search', () => {
     expect(result).toMatchObject({ distinct: 6, terminal: 1 })
   })
 
-  it('finds a deep violation long before it has seen every state', () => {
+  it('finds a deep violation long before it has seen every state', { tags: 'slow' }, () => {
     const tree: Edges = Array.from({ length: 2000 }, (_, i) => [Math.floor(i / 2), i + 1])
     expect(check(graph(tree, [2000]), { strategy: 'dfs' }).distinct).toBeLessThan(200)
   })

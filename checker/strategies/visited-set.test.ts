@@ -138,7 +138,7 @@ describe.each(Object.entries(implementations))('visited set: %s', (_, create) =>
     expect(harness.set.size).toBe(states.length)
   })
 
-  it('does not find or add absent states on lookup', () => {
+  it('does not find or add absent states on lookup', { tags: 'slow' }, () => {
     const harness = filled()
     expect(new Set(ids.map((id) => harness.find(stateNumber(states.length + id))))).toEqual(new Set([-1]))
     expect(harness.set.size).toBe(states.length)

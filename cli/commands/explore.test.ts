@@ -156,7 +156,9 @@ describe('counterpoint explore with a trace', () => {
     return { ...result, end }
   }
 
-  it("opens a bundled model's counterexample at its violation, also if it is compressed or has no extension", async () => {
+  it("opens a bundled model's counterexample at its violation, also if it is compressed or has no extension", {
+    tags: 'slow',
+  }, async () => {
     await save('vote', 'raft', '--bug', 'vote-not-persisted')
     writeFileSync(join(folder, 'vote.json.gz'), gzipSync(readFileSync(join(folder, 'vote'))))
     for (const file of ['vote', 'vote.json.gz']) expect((await open(file)).end?.findings).toMatchObject([{ property: 'electionSafety' }])
@@ -164,7 +166,7 @@ describe('counterpoint explore with a trace', () => {
     expect((await open('vote', '--model', 'paxos')).stderr).toBe('error: vote: the trace belongs to model raft, not paxos\n')
   })
 
-  it('opens a lasso that stutters although an unfair step is enabled', async () => {
+  it('opens a lasso that stutters although an unfair step is enabled', { tags: 'slow' }, async () => {
     writeFileSync(join(folder, 'unfair.ts'), toggle)
     await save('stutter.json', './unfair.ts')
     expect((await open('stutter.json')).end?.lasso).toMatchObject({ loop: 0, isStuck: false, violated: [{ property: 'two' }] })

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Tests replays on in-process libraries. Replays on servers are tested in the `.servers.test.ts` files. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -117,7 +117,7 @@ describe('counterpoint validate', () => {
     expect((await runValidate(log, '--set', 'resourceManagers=3')).status).toBe(1)
   })
 
-  it("resolves the header's model path relative to the log", async () => {
+  it("resolves the header's model path relative to the log", { tags: 'slow' }, async () => {
     mkdirSync(join(folder, 'logs'))
     writeFileSync(join(folder, 'lock.ts'), lockModel)
     const wrong = [

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -105,12 +106,12 @@ describe('options without effect', () => {
     expect(await runBoth(...validate, '--hidden', 'Next')).toMatchObject({ status: 0, warnings: [] })
   })
 
-  it.each(['check rpc --table --workers 1', 'compare memcached'])('%s has an empty list of warnings', { tags: 'slow' }, async (command) => {
+  it.each(['check rpc --table --workers 1', 'compare memcached'])('%s has an empty list of warnings', async (command) => {
     expect(await runBoth(...split(command))).toMatchObject({ status: 0, warnings: [] })
   })
 })
 
-describe('--fail-on-warning', { tags: 'slow' }, () => {
+describe('--fail-on-warning', () => {
   beforeAll(() => {
     writeFileSync(join(cwd, 'next.jsonl'), '{"action": "Next"}\n')
     const events = ['write', 'read'].flatMap((f) => ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, f, value: 1 })))

@@ -156,7 +156,7 @@ describe('HTTP', () => {
     expect(measureLiveMemory().heapUsed - before).toBeLessThan(30e6)
   })
 
-  it('draws one arrow for each request, response, event and WebSocket message', async () => {
+  it('draws one arrow for each request, response, event and WebSocket message', { tags: 'slow' }, async () => {
     const locate = createProject({
       'server.cjs': `const server = require('http').createServer((request, response) => request.resume().on('end', () => {
           if (request.url === '/charge') return response.end('{"ok":true}')

@@ -70,7 +70,7 @@ describe('a read of etcd at a revision', () => {
     expect([checkOverlapping(1), checkOverlapping(2)]).toEqual(['violated', 'holds'])
   })
 
-  it('holds exactly if it returns the keys of that revision', () => {
+  it('holds exactly if it returns the keys of that revision', { tags: 'slow' }, () => {
     const random = seeded(1)
     for (let run = 0; run < 60; run++) {
       const keys = new Map<string, Value>()

@@ -125,7 +125,7 @@ describe('verifyFile', () => {
     expect(shares.at(-1)).toBe(1)
   })
 
-  it('returns unknown at the time limit', () => {
+  it('returns unknown at the time limit', { tags: 'slow' }, () => {
     useSteppingClock(10)
     const many = (f: string, values: (i: number) => string): string[] => Array.from({ length: 24 }, (_, i) => `${i} ${f} ${values(i)}`)
     const hard = edn(

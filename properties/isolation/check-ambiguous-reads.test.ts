@@ -65,7 +65,7 @@ describe('balances that repeat', () => {
     ])
   })
 
-  it('reveal read skew if real time orders the writes', () => {
+  it('reveal read skew if real time orders the writes', { tags: 'slow' }, () => {
     const { weakest } = verifyIsolation(tableOf(simulateTransfers({ count: 200, bug: 'read-skew' })), { versions: 'real-time' })
     expect(weakest).toEqual(['serializable'])
   })

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Tests the depth-first search without interning, which checks custom specifications. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -60,7 +61,7 @@ function appends(count: number): [string, Value, Value][] {
 describe.each([
   ['small', ''],
   ['large', largePadding],
-])('with %s states', { tags: 'slow' }, (_, padding) => {
+])('with %s states', (_, padding) => {
   const spec = defineLog(padding)
   const clients: Clients = { spec, calls: [(n) => ['append', n % 3], (n) => ['append', n], ['drop', null], ['last', null]] }
 

@@ -82,7 +82,7 @@ describe('a register with many clients and timeouts', () => {
     expect(verify(history, casRegister, { limits, reading: { fail: 'observed' } }).verdict).toBe('holds')
   })
 
-  it('holds if failed comparisons must be explained by timed-out updates', () => {
+  it('holds if failed comparisons must be explained by timed-out updates', { tags: 'slow' }, () => {
     const history = simulateRegister({ clients: 5, operations: 5000, timeouts: 0.3, values: 0 })
     expect(verify(history, casRegister, { limits, reading: { fail: 'observed' } }).verdict).toBe('holds')
   })

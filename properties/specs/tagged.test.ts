@@ -45,7 +45,7 @@ describe('tagged-key-value', () => {
     })
   })
 
-  it('agrees with brute force if it forgets spent tags', () => {
+  it('agrees with brute force if it forgets spent tags', { tags: 'slow' }, () => {
     const tag = fc.constantFrom('e1', 'e2', 'e3', 'e4')
     const value = fc.nat({ max: 2 })
     const result = fc.oneof(

@@ -60,7 +60,7 @@ it('tried counts programs, exhausted programs and interleavings', async () => {
   expect(few.tried).toEqual({ programs: 5, whole: 0, interleavings: 5 })
 })
 
-it('a command receives only an input and a key, and schedule.client() throws outside a command', async () => {
+it('a command receives only an input and a key, and schedule.client() throws outside a command', { tags: 'slow' }, async () => {
   const counts = new Set<number>()
   const system = (schedule: ClientSchedule) => {
     expect(() => schedule.client()).toThrow('no client is active')
@@ -207,7 +207,7 @@ describe('a correct system passes', () => {
     expect(await checkCounter(system, { latency: 100 }, 3)).toContain('timed out')
   })
 
-  it('with mayBlock, if an operation polls forever', async () => {
+  it('with mayBlock, if an operation polls forever', { tags: 'slow' }, async () => {
     const system = (schedule: ClientSchedule) => {
       const items: number[] = []
       const store = schedule({ push: (item: number) => void items.push(item), shift: () => items.shift() })
@@ -234,7 +234,7 @@ describe('a correct system passes', () => {
   })
 })
 
-it('warns once if no operation reaches a scheduling point', async () => {
+it('warns once if no operation reaches a scheduling point', { tags: 'slow' }, async () => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
   const property = linearizable(register, { commands: { read: nothing }, system: () => ({ read: () => null }) })
   await fc.assert(property, { numRuns: 12, seed: 1 })

@@ -45,7 +45,7 @@ describe('runProgram', () => {
     ])
   })
 
-  it('produces both linearizable and non-linearizable histories under fc.scheduler()', async () => {
+  it('produces both linearizable and non-linearizable histories under fc.scheduler()', { tags: 'slow' }, async () => {
     const program = new ConcurrentProgram([[call('increment'), call('read')], [call('increment')]])
     const verdicts = new Set<string>()
     await fc.assert(

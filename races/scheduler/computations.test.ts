@@ -1,3 +1,4 @@
+// @module-tag slow
 import { AsyncResource } from 'node:async_hooks'
 import { pbkdf2, pbkdf2Sync, randomBytes, webcrypto } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -128,7 +129,7 @@ describe('an addon with callbacks', () => {
     expect(await searchSignUps(() => addon.work(() => {}))).toMatchObject(uncontrolled)
   })
 
-  it('is uncontrolled if it never calls back', { tags: 'slow' }, async () => {
+  it('is uncontrolled if it never calls back', async () => {
     const addon = loadAddon(0)
     expect(await searchSignUps(() => addon.work(() => {}))).toMatchObject(uncontrolled)
   })

@@ -366,7 +366,7 @@ describe('showTrace on arbitrary traces', () => {
     expect(whole.split('\n')).toEqual(expect.arrayContaining(short.split('\n')))
   })
 
-  it('prints the same text with and without colour', () => {
+  it('prints the same text with and without colour', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(walks, (chosen) => {
         const plain = showTrace(election, trace(chosen))

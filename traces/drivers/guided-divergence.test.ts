@@ -50,7 +50,7 @@ describe('findGuidedDivergence', () => {
     expect(await locate(['forgets-vote'])).toBeNull()
   })
 
-  it('ignores fields that the real nodes do not report', async () => {
+  it('ignores fields that the real nodes do not report', { tags: 'slow' }, async () => {
     expect(await locate([], {}, {}, () => ids(3).map(() => ({})))).toBeNull()
   })
 
@@ -58,7 +58,7 @@ describe('findGuidedDivergence', () => {
     expect((await locate([], {}, { restarts: 0 }))?.divergence).toEqual({ step: restartStep, differences: [] })
   })
 
-  it('claims nothing if it reaches a limit', async () => {
+  it('claims nothing if it reaches a limit', { tags: 'slow' }, async () => {
     expect(await locate([], { maxStates: 2 })).toBeNull()
   })
 })

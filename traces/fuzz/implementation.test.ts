@@ -221,7 +221,7 @@ describe('errors from an implementation', () => {
   }
   const actions = { acquire, release: (one: Lease) => one.release(), tick: (one: Lease) => one.tick() }
 
-  it('count as prevented walks if isRefusal accepts them', async () => {
+  it('count as prevented walks if isRefusal accepts them', { tags: 'slow' }, async () => {
     const refusing = { actions, isRefusal: (error: unknown) => error instanceof Busy }
     const result = await fuzz(leases, leaseWith({ ...refusing, see: holders }), { runs: 20 })
     expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 20, prevented: 20 }, prevented: { 'error BUSY': 20 } })

@@ -100,7 +100,7 @@ describe('the verdict on a file', () => {
     `)
   })
 
-  it('reports progress and a hint, and exits with 3 at the time limit', async () => {
+  it('reports progress and a hint, and exits with 3 at the time limit', { tags: 'slow' }, async () => {
     useSteppingClock(25)
     const { status, stdout } = await verify(...timeoutArguments)
     expect(status).toBe(3)
@@ -349,7 +349,7 @@ describe('--json', () => {
     })
   })
 
-  it('includes the witness, the limit reached, or the reason for inapplicability', async () => {
+  it('includes the witness, the limit reached, or the reason for inapplicability', { tags: 'slow' }, async () => {
     useSteppingClock(25)
     expect((await documentOf('good.edn')).evidence).toEqual({ witness: [0, 1] })
     expect((await documentOf(...timeoutArguments)).evidence).toEqual({ limit: 'time', reached: expect.any(String) })
@@ -415,7 +415,7 @@ export default defineSpec<number>({
   },
 })
 `
-  it("loads a user's specification file", async () => {
+  it("loads a user's specification file", { tags: 'slow' }, async () => {
     file('buffer.ts', ownSpec)
     file('buffer.edn', edn(...done(0, 'put', '1'), ...done(0, 'put', '2'), ...done(1, 'put', '3')))
     const { status, stdout } = await verify('buffer.edn', '--model', './buffer.ts')

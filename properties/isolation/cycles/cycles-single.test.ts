@@ -76,7 +76,7 @@ describe('the search for G-single edges', () => {
     expect(closing.length).toBeGreaterThan(64)
   })
 
-  it('rejects candidates that close no cycle in a large component', () => {
+  it('rejects candidates that close no cycle in a large component', { tags: 'slow' }, () => {
     const size = 400
     const node = fc.nat({ max: size - 1 })
     const forwards = fc.array(fc.tuple(node, fc.integer({ min: 1, max: 40 })), { minLength: 500, maxLength: 500 })

@@ -165,7 +165,7 @@ describe('the dependency graph', () => {
 })
 
 describe('the start/commit graph', () => {
-  it('is acyclic exactly when D ; RW? is', () => {
+  it('is acyclic exactly when D ; RW? is', { tags: 'slow' }, () => {
     let cyclic = 0
     fc.assert(
       fc.property(

@@ -122,7 +122,7 @@ function oddHistory(key: string, value: Value): Transaction[] {
 const odd = fc.oneof(fc.constantFrom(...oddTexts), fc.string({ unit: 'binary' }), fc.string())
 
 describe('diagram labels with arbitrary characters', () => {
-  it('escape quotes, field separators and ports in DOT', () => {
+  it('escape quotes, field separators and ports in DOT', { tags: 'slow' }, () => {
     expect(escapeDot('a "b" {c|d} <e> \\ & f  g\nh')).toBe('a \\"b\\" \\{c\\|d\\} \\<e\\> \\\\ &amp; f \\ g\\nh')
     fc.assert(
       fc.property(odd, odd, (key, value) => {
@@ -155,7 +155,7 @@ describe('diagram labels with arbitrary characters', () => {
     )
   })
 
-  it('are accepted by Graphviz', async () => {
+  it('are accepted by Graphviz', { tags: 'slow' }, async () => {
     const graphviz = await instance()
     for (const text of oddTexts) {
       const { status, errors } = graphviz.render(cycleDot(findEvidence(oddHistory(text, text))), { format: 'canon' })

@@ -148,7 +148,7 @@ describe('the explanation of an order proof', () => {
     )
   })
 
-  it('justifies every edge and lists exactly the transactions that it mentions', () => {
+  it('justifies every edge and lists exactly the transactions that it mentions', { tags: 'slow' }, () => {
     let cases = 0
     for (const base of ['serializable', 'parallel-snapshot-isolation'] as const) {
       fc.assert(

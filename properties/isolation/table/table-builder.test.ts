@@ -225,7 +225,7 @@ describe('the transaction table', () => {
     expect(messageOf(() => tableOf([transaction(r('x', [1, Number.NaN]))]))).toContain('not-plain-data: value is NaN')
   })
 
-  it('stores 100,000 four-step transactions in under 9 MB', () => {
+  it('stores 100,000 four-step transactions in under 9 MB', { tags: 'slow' }, () => {
     const builder = new TableBuilder()
     for (let t = 0; t < 100_000; t++) {
       const key = Math.floor(t / 20)

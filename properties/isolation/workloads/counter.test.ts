@@ -176,7 +176,7 @@ describe('the counter checker', () => {
       expect(verifyCounter(history)).toMatchObject({ verdict: 'unknown', note: 'no final read of x returned a value' })
     })
 
-    it('returns unknown if the indeterminate adds have too many sums', () => {
+    it('returns unknown if the indeterminate adds have too many sums', { tags: 'slow' }, () => {
       const open = Array.from({ length: 30 }, (_, i) => 3 ** i)
       expect(verifyFinalRead(open, 'ok', 3 ** 28 + 4)).toMatchObject({ verdict: 'unknown', note: expect.stringContaining('too many sums') })
     })

@@ -41,7 +41,7 @@ describe('the long-fork checker', () => {
     expect([...seen].sort()).toEqual(['holds', 'violated'])
   })
 
-  it('agrees with the reference that a fork violates prefix consistency but not parallel snapshot isolation', () => {
+  it('agrees with the reference that a fork violates prefix consistency but not parallel snapshot isolation', { tags: 'slow' }, () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(views(3, 3), (all) => {

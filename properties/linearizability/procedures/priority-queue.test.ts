@@ -15,7 +15,7 @@ const { sentenceOf, reasonOf } = monitorResults(greatest)
 describe('the priority queue monitor', () => {
   itConforms(greatest, { spec: priorityQueue as unknown as Spec, calls })
 
-  it('agrees with brute force for a min-priority queue', () => {
+  it('agrees with brute force for a min-priority queue', { tags: 'slow' }, () => {
     const least = { spec: minPriorityQueue as unknown as Spec, calls }
     const shares = compareWithBruteForce(priorityQueueMonitor('min'), least, { processes: 3, ticks: 20, changes: 1 }, effort(1200))
     expect(Math.min(shares.holds, shares.violated)).toBeGreaterThan(effort(50))
