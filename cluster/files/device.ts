@@ -61,8 +61,18 @@ export class FileDevice implements Storage {
       this.#volume = createVolume()
       new Overlay(this.#volume._core, this.root)
     }
-    const result = this.#volume.statSync(path, { throwIfNoEntry: false }) && read(this.#volume)
+    const result = exists(this.#volume, path) ? read(this.#volume) : undefined
     this.#results.set(key, result)
     return result
+  }
+}
+
+/** Unlike `existsSync`, this throws for an invalid path or one that may not be searched. */
+function exists(volume: Volume, path: string): boolean {
+  try {
+    return volume.statSync(path, { throwIfNoEntry: false }) !== undefined
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return false
+    throw error
   }
 }

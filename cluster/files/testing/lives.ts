@@ -14,6 +14,8 @@ interface LifeOutcome {
   /** The result of the last life. */
   result: unknown
   readonly outputs: unknown[]
+  /** The texts of the logged events, such as `fs.open`. */
+  readonly events: string[]
 }
 
 const lifeMs = 100_000
@@ -57,7 +59,12 @@ export function runLives(lives: readonly (() => unknown)[], options: LifeOptions
       simulator.close()
       files.throwIfRefused()
       if (simulator.violation !== null) throw simulator.violation.cause
-      outcomes.push({ result, outputs: simulator.log?.flatMap(({ outputs }) => outputs.map(([, value]) => value)) ?? [] })
+      const log = simulator.log ?? []
+      outcomes.push({
+        result,
+        outputs: log.flatMap(({ outputs }) => outputs.map(([, value]) => value)),
+        events: log.map(({ text }) => text),
+      })
     }
     return outcomes
   })
@@ -66,4 +73,9 @@ export function runLives(lives: readonly (() => unknown)[], options: LifeOptions
 /** Returns the distinct results of the last life, sorted. */
 export async function listResults(lives: readonly (() => unknown)[], options?: LifeOptions): Promise<unknown[]> {
   return [...new Set((await runLives(lives, options)).map(({ result }) => result))].sort()
+}
+
+/** Returns the result of the last life in one run. */
+export async function readResult(...lives: readonly (() => unknown)[]): Promise<unknown> {
+  return (await runLives(lives))[0]?.result
 }
