@@ -1,56 +1,17 @@
 import { once } from 'node:events'
 import fs from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Untyped } from '../disk.ts'
 import { RandomStream } from '../engine/random.ts'
-import { listResults, runLives } from './testing/lives.ts'
+import { listResults, readResult, runLives } from './testing/lives.ts'
+import { at, attempt, expectRealBehaviour, readTree, useRealTree } from './testing/real-tree.ts'
 
-let root: string
-const at = (name: string): string => join(root, name)
-
-beforeEach(() => {
-  root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'counterpoint-files-')))
-  fs.mkdirSync(at('dir'))
-  fs.writeFileSync(at('a'), 'first\nsecond\n')
-  fs.writeFileSync(at('dir/a'), 'nested')
-  fs.symlinkSync('dir', at('link'))
-})
-afterEach(() => fs.rmSync(root, { recursive: true }))
-
-function readTree(path = root): unknown {
-  const stats = fs.lstatSync(path)
-  if (stats.isSymbolicLink()) return ['link', fs.readlinkSync(path)]
-  if (stats.isFile()) return [stats.size, stats.nlink, fs.readFileSync(path, 'utf8')]
-  return Object.fromEntries(fs.readdirSync(path).map((name) => [name, readTree(join(path, name))]))
-}
-
-async function attempt(body: () => unknown): Promise<unknown> {
-  try {
-    return await body()
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code ?? String(error)
-  }
-}
-
-/** Compares a script's result, and the files that a restart finds, with those of the real file system. */
-async function expectRealBehaviour(script: () => unknown): Promise<void> {
-  const before = readTree()
-  let result: unknown
-  const run = async (): Promise<void> => {
-    result = [await script(), readTree()]
-  }
-  const [restarted] = await listResults([run, readTree])
-  expect(readTree()).toEqual(before)
-  expect(result).toEqual([await script(), readTree()])
-  expect(restarted).toEqual(readTree())
-}
+useRealTree()
 
 function callInForm(form: string, name: string, args: readonly unknown[]): unknown {
   const api: Untyped = fs
@@ -127,11 +88,11 @@ describe('simulated files agree with real ones', () => {
       await fs.promises.cp(at('dir'), at('copy/two'), { recursive: true, filter: async (path) => path !== at('dir/a') })
       await fs.promises.rm(at('link'), { recursive: true })
       const names: string[] = []
-      for await (const entry of await fs.promises.opendir(root)) names.push(`${entry.name} ${entry.isFile()}`)
-      const entries = fs.readdirSync(root, { recursive: true, withFileTypes: true })
+      for await (const entry of await fs.promises.opendir(at(''))) names.push(`${entry.name} ${entry.isFile()}`)
+      const entries = fs.readdirSync(at(''), { recursive: true, withFileTypes: true })
       return [
         names.sort(),
-        fs.readdirSync(root, { recursive: true }).sort(),
+        fs.readdirSync(at(''), { recursive: true }).sort(),
         entries.map((entry) => `${entry.parentPath} ${entry.name} ${entry.isDirectory()}`).sort(),
         await attempt(() => fs.rmSync(at('copy'))),
       ]
@@ -143,6 +104,142 @@ describe('simulated files agree with real ones', () => {
       fs.appendFileSync(at('a'), 'more')
       return once(watcher, 'change').finally(() => watcher.close())
     }))
+
+  it('on the arguments of callbacks', () =>
+    expectRealBehaviour(async () => {
+      const fd = fs.openSync(at('a'), 'r+')
+      const listArguments = (call: Untyped, ...args: unknown[]): Promise<unknown[]> =>
+        new Promise((resolve) => call(...args, (...results: Untyped[]) => resolve(results.map((result) => result?.code ?? result))))
+      return [
+        await listArguments(fs.read, fd, { buffer: Buffer.alloc(2), position: 1 }),
+        await listArguments(fs.readv, fd, [Buffer.alloc(1), Buffer.alloc(2)], 3),
+        await listArguments(fs.write, fd, Buffer.from('x')),
+        await listArguments(fs.writev, fd, [Buffer.from('y')]),
+        await listArguments(fs.close, fd),
+        await listArguments(fs.read, fs.openSync(at('a'), 'a'), Buffer.alloc(1), 0, 1, 0),
+        await listArguments(fs.readlink, at('link')),
+        await listArguments(fs.readlink, at('absent')),
+        await listArguments(fs.exists, at('absent')),
+        (await listArguments(fs.cp, at('dir'), at('copy'), { recursive: true }))[0],
+        await listArguments(fs.cp, at('absent'), at('other')),
+        await attempt(() => Reflect.apply(fs.mkdir, fs, [at('new')])),
+      ]
+    }))
+
+  it('on blobs', () =>
+    expectRealBehaviour(async () => {
+      const { size, type } = await fs.openAsBlob(at('a'), { type: 'text/plain' })
+      return [size, type]
+    }))
+
+  it.each(['writeFile', 'appendFile'] as const)('on promises.%s with chunks or a handle', (name) =>
+    expectRealBehaviour(async () => {
+      await fs.promises[name](at('a'), ['6869', '21'] as never, 'hex')
+      await fs.promises[name](at('dir/a'), ['N'] as never, { flag: 'r+' })
+      const handle = await fs.promises.open(at('b'), 'w+')
+      await fs.promises[name](handle, 'whole')
+      await handle.write('and more', 5)
+      return [await fs.promises.readFile(handle, 'utf8'), await handle.close()]
+    }),
+  )
+})
+
+it('closes a descriptor without a callback, and throws an uncaught exception if that fails', async () => {
+  const closeTimes = (count: number) => (): void => {
+    const fd = fs.openSync(at('a'), 'r')
+    for (let i = 0; i < count; i++) fs.close(fd)
+  }
+  expect((await runLives([closeTimes(1)]))[0]?.events).toContain('fs.close')
+  await expect(runLives([closeTimes(2)])).rejects.toMatchObject({ code: 'EBADF' })
+})
+
+it('names the callback if it is missing', async () => {
+  await expect(runLives([() => Reflect.apply(fs.mkdir, fs, [at('new')])])).rejects.toThrow('"cb" argument')
+})
+
+it.each([
+  [true, ['fs.open', 'fs.writeFile', 'fs.writeFile', 'fs.fsync', 'fs.close']],
+  [false, ['fs.open', 'fs.writeFile', 'fs.writeFile', 'fs.close']],
+])('writes each chunk in an event of its own and closes the file, with flush: %s', async (flush, expected) => {
+  const [outcome] = await runLives([() => fs.promises.writeFile(at('b'), ['x', 'y'], { flush } as never)])
+  expect(outcome?.events.filter((text) => text.startsWith('fs.'))).toEqual(expected)
+})
+
+it.each([
+  ['mkdtempDisposableSync', fs],
+  ['mkdtempDisposable', fs.promises],
+])('removes the folder of %s with its contents', async (name, api: Untyped) => {
+  // Only the functions that this version of Node has are simulated.
+  if (!(name in api)) {
+    api[name] = () => {}
+    onTestFinished(() => void Reflect.deleteProperty(api, name))
+  }
+  const useFolder = async (): Promise<unknown> => {
+    const { path, remove } = await api[name](at('temp-'))
+    fs.writeFileSync(`${path}/file`, '')
+    await remove()
+    await remove()
+    return [path.slice(0, -6), fs.existsSync(path)]
+  }
+  expect(await readResult(useFolder)).toEqual([at('temp-'), false])
+})
+
+describe('a watcher', () => {
+  const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
+
+  it('is notified in a later event, and not once it is closed', async () => {
+    const watch = async (): Promise<unknown> => {
+      const seen: string[] = []
+      const watcher = fs.watch(at('a'), (type) => seen.push(type)).on('close', () => seen.push('closed'))
+      fs.appendFileSync(at('a'), '1')
+      seen.push('written')
+      await sleep(1)
+      fs.appendFileSync(at('a'), '2')
+      watcher.close()
+      await sleep(1)
+      return seen
+    }
+    const [outcome] = await runLives([watch])
+    expect(outcome?.result).toEqual(['written', 'change', 'closed'])
+    expect(outcome?.events).toContain('fs.watch')
+  })
+
+  it('of node:fs/promises yields changes until its loop ends or its signal aborts', async () => {
+    const readFirstChange = async (options?: { signal: AbortSignal }): Promise<unknown> => {
+      for await (const change of fs.promises.watch(at('a'), options)) return change
+      return 'none'
+    }
+    const watch = async (): Promise<unknown> => {
+      setTimeout(() => fs.appendFileSync(at('a'), '1'), 1)
+      const results = [await readFirstChange(), await attempt(() => readFirstChange({ signal: AbortSignal.timeout(5) }))]
+      fs.appendFileSync(at('a'), '2')
+      return results
+    }
+    const [outcome] = await runLives([watch])
+    expect(outcome?.result).toEqual([{ eventType: 'change', filename: 'a' }, 'ABORT_ERR'])
+    expect(outcome?.events.filter((text) => text === 'fs.watch')).toHaveLength(1)
+  })
+
+  it('refuses a glob in the option ignore, but not a regular expression', async () => {
+    const watch = (ignore: unknown) => () => fs.watch(at('dir'), { ignore } as never).close()
+    await runLives([watch(/log$/)])
+    for (const ignore of ['*.log', [/log$/, '*.log']]) await expect(runLives([watch(ignore)])).rejects.toThrow('glob in the option ignore')
+  })
+
+  it('polls a file in virtual time until unwatchFile', async () => {
+    const poll = async (): Promise<unknown> => {
+      const sizes: number[] = []
+      const listener = ({ size }: fs.Stats): number => sizes.push(size)
+      fs.watchFile(at('dir/a'), { interval: 100 }, listener)
+      fs.appendFileSync(at('dir/a'), '1')
+      await sleep(150)
+      fs.unwatchFile(at('dir/a'), listener)
+      fs.appendFileSync(at('dir/a'), '2')
+      await sleep(150)
+      return sizes
+    }
+    expect(await readResult(poll)).toEqual([7])
+  })
 })
 
 describe('real files', () => {

@@ -1,5 +1,8 @@
 import fs from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { RandomStream } from '../engine/random.ts'
+import { Journal } from './journal.ts'
+import { StoredFile } from './stored-file.ts'
 import { listResults, runLives } from './testing/lives.ts'
 
 const read = (path = 'store/file'): string => (fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : 'missing')
@@ -78,5 +81,68 @@ describe('a power failure', () => {
       'torn after 2 bytes: write store/temp: NEW',
     ])
     expect(outcomes.find(({ result }) => result === 'old')?.outputs).toContain('lost: rename store/temp to store/file')
+  })
+})
+
+describe('the journal', () => {
+  const createInode = (ino: number): StoredFile => new StoredFile(ino, 0, 0)
+
+  /** Returns the distinct lists of losses that a crash causes after `record`, each joined with commas. */
+  function listLosses(record: (journal: Journal) => void): string[] {
+    const outcomes = Array.from({ length: 300 }, (_, seed) => {
+      const journal = new Journal(true)
+      record(journal)
+      return journal.crash(new RandomStream(seed)).join()
+    })
+    return [...new Set(outcomes)].sort()
+  }
+
+  const atomic = ['', 'lost: write']
+  const torn = [...atomic, 'torn after 1 byte: write', 'torn after 2 bytes: write']
+
+  it.each([
+    ['tears an overwrite that crosses a sector', 510, 3, torn],
+    ['tears an overwrite that crosses a later sector', 1023, 3, torn],
+    ['tears an overwrite that extends the file', 1998, 3, torn],
+    ['does not tear an overwrite that ends with its sector', 509, 3, atomic],
+    ['does not tear an overwrite of a whole sector', 512, 512, atomic],
+    ['does not tear an overwrite that ends with the file', 1997, 3, atomic],
+    ['does not tear an append of one byte', 2000, 1, atomic],
+  ])('%s', (_, position, length, expected) => {
+    expect(listLosses((journal) => journal.addEdit('write', createInode(2), { position, bytes: Buffer.alloc(length) }, 2000))).toEqual(
+      expected,
+    )
+  })
+
+  it('makes only the synced file durable, and applies its edit once', () => {
+    const record = (journal: Journal): void => {
+      const [synced, other] = [createInode(2), createInode(3)]
+      journal.addEdit('synced', synced, { size: 1 }, 0)
+      journal.addEdit('other', other, { size: 1 }, 0)
+      journal.sync(synced)
+      journal.sync(synced)
+      expect([synced.edits.length, other.edits.length]).toEqual([1, 0])
+    }
+    expect(listLosses(record)).toEqual(['', 'lost: other'])
+  })
+
+  it.each([
+    ['in order for one name', 'a', ['', 'lost: first,lost: second', 'lost: second']],
+    ['independently for two names', 'b', ['', 'lost: first', 'lost: first,lost: second', 'lost: second']],
+  ])('keeps a removal and a creation %s', (_, name, expected) => {
+    const record = (journal: Journal): void => {
+      const folder = createInode(2)
+      journal.addMove('first', createInode(3), { folder, name: 'a' }, null)
+      journal.addMove('second', createInode(4), null, { folder, name })
+    }
+    expect(listLosses(record)).toEqual(expected)
+  })
+
+  it('forgets the changes that a crash has decided', () => {
+    const record = (journal: Journal): void => {
+      journal.addEdit('write', createInode(2), { size: 1 }, 0)
+      journal.crash(new RandomStream(0))
+    }
+    expect(listLosses(record)).toEqual([''])
   })
 })

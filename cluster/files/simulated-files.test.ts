@@ -1,7 +1,9 @@
-import { existsSync, readFileSync, truncateSync } from 'node:fs'
+import fs, { existsSync, readFileSync, truncateSync } from 'node:fs'
+import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { type ClusterProgramOptions, checkCluster } from '../../api/cluster.ts'
 import { createProject } from '../testing/project.ts'
+import { runLives } from './testing/lives.ts'
 
 const store = `
   import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -86,6 +88,110 @@ describe('the files of programs', () => {
     const check = checkCluster({ ...createOptions(store, true, 2), always: { any: (_, __, files) => files.store.list('.').length > 0 } })
     await expect(check).rejects.toThrow("name one, as in files['store-0']")
   })
+})
+
+describe('a record that is overwritten in place', () => {
+  const main = `const fs = require('fs'), fd = fs.openSync(__dirname + '/table', 'r+'), position = Number(process.argv[2])
+    exports.record = fs.readFileSync(fd, 'utf8').slice(position, position + 4)
+    exports.set = (value) => fs.writeSync(fd, String(value % 10).repeat(4), position)`
+
+  function check(position: number, loseUnsyncedWrites: boolean): Promise<unknown> {
+    const entry = createProject({ table: '0'.repeat(1024), 'main.cjs': main })('main.cjs')
+    return checkCluster({
+      programs: { app: { entry, args: [String(position)] } },
+      calls: { set: (node, value) => node.set(value) },
+      always: { isWhole: (nodes) => nodes.every(({ record }) => new Set(record).size === 1) },
+      faults: ['crash'],
+      loseUnsyncedWrites,
+      runs: 12,
+      quiet: true,
+    })
+  }
+
+  it('is torn by a power failure if it crosses a sector', async () => {
+    await expect(check(510, true)).rejects.toMatchObject({ property: 'isWhole', message: expect.stringContaining('torn after') })
+  })
+
+  it.each([
+    ['a power failure if it lies within a sector', 508, true],
+    ['the default crash even if it crosses a sector', 510, false],
+  ])('survives %s', async (_, position, loseUnsyncedWrites) => {
+    expect(await check(position, loseUnsyncedWrites)).toMatchObject({ untested: [] })
+  })
+})
+
+describe('a property that uses node:fs', () => {
+  const main = `const fs = require('fs')
+    fs.mkdirSync(__dirname + '/old/inner', { recursive: true })
+    fs.writeFileSync(__dirname + '/old/inner/file', '')
+    fs.renameSync(__dirname + '/old', __dirname + '/new')
+    fs.chmodSync(__dirname + '/changed', 0o600)`
+
+  function check(use: (locate: (path: string) => string) => unknown): Promise<unknown> {
+    const locate = createProject({ 'main.cjs': main, changed: '', unchanged: '' })
+    const uses = (): boolean => {
+      use(locate)
+      return true
+    }
+    return checkCluster({
+      programs: { app: { entry: locate('main.cjs') } },
+      always: { uses },
+      calls: { idle() {} },
+      faults: [],
+      runs: 1,
+      quiet: true,
+    })
+  }
+
+  it.each<[string, Parameters<typeof check>[0], RegExp]>([
+    ['a folder', (at) => fs.readdirSync(at('new')), /a property called fs.readdirSync on \S+new, .*files\['app'\].list\('\S+new'\)/],
+    ['a folder that it opens', (at) => fs.promises.opendir(at('new')), /called fs.promises.opendir .*\.list\(/],
+    ['the parent of a new entry', (at) => fs.statSync(at('')), /called fs.statSync /],
+    ['a file in a renamed folder', (at) => fs.realpathSync.native(at('new/inner/file')), /called fs.realpathSync.native .*\.read\(/],
+    ['a file with new permissions', (at) => fs.realpath.native(at('changed'), () => {}), /called fs.realpath.native /],
+    ['a URL', (at) => fs.existsSync(pathToFileURL(at('new'))), /called fs.existsSync /],
+    ['a buffer', (at) => fs.existsSync(Buffer.from(at('new'))), /called fs.existsSync /],
+  ])('is refused a path that a node has changed: %s', async (_, use, message) => {
+    await expect(check(use)).rejects.toMatchObject({ code: 'impure', message: expect.stringMatching(message) })
+  })
+
+  it('may use the descriptor of an unchanged file, and its writes do not last', async () => {
+    let path = ''
+    await check((at) => {
+      path = at('unchanged')
+      fs.writeSync(fs.openSync(path, 'a'), 'text')
+    })
+    expect(readFileSync(path, 'utf8')).toBe('')
+  })
+
+  it('is told of its third argument only if a file is missing', async () => {
+    await expect(check((at) => fs.readFileSync(at('absent')))).rejects.toThrow(/ENOENT.*third argument/)
+    await expect(check((at) => fs.readdirSync(at('unchanged')))).rejects.toThrow(/ENOTDIR(?!.*third argument)/)
+  })
+})
+
+it('counts a change to a file, but not a read, as the activity of nodes that exchange no message', async () => {
+  const locate = createProject({ 'main.cjs': `exports.use = (name) => void require('fs')[name](__dirname + '/file', 'utf8')`, file: '' })
+  const check = (name: string): Promise<unknown> =>
+    checkCluster({
+      programs: { app: { entry: locate('main.cjs') }, client: {} },
+      calls: { use: { nodes: 'app', run: (node) => node.use(name) } },
+      always: { constant: (_nodes, _history, files) => files.client.read('absent') === undefined },
+      runs: 1,
+      faults: [],
+      quiet: true,
+    })
+  expect(await check('writeFileSync')).toMatchObject({ untested: ['constant'] })
+  await expect(check('readFileSync')).rejects.toThrow('nothing was tested')
+})
+
+it('lets a function that a node has saved reach real files after its check, and simulated ones in the next', async () => {
+  const path = createProject({ file: 'real' })('file')
+  let saved = fs.writeFileSync
+  await runLives([() => (saved = fs.writeFileSync)])
+  saved(path, 'outside')
+  expect((await runLives([() => saved(path, 'inside')]))[0]?.outputs).toContain(`write ${path}: inside`)
+  expect(readFileSync(path, 'utf8')).toBe('outside')
 })
 
 describe('a large real file', () => {
