@@ -63,6 +63,66 @@ describe('modules evaluate as in Node', () => {
         'node_modules/dual/b.js': `try { require('absent') } catch (error) { module.exports = error.code }`,
       },
     ],
+    [
+      'the variables of CommonJS',
+      {
+        'main.mjs': `export { result } from './outer.cjs'`,
+        'outer.cjs': `#!/usr/bin/env node
+          const inner = require('./inner.cjs'), path = require.resolve('./inner.cjs'), { loaded } = require.cache[path]
+          delete require.cache[path]
+          const attempt = () => { try { return require('./flaky.cjs') } catch ({ message }) { return message } }
+          exports.result = [inner, loaded, inner === require('./inner.cjs'), attempt(), attempt(), require('./empty.cjs')]
+          exports.result.push(require.resolve('hidden', { paths: [__dirname + '/lib'] }), require('process') === process)
+          exports.result.push(require('module').createRequire(__filename)('./empty.cjs'), require('module').isBuiltin('fs'))
+          exports.result.push(['.js', '.json'].map((extension) => typeof require.extensions[extension]))`,
+        'inner.cjs': `const { id, filename, loaded, parent, children } = module, isSloppy = (function () { return this })() !== undefined
+          module.exports = [id, filename, loaded, parent.filename, children, this === exports, isSloppy, typeof module.require]`,
+        'flaky.cjs': `if (!process.env.HAS_FAILED) { process.env.HAS_FAILED = 'yes'; throw new Error('first') }; module.exports = 'second'`,
+        'empty.cjs': 'module.exports = null',
+        'lib/node_modules/hidden/index.js': '',
+      },
+    ],
+    [
+      'dynamic imports and import.meta',
+      {
+        'main.mjs': `import { order } from './order.mjs'; import nothing from './nothing.cjs'
+          const loading = import(new URL('./late.mjs', import.meta.url)); order.push('importer'); await loading
+          const [first, second] = await Promise.all([import('./slow.mjs'), import('./slow.mjs')]), plain = await import('./plain.cjs')
+          export const result = [order, first.value, first === second, nothing, plain.named, plain.default]
+          result.push(Object.keys(plain).filter((key) => key !== 'module.exports'), import.meta.filename, import.meta.resolve('dual'))
+          result.push((await import('#fs')).existsSync(import.meta.filename), (await import('./loads.cjs')).default)
+          result.push(await import('./absent.mjs').catch(({ code }) => code))`,
+        'order.mjs': 'export const order = []',
+        'late.mjs': `import { order } from './order.mjs'; order.push('imported')`,
+        'slow.mjs': 'export const value = await new Promise((done) => setTimeout(done, 1, 5))',
+        'nothing.cjs': 'module.exports = null',
+        'plain.cjs': `exports.named = 1; exports.default = 2; const name = 'hidden'; Object.defineProperty(exports, name, {})`,
+        'loads.cjs': `module.exports = ['import', require('./flagged.cjs')]`,
+        'flagged.cjs': `Object.defineProperty(exports, '__esModule', { value: true }); exports.named = 1`,
+        'package.json': '{ "imports": { "#fs": "fs" } }',
+        'node_modules/dual/package.json': '{ "exports": { "node": { "import": "./a.mjs" }, "default": "./b.js" } }',
+        'node_modules/dual/a.mjs': '',
+        'node_modules/dual/b.js': '',
+      },
+    ],
+    [
+      'the type of a package, and awaits behind re-exports',
+      {
+        'main.mjs': `import './typed/deep/script.js'; import './typed/script.cjs'; import './untyped/script.js'; import './a.cjs.mjs'
+          export * from './all.mjs'; import { late } from './all.mjs'; import fallback from './late.mjs'
+          export const result = [globalThis.modes, late, fallback]`,
+        ...Object.fromEntries(
+          ['typed/deep/script.js', 'typed/script.cjs', 'untyped/script.js', 'a.cjs.mjs'].map((path) => [
+            path,
+            `(globalThis.modes ??= []).push((function () { return this })() ? 'sloppy' : 'strict')`,
+          ]),
+        ),
+        'typed/package.json': '{ "type": "module" }',
+        'untyped/package.json': '{}',
+        'all.mjs': `export * from './late.mjs'`,
+        'late.mjs': `export const late = await 'require("./absent.mjs")'; export default 1`,
+      },
+    ],
   ])('%s', async (_, files) => {
     const entry = createProject(files)('main.mjs')
     const script = 'import(process.argv[1]).then(({ result }) => console.log(JSON.stringify(result)))'
@@ -100,6 +160,18 @@ describe('TypeScript', () => {
     const error = await readResult(entry).catch((thrown) => thrown)
     expect(error.message).toContain('app throws Error: planted')
     expect(error.cause.stack).toContain(`at fail (${entry}:5:9)`)
+  })
+
+  it('shows source lines among the frames of plain files', async () => {
+    const locate = createProject({
+      'main.ts': `import { call } from './plain.cjs'\ntype A = 1\nexport const result = call(function inner() { return new Error('planted').stack })`,
+      'plain.cjs': 'exports.call = function call(body) { return body() }',
+    })
+    expect((await readResult(locate('main.ts'))).split('\n').slice(0, 3)).toEqual([
+      'Error: planted',
+      `    at inner (${locate('main.ts')}:3:54)`,
+      expect.stringContaining(`(${locate('plain.cjs')}:1:`),
+    ])
   })
 
   it('gives debuggers a source map', async () => {

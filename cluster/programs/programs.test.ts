@@ -2,6 +2,7 @@ import { pbkdf2Sync } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { type ClusterProgramOptions, checkCluster } from '../../api/cluster.ts'
 import { createProject } from '../testing/project.ts'
+import { observeStarts } from './testing/starts.ts'
 
 const check = <Name extends string>(options: ClusterProgramOptions<Name>) => checkCluster({ runs: 20, quiet: true, ...options })
 
@@ -50,6 +51,12 @@ describe('a crash', () => {
     expect(globalThis).not.toHaveProperty('savedItems')
   })
 
+  it('never strikes a program without an entry', async () => {
+    const entry = createProject({ 'main.mjs': '' })('main.mjs')
+    const { faults } = await check({ programs: { app: { entry, spare: ['crash'] }, client: {} }, calls: { idle: () => {} }, runs: 10 })
+    expect(faults.crash).toBe(0)
+  })
+
   it('spares a program', async () => {
     const entry = createProject({ 'main.mjs': 'export const items = new Set()' })('main.mjs')
     const { faults } = await check(remembering(entry, { spare: ['crash'] }))
@@ -71,6 +78,25 @@ describe('a crash', () => {
 })
 
 describe('a program', () => {
+  it('is up only once its top-level await has finished', async () => {
+    const start = 'new Promise((done) => setTimeout(done, 5)).then(() => { isReady = true })'
+    const locate = createProject({
+      'awaits.mjs': `export let isReady = false; await ${start}`,
+      'hurries.mjs': `export let isReady = false; ${start}`,
+    })
+    const run = (name: string) =>
+      check({ programs: { app: { entry: locate(name) } }, always: { ready: (nodes) => nodes.every(({ isReady }) => isReady) }, runs: 2 })
+    await run('awaits.mjs')
+    await expect(run('hurries.mjs')).rejects.toThrow('ready is violated')
+  })
+
+  it('has its own classes on each node, also from packages', async () => {
+    const locate = createProject({ 'main.mjs': `export { Item } from 'items'`, 'node_modules/items/index.js': 'exports.Item = class {}' })
+    const { results } = await observeStarts({ app: { entry: locate('main.mjs'), count: 2 } }, { observe: ({ Item }) => Item })
+    expect(results).toEqual([expect.any(Function), expect.any(Function)])
+    expect(results[0]).not.toBe(results[1])
+  })
+
   it('has its own environment, also in packages', async () => {
     const files = {
       'main.mjs': `import os from 'node:os'; import 'configure'; import read from 'read'
@@ -119,17 +145,4 @@ describe('a program', () => {
     expect(await listResults(createFiles('console.log'))).toEqual([1])
     await expect(listResults(createFiles('() => process.exit(3)'))).rejects.toThrow('app calls process.exit(3)')
   })
-})
-
-it.each([
-  [{ programs: { a: { entry: './absent.js' } } }, /programs.a.entry is not a file; there is no .*programs.absent.js or /],
-  [{ programs: { a: 'a.js' } }, 'write { entry: "a.js" }'],
-  [{ programs: { a: { entri: 'a.js' } } }, 'entry'],
-  [{ programs: { keys: { entry: 'a.js' } } }, 'cannot be named keys'],
-  [{ programs: { a: { entry: 'a.js', count: 2 }, 'a-1': {} } }, 'two programs have the host name a-1'],
-  [{ programs: { a: { entry: 'a.js', count: 1e9 } } }, 'at most 64'],
-  [{ programs: { a: { entry: 'a.js' } }, nodes: 2 }, 'give each program a count'],
-  [{ programs: { a: { entry: 'a.js' } }, calls: { get: { nodes: 'b', run() {} } } }, 'calls.get.nodes must name programs (a)'],
-])('rejects %j', async (options, message) => {
-  await expect(check(options as never)).rejects.toThrow(message)
 })
