@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/json.ts'
 import { expiredValue } from '../adapters/adapter.ts'
 import { formatDifference } from './format-outcome.ts'
-import { type RaceOutcome, unorderedKey } from './outcome.ts'
+import { type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
 
 type State = RaceOutcome['state']
@@ -56,5 +56,170 @@ describe('a pattern of stored data', () => {
     })
     const pattern = learn(rows(1, 30), rows(100_001, 30))
     expect([30, 31].map((done) => pattern.matches(outcomeOf(rows(500, done))))).toEqual([true, false])
+  })
+})
+
+describe('a pattern of one value', () => {
+  const [a, b, c, d] = ['3f9a1c07', 'b2e4d6a8', '0c1d2e3f', '9a8b7c6d']
+
+  it.each<[string, first: Json, second: Json, matching: Json[], others: Json[]]>([
+    [
+      'fixed members in any order',
+      { x: 1, y: [2] },
+      { x: 1, y: [2] },
+      [{ y: [2], x: 1 }],
+      [{ x: 1, y: ['2'] }, { x: 1, z: [2] }, { x: 1, y: 2 }, null],
+    ],
+    ['names and values that could run together', { a1: 1 }, { a1: 1 }, [], [{ a: 11 }]],
+    ['a fixed array in its order', [1, 2], [1, 2], [[1, 2]], [[2, 1], table(1, 2), [12]]],
+    ['fixed rows in any order', table(1, 1, 2), table(1, 1, 2), [table(2, 1, 1)], [table(1, 2, 2), [1, 1, 2]]],
+    ['an array with a hole', [a, 1], [b, 1], [[c, 1]], [[c, 2], [c], [c, 1, 1], { 0: c, 1: 1, length: 2 }]],
+    [
+      'rows with a hole',
+      table(a, 1, 1),
+      table(b, 1, 1),
+      [table(1, c, 1)],
+      [table(c, 1, 2), table(c, d, 1), table(c, 1, 1, 1), [c, 1, 1], {}, 1],
+    ],
+    [
+      'an object with a hole',
+      { t: a, n: null },
+      { t: b, n: null },
+      [{ n: null, t: c }],
+      [{ t: c, m: null }, { t: c, n: 1 }, { t: c, n: null, m: 1 }, null],
+    ],
+    ['an object with a generated name', { [a]: 1, n: 2 }, { [b]: 1, n: 2 }, [{ n: 2, [c]: 1 }], [{ [c]: 2, n: 1 }, { [c]: 1 }, null]],
+    ['generated values under generated names', { [a]: c, n: 2 }, { [b]: d, n: 2 }, [{ [c]: a, n: 2 }], [{ [c]: 'x', n: 2 }]],
+    ['fixed values under generated names', { [a]: c, n: d }, { [b]: c, n: d }, [{ [a]: c, n: d }], [{ [a]: b, n: d }]],
+    ['text around a hole', `(a.b) ${a}`, `(a.b) ${b}`, [`(a.b) ${c}`], [`(axb) ${c}`, `x(a.b) ${c}`, `(a.b) ${c} `]],
+    ['the type of an ID', { id: 1 }, { id: 2 }, [{ id: 9 }], [{ id: '9' }, { id: null }]],
+    ['two holes in one text', `${a} ${a}`, `${b} ${b}`, [`${c} ${c}`], [`${c} ${d}`]],
+    ['a reference between fields', { x: a, y: a }, { x: b, y: b }, [{ x: c, y: c }], [{ x: c, y: d }]],
+    ['distinct tokens', { x: a, y: c }, { x: b, y: d }, [{ x: c, y: a }], [{ x: c, y: c }]],
+    ['a reference of six characters', { x: 'a1b2c3', y: 'a1b2c3' }, { x: 'd4e5f6', y: 'd4e5f6' }, [], [{ x: c, y: d }]],
+    ['short IDs, which may coincide across fields', { aId: 1, bId: 1 }, { aId: 2, bId: 2 }, [{ aId: 3, bId: 4 }], []],
+    ['short tokens, which may coincide across fields', { aId: 'a1', bId: 'b1' }, { aId: 'a2', bId: 'b2' }, [{ aId: 'c3', bId: 'c3' }], []],
+    ['short IDs, which are distinct within a field', { ids: [1, 2] }, { ids: [3, 4] }, [{ ids: [6, 5] }], [{ ids: [5, 5] }]],
+    ['short IDs in different parts of a text', { id: '1:1' }, { id: '2:2' }, [{ id: '3:4' }], []],
+    ['short IDs in texts of different forms', { ids: ['a:1', 'b:1'] }, { ids: ['a:2', 'b:2'] }, [{ ids: ['a:3', 'b:4'] }], []],
+    ['a new ID, which is not that of a fixture', { ids: [1, 7] }, { ids: [1, 8] }, [{ ids: [1, 9] }], [{ ids: [1, 1] }]],
+    [
+      'references within nested rows',
+      table({ t: a, r: table(a) }, { t: c, r: table(c) }),
+      table({ t: b, r: table(b) }, { t: d, r: table(d) }),
+      [table({ t: a, r: table(a) }, { t: b, r: table(b) })],
+      [table({ t: a, r: table(b) }, { t: b, r: table(a) })],
+    ],
+    ['noise', [0.123_456_789_01], [0.987_654_321_09], [[0.5]], [['0.5']]],
+    [
+      'a duration that varies',
+      { ttl: 5, queueMs: 5, took: 5, ms: 5 },
+      { ttl: 6, queueMs: 6, took: 6, ms: 6 },
+      [{ ttl: 70, queueMs: 70, took: 70, ms: 70 }],
+      [{ ttl: null, queueMs: 6, took: 6, ms: 6 }],
+    ],
+    ['a large duration that varies', { duration: 100_000 }, { duration: 200_000 }, [{ duration: 0 }], []],
+    ['a duration that is fixed', { ttl: 5 }, { ttl: 5 }, [{ ttl: 5 }], [{ ttl: 6 }]],
+    ['a varying number that is no duration', { msgs: 5 }, { msgs: 6 }, [], [{ msgs: 7 }]],
+    ['a text in the field of a duration', { time: `t ${a}` }, { time: `t ${b}` }, [{ time: `t ${c}` }], [{ time: 7 }]],
+    [
+      'a clock reading in the field of a duration',
+      { time: 1_893_456_000_001 },
+      { time: 1_893_456_000_002 },
+      [{ time: 1_893_456_000_003 }],
+      [{ time: 1_893_456_000_009 }],
+    ],
+  ])('compares %s', (_, first, second, matching, others) => {
+    const pattern = learn({ observed: first }, { observed: second })
+    expect([second, ...matching, ...others].filter((observed) => pattern.matches(outcomeOf({ observed })))).toEqual([second, ...matching])
+  })
+
+  const withClock = (observed: Json, clock: Partial<RunClock>): RaceOutcome => {
+    const outcome = outcomeOf({ observed })
+    return { ...outcome, clock: { ...outcome.clock, ...clock } }
+  }
+
+  it.each([
+    'elapsed',
+    'tookMs',
+    'durationMs',
+    'duration_ms',
+    'responseTime',
+    'retryAfter',
+    'retry_after',
+    'msBeforeNext',
+    'ms_before_next',
+  ])('lets the field %s differ by the virtual time of either run', (field) => {
+    const serial = withClock({ [field]: 100 }, { virtualMs: 10 })
+    const fits = (value: Json, virtualMs: number) =>
+      new RaceOutcomePattern(serial, [serial]).matches(withClock({ [field]: value }, { virtualMs }))
+    expect([fits(110, 0), fits(111, 0), fits(50, 50), fits(49, 50), fits('100', 50)]).toEqual([true, false, true, false, false])
+  })
+
+  it('takes neither the name of the data nor the middle of a name for that of a measured duration', () => {
+    const fits = (before: State, after: State) => learn(before, before).matches({ ...withClock(null, { virtualMs: 50 }), state: after })
+    expect([fits({ elapsed: 1 }, { elapsed: 2 }), fits({ x: { mistook: 1 } }, { x: { mistook: 2 } })]).toEqual([false, false])
+  })
+
+  it('follows the IDs of a known generator across fields, and accepts the number of a fixture only if that was issued', () => {
+    const create = (start: number, seat: number, ref = seat): RaceOutcome => {
+      const orders = { setupStart: 0, setupEnd: 0, callStart: start, callEnd: start + 1 }
+      return withClock({ seats: [3, seat], ref }, { idRanges: new Map([['orders', orders]]) })
+    }
+    const varied = create(10, 10)
+    const pattern = new RaceOutcomePattern(varied, [create(1, 1), varied])
+    const candidates = [create(20, 20), create(20, 21), create(20, 20, 21), create(3, 3), create(20, 3)]
+    expect(candidates.map((one) => pattern.matches(one))).toEqual([true, true, false, true, false])
+  })
+
+  it('only assumes a match if too many rows are alike', { tags: 'slow' }, () => {
+    const link = (firstId: number, next: (i: number) => number): State => ({
+      'table nodes': table(
+        ...Array.from({ length: 24 }, (_, i) => ({ id: firstId + i })),
+        ...Array.from({ length: 24 }, (_, i) => ({ parent: firstId + next(i), child: firstId + i })),
+      ),
+    })
+    const pattern = learn(
+      link(100_000, (i) => i),
+      link(200_000, (i) => i),
+    )
+    expect(pattern.matches(outcomeOf(link(300_000, (i) => (i + 1) % 24)))).toBe('assumed')
+  })
+})
+
+describe('a pattern of results and data', () => {
+  const create = (token: string, count = 1): RaceOutcome => ({
+    ...outcomeOf({ [`key s:${token}`]: 1, 'table t': table({ token }), 'key count': count, observed: { ttl: token.charCodeAt(0) } }),
+    results: { a: { [thrownKey]: `no ${token}` }, b: count },
+  })
+  const varied = create('b2e4d6a8')
+  const pattern = new RaceOutcomePattern(varied, [create('3f9a1c07'), varied])
+
+  it('names the paths of its holes', () => {
+    expect([...pattern.generated]).toEqual(['a.message', 'key s:*', 'table t.token', 'observed.ttl'])
+    expect(['key s:0c1d2e3f', 'key count', 'key other'].map((name) => pattern.isGeneratedName(name))).toEqual([true, false, false])
+  })
+
+  it('names the parts that differ', () => {
+    expect(pattern.compare(create('0c1d2e3f', 2))).toEqual({ results: ['b'], expectedState: ['key count'], actualState: ['key count'] })
+  })
+
+  it('compares all results but those that it is told to ignore', () => {
+    const other = { ...varied, results: { ...varied.results, b: 2 } }
+    expect(
+      [undefined, (name: string) => name === 'a', (name: string) => name === 'b'].map((ignores) => pattern.matches(other, ignores)),
+    ).toEqual([false, false, true])
+  })
+
+  it('ignores a key that has expired in the serial run, and no other', () => {
+    const state = { 'key lock': expiredValue, 'key count': 1 }
+    const candidates = [
+      { 'key count': 1 },
+      { 'key lock': 'a', 'key count': 1 },
+      { 'key count': 2 },
+      { 'key count': 1, 'key other': expiredValue },
+      { 'key other': expiredValue },
+    ]
+    expect(candidates.map((one) => learn(state, state).matches(outcomeOf(one)))).toEqual([true, true, false, true, false])
   })
 })

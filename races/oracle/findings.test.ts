@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest'
+import { OracleFindings } from './findings.ts'
+import type { RaceOutcome } from './outcome.ts'
+import { RaceOutcomePattern } from './outcome-pattern.ts'
+
+it('notes an assumed match only while its pattern is in use', () => {
+  const outcome: RaceOutcome = { results: {}, state: {}, clock: { firstMs: 0, lastMs: 0, virtualMs: 0 } }
+  const [assumed, other] = [new RaceOutcomePattern(outcome, [outcome]), new RaceOutcomePattern(outcome, [outcome])]
+  const findings = new OracleFindings()
+  findings.assumed.add(assumed)
+  expect(findings.listNotes([other, assumed])).toEqual([expect.stringContaining('Too many rows are alike')])
+  expect(findings.listNotes([other])).toEqual([])
+})
+
+it('names the aborted calls in alphabetical order', () => {
+  const findings = new OracleFindings()
+  findings.aborted.add('ship').add('pay')
+  expect(findings.listNotes([])).toEqual([expect.stringContaining('refused as a conflict: pay, ship.')])
+})
+
+it('notes an overlap once, and warns of it unless check decides', () => {
+  const findings = new OracleFindings()
+  for (let run = 0; run < 2; run++) findings.addOverlap('pay', 'a job')
+  const overlap = [expect.stringContaining('pay seems to wait for a job')]
+  expect([findings.listNotes([]), findings.listWarnings(false), findings.listWarnings(true)]).toEqual([overlap, overlap, []])
+})
