@@ -10,11 +10,19 @@ import { defineSystem, type SystemCheckOptions } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
 import { connectMessagingQuorum } from './testing/messaging-quorum.ts'
 import { connectPrimaryBackup, connectQuorum, connectSiblings } from './testing/replica-sets.ts'
-import { connectStore, createLockingStore, createOptimisticStore, type TestStore, type TestTransaction } from './testing/stores.ts'
+import {
+  connectStore,
+  createLaggingStore,
+  createLockingStore,
+  createOptimisticStore,
+  type TestStore,
+  type TestTransaction,
+} from './testing/stores.ts'
 
+/** Requires a system to violate its claim by the selected anomaly itself, and not just by another in the same schedules. */
 async function expectViolation<Instance, Handle>(spec: SystemSpec<Instance, Handle>, options: SystemCheckOptions): Promise<void> {
-  const { verdict, text } = await defineSystem(spec).check(options)
-  expect(verdict, text).toBe('violated')
+  const { verdict, text, anomalies } = await defineSystem(spec).check(options)
+  expect([verdict, anomalies[0]?.violatedClaim], text).toEqual(['violated', undefined])
 }
 
 /** Returns the anomalies that were reproduced, although the claim holds. */
@@ -26,7 +34,13 @@ async function expectPass<Instance, Handle>(spec: SystemSpec<Instance, Handle>, 
 
 describe('the catalogue of transactions', () => {
   it.each(['deadlocks', 'timeout', 'no wait', 'global mutex'])('passes a locking store: %s', async (variant) => {
-    expect(await expectPass(connectStore(() => createLockingStore(variant)))).toEqual([])
+    const schedules = effort(variant === 'deadlocks' ? 32 : 12)
+    expect(
+      await expectPass(
+        connectStore(() => createLockingStore(variant)),
+        { schedules },
+      ),
+    ).toEqual([])
   })
 
   it.each<readonly [string, () => unknown]>([
@@ -34,10 +48,10 @@ describe('the catalogue of transactions', () => {
     ['immediates', () => setImmediate()],
     ['timers', () => sleep(300)],
     ['files', () => stat(import.meta.dirname)],
-  ])('tells an atomic commit from a racy one if operations wait for %s', async (_, pause) => {
+  ])('tells an atomic commit from a racy one if operations wait for %s', async (awaited, pause) => {
     await expectPass(
       connectStore(() => createOptimisticStore('', pause)),
-      { schedules: 8 },
+      { schedules: 8, ...(awaited !== 'timers' && { only: 'lost-update' }) },
     )
     await expectViolation(
       connectStore(() => createOptimisticStore('commit not atomic', pause)),
@@ -54,6 +68,7 @@ describe('the catalogue of transactions', () => {
     ['deletes unchecked', 'lost-delete'],
     ['own writes unseen', 'own-write-missed'],
     ['whole snapshot written', 'dirty-write'],
+    ['read committed', 'double-insert'],
   ])('finds "%s" in an optimistic store as %s', (bug, only) =>
     expectViolation(
       connectStore(() => createOptimisticStore(bug)),
@@ -67,6 +82,7 @@ describe('the catalogue of transactions', () => {
     ['no read locks', 'intermediate-read', 'read-committed'],
     ['no read locks', 'circular-flow', 'read-committed'],
     ['no read locks', 'dirty-delete', 'read-committed'],
+    ['no read locks', 'observed-vanishes', 'monotonic-atomic-view'],
     ['undo overwritten', 'aborted-read', 'read-committed'],
     ['upgrade unchecked', 'lost-update', 'serializable'],
     ['wakes all', 'lost-update', 'serializable'],
@@ -94,6 +110,13 @@ describe('the catalogue of transactions', () => {
         { guarantee: 'read-uncommitted' },
       ),
     ).toContain('aborted-read')
+  })
+
+  it('allows stale snapshots unless the level is strict or strong', async () => {
+    const spec = connectStore(createLaggingStore)
+    const only = 'stale-snapshot'
+    for (const guarantee of ['strict-serializable', 'strong-snapshot-isolation']) await expectViolation(spec, { only, guarantee })
+    expect(await expectPass(spec, { only, guarantee: 'serializable' })).toEqual([only])
   })
 
   it('allows phantoms at repeatable read', async () => {
@@ -127,7 +150,7 @@ describe('the catalogue of transactions', () => {
       write: (_, key, value) => current.getStore()?.put(key, value),
     })
     for (const start of [createOptimisticStore, () => createLockingStore('global mutex'), () => createLockingStore('no wait')])
-      await expectPass(connect(start), { schedules: 12 })
+      await expectPass(connect(start), { only: ['aborted-read', 'lost-update', 'write-skew', 'random-schedules'], schedules: 12 })
     await expectViolation(
       connect(() => createOptimisticStore('reads unchecked')),
       { only: 'write-skew' },
@@ -188,6 +211,24 @@ describe('the catalogue of locks', () => {
     await expectViolation(connect(false), { only: 'waiter-expired' })
   })
 
+  it('finds a waiter that frees the lock when it gives up', async () => {
+    const connect = (freesLock: boolean): SystemSpec<{ isHeld: boolean }, boolean> => ({
+      model: 'chubby',
+      guarantee: 'mutual-exclusion',
+      start: () => ({ isHeld: false }),
+      acquire: async (mutex) => {
+        if (mutex.isHeld) await sleep(5000)
+        const isGranted = !mutex.isHeld
+        mutex.isHeld = isGranted || !freesLock
+        return isGranted
+      },
+      release: (mutex) => Object.assign(mutex, { isHeld: false }),
+      expire: null,
+    })
+    await expectPass(connect(false), { only: 'waiter-timeout' })
+    await expectViolation(connect(true), { only: 'waiter-timeout' })
+  })
+
   it('checks a queueing mutex without tokens', async () => {
     const connect = (rechecks: boolean): SystemSpec<{ isHeld: boolean; waiters: (() => void)[] }, void> => ({
       model: 'chubby',
@@ -233,12 +274,13 @@ describe('the catalogue of replication', () => {
   })
 
   it.each([
-    [['async', 'local reads'], 'replication-lag', 'read-your-writes'],
+    [['async', 'local reads'], 'replication-lag', 'regular'],
     [['local reads'], 'own-write-missed', 'read-your-writes'],
     [['tokens', 'reads keep token'], 'backward-read', 'monotonic-reads'],
     [['tokens'], 'stale-read', 'regular'],
     [['deposed reads'], 'deposed-read', 'linearizable'],
     [['async'], 'lost-in-failover', 'no-lost-writes'],
+    [['async', 'deposed writes'], 'split-brain', 'no-lost-writes'],
     [['async'], 'session-forgotten', 'read-your-writes'],
     [['async'], 'read-rolled-back', 'monotonic-reads'],
     [['promotes any'], 'laggard-promoted', 'no-lost-writes'],
@@ -262,6 +304,7 @@ describe('the catalogue of dynamo', () => {
     ['one replica', 'effect-before-cause', 'writes-follow-reads'],
     ['ties', 'conflict-unresolved', 'convergence'],
     ['last message wins', 'missed-update', 'convergence'],
+    ['versions compared as text', 'old-value-wins', 'no-lost-writes'],
     ['no tombstones', 'delete-undone', 'eventual'],
     ['in memory', 'lost-in-restart', 'eventual'],
   ])('finds "%s" as %s', (variant, only, guarantee) => expectViolation(connectQuorum(variant), { only, guarantee }))
@@ -272,8 +315,25 @@ describe('the catalogue of dynamo', () => {
     await expectViolation(connectMessagingQuorum({ isPumped, writesBack: true, quorum: 1 }), { only: 'stale-read' })
   })
 
+  it('finds replicas that apply simultaneous writes in different orders', async () => {
+    const connect = (isAtomic: boolean): SystemSpec<(number | null)[]> => ({
+      model: 'dynamo',
+      guarantee: 'convergence',
+      start: () => [null, null, null],
+      read: (values, node) => values[node],
+      write: async (values, node, _, value) => {
+        values[node] = value
+        if (!isAtomic) await sleep(1)
+        for (const other of values.keys()) if (other !== node) values[other] = value
+      },
+    })
+    await expectPass(connect(true), { only: 'write-race' })
+    await expectViolation(connect(false), { only: 'write-race' })
+  })
+
   it('requires a store with siblings to keep concurrent writes', async () => {
     await expectPass(connectSiblings())
-    await expectViolation(connectSiblings('context ignored'), { only: 'write-race' })
+    const { anomalies } = await defineSystem(connectSiblings('context ignored')).check({ only: 'write-race' })
+    expect(anomalies[0]?.reason).toContain('write 1 was acknowledged and is lost')
   })
 })

@@ -1,19 +1,23 @@
 import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { describe, expect, it, vi } from 'vitest'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { check, type Model } from '../../checker/index.ts'
 import { clock } from '../../core/clock.ts'
 import { chubby, dynamo, replication, transactions } from '../../models/index.ts'
-import type { TraceDocument } from '../document/format.ts'
+import { type TraceDocument, writeTrace } from '../document/format.ts'
 import { type Replay, replay } from '../document/replay.ts'
+import { type NamedStep, pathOf } from '../testing/paths.ts'
 import type { SystemSpec } from './contract.ts'
 import { defineSystem } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
 import { connectPrimaryBackup, connectQuorum } from './testing/replica-sets.ts'
+import { loadStarter } from './testing/starters.ts'
 import { connectStore, createLockingStore, createOptimisticStore, type TestTransaction } from './testing/stores.ts'
 
-// The starter models import the package by its name, which only the test runner can resolve.
-const loadStarter = async (protocol: string): Promise<Model> => (await import(`../../examples/protocols/${protocol}-model.ts`)).default
 const myChubby = await loadStarter('chubby')
 const myDynamo = await loadStarter('dynamo')
 const myReplication = await loadStarter('replication')
@@ -25,6 +29,8 @@ const lock = { ...connectLock(), expireWaiter: () => {} }
 const refuse = () => Promise.reject(new Error('busy'))
 const reset = Object.assign(new Error('reset'), { code: 'ECONNRESET' })
 const define = (spec: object) => defineSystem(spec as SystemSpec)
+
+const acquireOrBlock: typeof lock.acquire = async (...args) => (await lock.acquire(...args)) ?? new Promise<never>(() => {})
 
 function shareInstance(spec: { start(nodes: number): unknown }): object {
   const instance = spec.start(3)
@@ -53,6 +59,13 @@ describe('a broken adapter', () => {
     ['frees the lock only by expiry', { ...lock, ...connectLock('polls'), release: () => {} }, /"release" did not free/],
     ['refuses every write', { ...connectQuorum(), write: refuse }, /write x := 1 at node 0" failed/],
     ['refuses every read', { ...connectPrimaryBackup(), read: refuse }, /read x at node 0" failed/],
+    ['drops the writes of a replica set', { ...connectQuorum(), write: () => {} }, /returned null after 1 was written/],
+    [
+      'never answers a write',
+      { ...connectQuorum(), blockedAfterMs: 1, write: () => new Promise(() => {}) },
+      /write x := 1 at node 0" never returned/,
+    ],
+    ['reuses a lock that blocks', { ...shareInstance(lock), blockedAfterMs: 1, acquire: acquireOrBlock }, /not empty/],
   ])('prevents nothing if it %s', async (_, spec, reason) => {
     const { verdict, anomalies } = await define(spec).check()
     expect(verdict).toBe('inconclusive')
@@ -68,6 +81,14 @@ describe('a broken adapter', () => {
     ['stale-read', { ...connectQuorum(), cut: () => {} }, /"cut" did not stop/],
     ['stale-read', { ...connectPrimaryBackup(), cut: () => {} }, /"cut" did not stop/],
     ['stale-read', { ...connectPrimaryBackup('async', 'local reads'), cut: () => {}, failover: null }, /"cut" did not stop/],
+    ['phantom', { ...store, scan: async (tx: TestTransaction) => (await tx.scan()).slice(0, 1) }, /missed a row/],
+    ['lost-delete', { ...store, delete: refuse }, /"T1: delete x" failed with error Error: busy/],
+    ['late-renewal', { ...lock, renew: refuse }, /"A: renew" failed/],
+    ['grant-forgotten', { ...lock, restart: refuse }, /even without contention, restart threw/],
+    ['late-release', { ...lock, expire: refuse }, /even without contention, expire threw/],
+    ['delete-undone', { ...connectQuorum(), delete: refuse }, /"A: delete x at node 0" failed/],
+    ['lost-in-restart', { ...connectQuorum(), restart: refuse }, /even without contention, restart threw/],
+    ['stale-read', { ...connectQuorum(), heal: () => {} }, /even without contention, "A: write x := 1 at node 0" failed/],
     ['late-write', { ...lock, use: () => false }, /"A: use" failed/],
     ['split-brain', { ...connectPrimaryBackup(), failover: refuse }, /"fail over to node 2" failed/],
     ['stale-read', { ...connectQuorum(), cut: undefined, heal: undefined }, /step 1 needs "cut" and "heal"/],
@@ -83,8 +104,38 @@ describe('a broken adapter', () => {
     [{ ...store, guarantee: 'serialisable' }, 'serializable'],
     [{ ...lock, guarantee: [] }, 'claims no guarantee'],
     [{ ...connectQuorum(), heal: undefined }, '"heal" must be a function'],
+    [{ ...connectQuorum(), cut: null }, '"cut" must be a function'],
+    [{ ...connectQuorum(), failover: refuse }, 'failover'],
+    [{ ...connectQuorum(), nodes: 1 }, '"nodes" must be an integer of at least 2'],
+    [{ ...connectQuorum(), nodes: 2.5 }, '"nodes" must be an integer'],
+    [{ ...store, nodes: 3 }, 'nodes'],
+    [{ ...store, blockedAfterMs: 0 }, '"blockedAfterMs" must be an integer of at least 1'],
+    [{ ...store, scan: null }, '"scan" must be a function'],
+    [{ ...lock, restart: true }, 'defineSystem: "restart" must be a function'],
+    [{ ...lock, guarantee: undefined }, 'set "guarantee" to one of mutual-exclusion, fencing'],
+    [{ ...lock, guarantee: ['fencing', 'fair'] }, 'unknown guarantee "fair"'],
+    [{ ...lock, model: ['chubby'] }, 'transactions, replication, dynamo, chubby'],
   ])('is rejected if it is inconsistent (%#)', (spec, message) => {
     expect(() => define(spec)).toThrow(message)
+  })
+
+  it.each([
+    [store, 'start read write begin commit rollback'],
+    [connectPrimaryBackup(), 'start read write'],
+    [connectQuorum(), 'start read write'],
+    [lock, 'start acquire release'],
+  ])('is rejected only without a required function (%#)', (spec, required) => {
+    for (const name of required.split(' ')) expect(() => define({ ...spec, [name]: undefined })).toThrow(`"${name}" must be a function`)
+    const fields = Object.entries(spec).filter(([name]) => ['model', 'guarantee', ...required.split(' ')].includes(name))
+    expect(define(Object.fromEntries(fields)).model).toBe(spec.model)
+  })
+
+  it('is rejected if it is no object', () => {
+    expect(() => define(undefined as never)).toThrow('"model" must be one of')
+  })
+
+  it('is not offered the strong isolation levels', () => {
+    expect(() => define({ ...store, guarantee: [] })).toThrow(/^(?!.*strong-).*snapshot-isolation/)
   })
 })
 
@@ -95,6 +146,18 @@ describe('a check', () => {
     await expect(define({ ...lock, restart: null }).assert({ only: 'grant-forgotten' })).rejects.toThrow('nothing was run')
     await expect(define(lock).check({ skip: 'late-wirte' })).rejects.toThrow('late-write')
     expect(await define(lock).check({ signal: AbortSignal.abort() })).toMatchObject({ verdict: 'inconclusive' })
+  })
+
+  it.each<readonly [object, string]>([
+    [{ schedules: 0 }, '"schedules" must be an integer of at least 1'],
+    [{ skips: 'late-write' }, 'skips'],
+    [{ only: ['late-write', 'late'] }, 'unknown anomaly "late"'],
+    [{ guarantee: 'serializable' }, 'unknown guarantee "serializable"'],
+    [{ trace: 'trace.json', only: 'late-write' }, '"only" applies to the catalogue'],
+    [{ trace: 'trace.json', skip: 'late-write' }, '"skip" applies to the catalogue'],
+    [{ trace: 'trace.json', schedules: 1 }, '"schedules" applies to the catalogue'],
+  ])('rejects the options %j', async (options, message) => {
+    await expect(define(lock).check(options)).rejects.toMatchObject({ code: 'bad-option', message: expect.stringContaining(message) })
   })
 
   it('asks for no hook that the claim does not need', async () => {
@@ -173,7 +236,95 @@ describe('a check', () => {
   })
 })
 
-describe('a trace', { tags: 'slow' }, () => {
+describe('a handwritten trace', () => {
+  const snapshots = { control: 'snapshot-first-committer-wins', check: 'serializable' }
+  /** Returns a write skew, given the step in which a transaction reads or writes a key. */
+  const listSteps = (access: (kind: string, t: number, key: string) => NamedStep): NamedStep[] => [
+    ...[0, 1].map((t): NamedStep => ['begin', t]),
+    ...[access('read', 0, 'x'), access('read', 1, 'y'), access('write', 0, 'y'), access('write', 1, 'x')],
+    ...[0, 1].map((t): NamedStep => ['commit', t]),
+  ]
+  const trace = pathOf(
+    transactions,
+    { property: 'isolated', constants: { ...snapshots, workload: 'write-skew' } },
+    listSteps((...step) => step),
+  )
+  const ownTrace = pathOf(
+    myTransactions,
+    { property: 'isolated', constants: snapshots },
+    listSteps((kind, t, key) => ['execute', t, { kind, key }]),
+  )
+
+  it('is reproduced if the run violates its property, even one that the system does not claim', async () => {
+    const { anomalies, verdict } = await define(skewed).check({ trace, guarantee: 'read-committed' })
+    expect([verdict, anomalies]).toMatchObject([
+      'violated',
+      [{ name: 'isolated of transactions', verdict: 'reproduced', isForbidden: true }],
+    ])
+    expect(anomalies[0]).not.toHaveProperty('violatedClaim')
+  })
+
+  it('is reproduced if the run violates only the claim', async () => {
+    const weak = { ...trace, constants: { ...trace.constants, check: 'read-committed' } }
+    expect((await define(skewed).check({ trace: weak })).anomalies).toMatchObject([
+      { verdict: 'reproduced', violatedClaim: 'strict-serializable' },
+    ])
+  })
+
+  it('is prevented at the step that the system refuses', async () => {
+    const { anomalies } = await define(store).check({ trace })
+    expect(anomalies).toMatchObject([
+      { verdict: 'prevented', reason: 'serializable holds; T2: commit: error Error: conflict', schedules: 1 },
+    ])
+    const { at, steps = [] } = anomalies[0]?.run ?? {}
+    expect(steps[at ?? -1]?.planned).toMatchObject({ text: 'T2: commit', of: 8 })
+  })
+
+  it('is read from a file', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'counterpoint-system-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const file = join(folder, 'trace.json')
+    await expect(define(skewed).check({ trace: file })).rejects.toMatchObject({ code: 'bad-file', message: expect.stringContaining(file) })
+    writeFileSync(file, '{}')
+    await expect(define(skewed).check({ trace: file })).rejects.toMatchObject({ code: 'bad-trace' })
+    writeFileSync(file, writeTrace(trace))
+    for (const source of [file, pathToFileURL(file)])
+      expect(await define(skewed).check({ trace: source })).toMatchObject({ verdict: 'violated' })
+  })
+
+  it('of a starter model must be replayed in that model first', async () => {
+    await expect(define(skewed).check({ trace: ownTrace })).rejects.toThrow('import that model')
+    const replayed = replay(myTransactions, ownTrace)
+    expect(await define(skewed).check({ trace: replayed })).toMatchObject({ verdict: 'violated' })
+    await define(store).assert({ trace: replayed })
+    await define(store).assert({ trace: { ...replayed, trace: { ...ownTrace, model: 'enemy-chubby' } } })
+  })
+
+  it.each(['my-chubby', 'raft', 'my-raft', 'raft-membership'])('of %s is rejected by a store', async (model) => {
+    await expect(define(store).check({ trace: { ...trace, model } })).rejects.toThrow(
+      `replays traces of transactions, but this is a trace of ${model}`,
+    )
+  })
+
+  it.each<Partial<TraceDocument>>([{ kind: 'path' }, { kind: 'sometimes' }, { loop: 0 }])('is rejected if it has %j', async (changes) => {
+    const replayed = { ...replay(transactions, trace), trace: { ...trace, ...changes } }
+    await expect(define(store).check({ trace: replayed })).rejects.toThrow('cannot observe a violation of isolated')
+  })
+
+  it('is not run if the adapter lacks a hook, even one that it has set to null', async () => {
+    const steps: NamedStep[] = [['masterReceives', 2, { from: 0, message: { kind: 'acquire' } }], ['tick'], ['tick'], ['endSession', 0]]
+    const expiry = replay(myChubby, pathOf(myChubby, { property: 'ordered' }, steps))
+    const reason = 'step 4 needs "expire" in the adapter'
+    for (const expire of [null, undefined]) {
+      const { anomalies } = await define({ ...lock, expire }).check({ trace: expiry })
+      expect(anomalies).toMatchObject([
+        { verdict: 'not-run', reason, run: { verdict: 'inconclusive', reason, steps: [], history: [], seconds: 0 } },
+      ])
+    }
+  })
+})
+
+describe('a counterexample', { tags: 'slow' }, () => {
   type Constants = Readonly<Record<string, string | number>>
   function findTrace(model: Model, property: string, source: string | Constants): Replay {
     const options = typeof source === 'string' ? { bugs: [source], constants: model.bugs[source]?.constants ?? {} } : { constants: source }
@@ -187,9 +338,7 @@ describe('a trace', { tags: 'slow' }, () => {
     ['isolated', { ...snapshots, workload: 'write-skew' }, transactions, skewed, store],
     ['isolated', { ...snapshots, workload: 'phantom-constraint' }, transactions, skewed, lockingStore('global mutex')],
     ['isolated', 'upgrade-without-conflict-check', transactions, lockingStore('upgrade unchecked'), lockingStore('timeout')],
-    ['isolated', snapshots, myTransactions, skewed, store],
     ['ordered', 'no-sequencer-check', chubby, connectLock('no fencing'), lock],
-    ['ordered', 'no-sequencer-check', myChubby, connectLock('no fencing'), lock],
     ['durable', 'acknowledged-before-replicated', replication, connectPrimaryBackup('async'), primary],
     ['durable', 'promotes-the-last', replication, connectPrimaryBackup('promotes any'), primary],
     ['durable', 'promotes-the-last', myReplication, connectPrimaryBackup('promotes any'), primary],
@@ -224,11 +373,5 @@ describe('a trace', { tags: 'slow' }, () => {
       check: 'durability',
     })
     await expect(define(quorum).assert({ trace })).rejects.toThrow('not run: the trace has clock skew')
-  })
-
-  it('is not run without a hook that it needs, and is rejected by another kind of system', async () => {
-    const { trace } = findTrace(chubby, 'ordered', 'no-sequencer-check')
-    await expect(define({ ...lock, expire: null }).assert({ trace })).rejects.toThrow(/step \d+ needs "expire"/)
-    await expect(define(store).check({ trace })).rejects.toThrow('this is a trace of chubby')
   })
 })

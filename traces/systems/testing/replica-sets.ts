@@ -61,7 +61,7 @@ export function connectPrimaryBackup(...variants: readonly string[]): ReplicaSet
     }
   }
   const write = (cluster: Cluster, node: number, key: string, value: number | null, session: ReplicaSession): void => {
-    if (node !== cluster.primary) throw new Error('not the primary')
+    if (has('deposed writes') ? !cluster.leaders.has(node) : node !== cluster.primary) throw new Error('not the primary')
     if (!has('async')) cluster.requireMajority(node)
     session['token'] = { key, value, time: 0 }
     cluster.getLog(node).push(session['token'])
@@ -121,7 +121,9 @@ export function connectQuorum(variant = ''): ReplicaSetSpec<Cluster> {
       if (!isLocal) cluster.requireMajority(node)
       const replicas = isLocal ? [node] : cluster.listReachable(node)
       const entries = replicas.flatMap((other) => cluster.getLog(other)).filter((entry) => entry.key === key)
-      const newest = (variant === 'last message wins' ? entries : entries.sort((a, b) => a.time - b.time)).at(-1)
+      const compare = (a: Entry, b: Entry): number =>
+        variant === 'versions compared as text' ? String(a.time).localeCompare(String(b.time)) : a.time - b.time
+      const newest = (variant === 'last message wins' ? entries : entries.sort(compare)).at(-1)
       if (newest !== undefined && !isLocal && variant !== 'no write-back') for (const other of replicas) cluster.getLog(other).push(newest)
       return newest?.value ?? null
     },

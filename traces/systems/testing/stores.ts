@@ -68,6 +68,30 @@ export function createOptimisticStore(bug = '', pause: () => unknown = () => {})
   }
 }
 
+/** An optimistic store in which overlapping transactions share the oldest snapshot, and those that only read are not validated. */
+export function createLaggingStore(): TestStore {
+  const begin = createOptimisticStore()
+  let spares: ReturnType<TestStore>[] = []
+  let open = 0
+  return async () => {
+    if (open++ === 0) spares = [begin(), begin(), begin(), begin()]
+    const transaction = await (spares.pop() ?? begin())
+    let hasWritten = false
+    return {
+      ...transaction,
+      put: (key, value) => {
+        hasWritten = true
+        return transaction.put(key, value)
+      },
+      commit: async () => {
+        if (hasWritten) await transaction.commit()
+        open--
+      },
+      rollback: () => void open--,
+    }
+  }
+}
+
 /** Two-phase locking with updates in place. A deadlock lasts forever, except with `timeout` and `no wait`. */
 export function createLockingStore(variant = ''): TestStore {
   const data: Data = new Map()
