@@ -50,6 +50,15 @@ describe('on random models', () => {
     }, 2 * numRuns)
   })
 
+  it('bfs and dfs find the same ineffective actions and numbers of values as the reference explorer', () => {
+    forRandomModels(({ model, reference }) => {
+      for (const strategy of ['bfs', 'dfs'] as const) {
+        const { ineffective, slots } = check(model, { ...wholeSpace, strategy })
+        expect({ ineffective, slots }).toEqual({ ineffective: reference.ineffective, slots: reference.slots })
+      }
+    })
+  })
+
   it('bfs visits exactly the states that the reference explorer visits', () => {
     forRandomModels(({ model, reference }) => {
       const seen = new Set<string>()

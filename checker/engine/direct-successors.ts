@@ -49,8 +49,6 @@ export class DirectSuccessors {
   #list = noList
   #state: Int32Array = new Int32Array(0)
   #checksSteps = false
-  /** An action that changed nothing in the last list and has not changed any state so far, or -1. */
-  idleAction = -1
 
   constructor(runtime: Runtime, actions: ActionTable, inPlace: InPlaceEvaluator | null, entries: EntryBuilder, lists: SuccessorLists) {
     this.#runtime = runtime
@@ -91,7 +89,6 @@ export class DirectSuccessors {
     this.#list = noList
     this.#state = state
     this.#checksSteps = checksSteps && this.#entries.hasStepProperties
-    this.idleAction = -1
   }
 
   #addInstance(instance: number): void {
@@ -100,12 +97,11 @@ export class DirectSuccessors {
 
   readonly #addOutcome = (instance: number, effect: RecordedEffect): void => {
     const { action } = this.#actions.instances[instance] as ActionInstance
-    if (!this.#checksSteps && this.#entries.effectiveActions.has(action)) {
+    if (!this.#checksSteps) {
       this.#add(instance, action, -1, effect.writes, effect.operations)
       return
     }
     const changes = this.#actions.changesOf(instance, effect, this.#state)
-    this.#recordEffect(action, changes)
     this.#add(instance, action, this.#checkStep(changes), changes, noOperations)
   }
 
@@ -134,16 +130,9 @@ export class DirectSuccessors {
     const action = actions.actionOf(member)
     for (let position = 0; position < successors.length; position++) {
       const changes = successors[position] as SlotChanges
-      this.#recordEffect(action, changes)
       this.#add(actions.emittedStep(member, position), action, changes === leavesBoundary ? prunedEntry : -1, changes, noOperations)
     }
     return true
-  }
-
-  #recordEffect(action: number, changes: SlotChanges): void {
-    const { effectiveActions } = this.#entries
-    if (changes.length > 0 || changes === leavesBoundary) effectiveActions.add(action)
-    else if (!effectiveActions.has(action)) this.idleAction = action
   }
 
   #checkStep(changes: SlotChanges): number {

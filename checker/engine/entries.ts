@@ -41,8 +41,6 @@ interface EntryEffect extends Pick<SuccessorEntry, 'writes' | 'operations'> {
 export class EntryBuilder {
   readonly steps: StepPropertyChecker
   readonly actionProperties: ActionPropertyChecker
-  /** The actions that have, or may have, changed a state. Writes to unread slots count, since they are not compared with the old value. */
-  readonly effectiveActions: Set<number> = new Set()
   readonly hasStepProperties: boolean
   readonly #runtime: Runtime
   readonly #actions: ActionTable
@@ -122,7 +120,6 @@ export class EntryBuilder {
     const { changes, writes, operations } =
       done.operations.length === 0 ? effectOfWrites(done, state, compared) : this.#effectOf(instance, done, state, compared, whole)
     const { action } = this.#actions.instances[instance] as ActionInstance
-    if (writes.length + operations.length > 0) this.effectiveActions.add(action)
     const violated =
       checksProperties && this.actionProperties.hasProperties && changes.length > 0
         ? this.actionProperties.check(state, changes, reads)

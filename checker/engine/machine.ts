@@ -172,18 +172,6 @@ export class Machine {
     return Int32Array.from(values, (value, slot) => this.values.intern(slot, value))
   }
 
-  /** Returns the number of distinct values that each slot or family has had. Sets that are spread over several slots are omitted. */
-  distinctValues(): Record<string, number> {
-    const { slots, modelSlotCount: own } = this.#shape
-    const sizes = this.values.sizes()
-    return Object.fromEntries(
-      slots.slice(0, own).flatMap(({ family, slot }, at) => {
-        const isWhole = slot.kind === 'cell' || slot.among === undefined
-        return isWhole ? [[family, sizes[this.values.familyOf[at] as number] as number]] : []
-      }),
-    )
-  }
-
   /**
    * Wraps a function of the state in a cache.
    * @param name appears in errors

@@ -10,6 +10,7 @@ import { cacheMismatchError } from '../memo/tiers.ts'
 import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
+import { ActionSet } from './action-set.ts'
 import { Boundary } from './boundary.ts'
 import { noList } from './direct-successors.ts'
 import { entryHead, prunedEntry } from './lists.ts'
@@ -42,6 +43,8 @@ export class Space {
   /** Per action, the number of states in which it was enabled. `taken` counts only transitions of uncached lists; see `takenPerAction`. */
   readonly enabled: Float64Array
   readonly taken: Float64Array
+  /** The actions of which a counted transition has led to a different state, inside or outside the boundary. */
+  readonly effective: ActionSet
   #words: Int32Array
   #next: Int32Array
   readonly #scratch: Int32Array
@@ -70,6 +73,7 @@ export class Space {
     this.#next = new Int32Array(this.table.layout.words)
     this.enabled = new Float64Array(actions.length)
     this.taken = new Float64Array(actions.length)
+    this.effective = new ActionSet(actions.length)
     this.#enabledMask = new Int32Array(Math.ceil(actions.length / 32))
   }
 
@@ -384,7 +388,28 @@ export class Space {
       }
     }
     const masks = list + lists.header - this.#enabledMask.length
-    for (let i = 0; i < this.#enabledMask.length; i++) this.#enabledMask[i] = (this.#enabledMask[i] as number) | (data[masks + i] as number)
+    let notYetEffective = 0
+    for (let i = 0; i < this.#enabledMask.length; i++) {
+      const actions = data[masks + i] as number
+      this.#enabledMask[i] = (this.#enabledMask[i] as number) | actions
+      notYetEffective |= actions & ~(this.effective.words[i] as number)
+    }
+    if (notYetEffective !== 0) this.#recordEffectiveActions(list)
+  }
+
+  /**
+   * Adds the actions of a list that change the current state to `effective`. The entries alone do not tell, because they may write the
+   * value that a slot already has. Call it only after the list has been applied, so that its values fit the layout.
+   */
+  #recordEffectiveActions(list: number): void {
+    const { lists } = this.machine.successors
+    for (let at = list + lists.header; at < (lists.data[list] as number); at = lists.entryEnd(at)) {
+      const instance = lists.instanceAt(at)
+      const { action } = this.machine.actions.describeStep(instance)
+      if (this.effective.has(action)) continue
+      this.#write(lists.data, at + entryHead, instance)
+      if (lists.failureAt(at) === prunedEntry || !this.#isCurrent()) this.effective.add(action)
+    }
   }
 
   #countEnabled(): void {

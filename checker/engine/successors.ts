@@ -52,9 +52,6 @@ interface DecodedStep {
   readonly target: Int32Array
 }
 
-/** How often an action that has changed nothing so far is run with the tracker, which decides whether it may change a state. */
-const idleRunsMax = 1024
-
 /** Computes and caches the successor lists of each transition group. */
 export class Successors {
   readonly lists: SuccessorLists
@@ -67,8 +64,6 @@ export class Successors {
   readonly #runtime: Runtime
   readonly #actions: ActionTable
   readonly #direct: DirectSuccessors
-  /** By action; see `idleRunsMax`. */
-  readonly #idleRuns: Int32Array
   readonly #lookup: (trie: Trie) => Lookup
   readonly #trie: Trie = new Trie()
   #groups: readonly TransitionGroup[] | null = null
@@ -83,7 +78,6 @@ export class Successors {
     this.entries = new EntryBuilder(runtime, actions)
     this.lists = new SuccessorLists(program.actions.length)
     this.#direct = new DirectSuccessors(runtime, actions, inPlace, this.entries, this.lists)
-    this.#idleRuns = new Int32Array(program.actions.length)
     this.independence = new Independence(memo.probes, values, (instance) => actions.elementOf(instance))
   }
 
@@ -132,9 +126,7 @@ export class Successors {
   listDirectly({ members, tier }: TransitionGroup, state: Int32Array, needsInstances: boolean): number {
     const list = this.#direct.listOfMembers(members, state, this.checksTemporaryLists, needsInstances)
     tier.countDirect()
-    if (!this.#discardIfIdle()) return list
-    const reads: number[] = []
-    return this.#buildList(this.#actions.instancesOf(members, state, reads), reads, state, { keep: false })
+    return list
   }
 
   /** Returns the successors of a state, for comparison with those of the search. Call it while the caches are bypassed. */
@@ -156,12 +148,11 @@ export class Successors {
 
   /** Returns the offset in `lists` of the successors of one instance from `instancesTaking`. */
   listOfInstance(instance: number, group: TransitionGroup, state: Int32Array): number {
-    const { tier, source } = group
+    const { tier } = group
     if (!tier.isDirect)
       return tier.isSampleDue() ? this.#sampleInstance(instance, group, state) : this.#lookUpInstance(instance, group, state)
     const list = this.#direct.listOfInstance(instance, state, this.checksTemporaryLists)
     tier.countDirect()
-    if (this.#discardIfIdle()) return this.#buildList([instance], [], state, { keep: false, source })
     return list === noList ? this.lists.beginTemporary() : list
   }
 
@@ -250,15 +241,6 @@ export class Successors {
     })
     if (!lists.isCached(list)) lists.discardLast()
     return steps
-  }
-
-  /** Frees the last direct list and returns true if it must be built again with the tracker. */
-  #discardIfIdle(): boolean {
-    const { idleAction } = this.#direct
-    if (idleAction < 0 || this.#idleRuns[idleAction] === idleRunsMax) return false
-    this.#idleRuns[idleAction] = (this.#idleRuns[idleAction] as number) + 1
-    this.lists.discardLast()
-    return true
   }
 
   /**

@@ -146,7 +146,7 @@ export interface CheckResult extends SharedCheckResult {
   /** Transitions taken per action, and states in which it was enabled. */
   readonly actions: Readonly<Record<string, { readonly taken: number; readonly enabled: number }>>
   readonly properties: Readonly<Record<string, PropertyResult>>
-  /** Actions that were taken, and never changed the state. */
+  /** Actions that were taken, but whose every step led back to the state in which it started. */
   readonly ineffective: readonly string[]
   /** `leadsTo` properties that hold vacuously, because no state satisfies their first condition. */
   readonly unasked: readonly string[]
@@ -160,7 +160,10 @@ export interface CheckResult extends SharedCheckResult {
   readonly reason: string | null
   /** The counterexamples, up to `maxViolations`. */
   readonly violations: readonly Violation[]
-  /** The number of distinct values per slot or family, which shows what makes the state space large. */
+  /**
+   * The number of distinct values that each field, slot or family has in the `distinct` states, which shows what makes the state space
+   * large. Sets with `among` are omitted. If memory runs out while counting, the number for a plain array is a lower bound.
+   */
   readonly slots: Readonly<Record<string, number>>
   /** The plain fields whose values order or sharing multiplies. Absent if there are none. */
   readonly redundant?: readonly RedundantField[]

@@ -32,7 +32,7 @@ export interface VisitedSet {
   find(words: Int32Array): number
   /** Writes the state with this ID to `words`. */
   get(id: number, words: Int32Array): void
-  /** Fills `to` with consecutive states, faster than repeated `get`. `from` must not precede the states added since the last spill. */
+  /** Fills `to` with consecutive states, faster than repeated `get`. */
   copy?(from: number, to: Int32Array): void
   /** Whether the layout can hold every value interned so far. Only for sets whose lookup keys can contain values that the state does not. */
   hasRoom?(): boolean
@@ -52,6 +52,19 @@ export interface StateList extends Pick<VisitedSet, 'layout' | 'size' | 'bytes' 
 
 export function assertIndexed(set: VisitedSet): asserts set is IndexedVisitedSet {
   invariant(set.isIndexed, 'the visited set can look up the IDs of states')
+}
+
+/** Fills `to` with consecutive packed states, starting at the ID `first`. */
+export function copyPackedStates(set: VisitedSet, first: number, to: Int32Array): void {
+  if (set.copy) {
+    set.copy(first, to)
+    return
+  }
+  const state = new Int32Array(set.layout.words)
+  for (let id = first, at = 0; at < to.length; id++) {
+    set.get(id, state)
+    for (let word = 0; word < state.length; word++) to[at++] = state[word] as number
+  }
 }
 
 /** Adds the states with IDs from `first` on to another set, converting them to its layout. */

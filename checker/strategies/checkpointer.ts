@@ -77,7 +77,7 @@ export class Checkpointer {
       startsOutside: space.startsOutside,
       enabled: [...space.enabled],
       taken: [...space.takenPerAction()],
-      effective: [...machine.successors.entries.effectiveActions],
+      effective: [...space.effective],
       fairSteps: machine.actions.fairSteps,
       modelRuns: machine.memo.runs,
       ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
@@ -111,7 +111,7 @@ function restoreCounts(search: Search, checkpoint: Checkpoint): void {
   space.startsOutside = checkpoint.startsOutside
   space.enabled.set(checkpoint.enabled)
   space.taken.set(checkpoint.taken)
-  for (const action of checkpoint.effective) machine.successors.entries.effectiveActions.add(action)
+  for (const action of checkpoint.effective) space.effective.add(action)
   // Liveness needs every fairness unit, including those that occurred only before the checkpoint.
   for (const { action, args } of checkpoint.fairSteps) machine.actions.unitOf(action, args)
   findings.statesThen = checkpoint.findings.statesThen

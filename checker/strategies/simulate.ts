@@ -188,7 +188,7 @@ class Simulator {
       return null
     }
     totals.taken[action] = (totals.taken[action] as number) + 1
-    if (checked !== null) totals.machine.successors.entries.effectiveActions.add(action)
+    if (checked !== null) totals.effective.add(action)
     return failures
   }
 

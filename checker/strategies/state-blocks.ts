@@ -9,6 +9,7 @@ import type { ExternalStateLog } from '../store/disk-set.ts'
 import type { StateLayout } from '../store/layout.ts'
 import type { Paging } from '../store/page-cache.ts'
 import { Repacker } from '../store/repacking.ts'
+import { copyPackedStates } from '../store/visited-set.ts'
 
 /** The maximum number of states per block. */
 const blockStatesMax = 2 ** 16
@@ -116,8 +117,7 @@ export class BlockStateLog implements ExternalStateLog {
       const count = Math.min(blockStatesMax, size - first)
       const words = new Int32Array(count * layout.words)
       const parents = new Int32Array(count)
-      if (table.copy) table.copy(first, words)
-      else for (let i = 0; i < count; i++) table.get(first + i, words.subarray(i * layout.words, (i + 1) * layout.words))
+      copyPackedStates(table, first, words)
       this.#parents.copy(first, parents)
       const values = this.#writtenValues.map((writtenCount, family) => [...machine.values.valuesOf(family, writtenCount)])
       this.#writtenValues = machine.values.sizes()

@@ -7,7 +7,7 @@ import { DiskCanonicalSet, isDiskSet } from '../store/disk-canonical-set.ts'
 import { DiskVisitedSet, type ExternalStateLog } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'
-import type { VisitedSet } from '../store/visited-set.ts'
+import { copyPackedStates, type VisitedSet } from '../store/visited-set.ts'
 import { WasmExternalSet } from '../wasm/external-set.ts'
 import type { HostCallbacks } from '../wasm/module.ts'
 import { isCompiledSet, WasmMemorySet } from '../wasm/visited-set.ts'
@@ -155,12 +155,12 @@ describe.each(Object.entries(implementations))('visited set: %s', (_, create) =>
     expect(harness.size > 0).toBe(harness.set.isExternal)
   })
 
-  it('copies the latest states in bulk, if it offers that', { tags: 'slow' }, () => {
+  it('copies consecutive states in bulk, also if they have been spilled', { tags: 'slow' }, () => {
     const harness = filled()
-    const expected = states.slice(-10).flatMap((state) => [...harness.pack(state)])
+    const expected = states.slice(1).flatMap((state) => [...harness.pack(state)])
     const copied = new Int32Array(expected.length)
-    harness.set.copy?.(states.length - 10, copied)
-    expect(harness.set.copy === undefined || copied.join() === expected.join()).toBe(true)
+    copyPackedStates(harness.set, 1, copied)
+    expect(copied.join()).toBe(expected.join())
   })
 
   it.each([

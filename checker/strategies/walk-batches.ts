@@ -67,7 +67,7 @@ export function* runBatches(
       outside: space.prunedCount,
       enabled: space.enabled,
       taken: space.taken,
-      effective: [...machine.successors.entries.effectiveActions],
+      effective: [...space.effective],
       missing: new Map(machine.memo.tracker.missing),
       modelRuns: machine.memo.runs - runs,
       warnings: machine.program.warnings(),
@@ -106,7 +106,7 @@ export function* mergeBatches({ space, findings }: Search, { threads }: Pick<Par
     space.prunedCount += share.outside
     for (const [action, count] of share.enabled.entries()) space.enabled[action] = (space.enabled[action] as number) + count
     for (const [action, count] of share.taken.entries()) space.taken[action] = (space.taken[action] as number) + count
-    for (const action of share.effective) machine.successors.entries.effectiveActions.add(action)
+    for (const action of share.effective) space.effective.add(action)
     for (const [name, missing] of share.missing) if (!memo.tracker.missing.has(name)) memo.tracker.missing.set(name, missing)
     memo.runs += share.modelRuns
     yield { ...share, ends: share.ends.map((state) => states[state] as number) }

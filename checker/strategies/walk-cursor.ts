@@ -26,7 +26,7 @@ export class WalkCursor {
   constructor(search: Search) {
     this.#search = search
     this.space = search.space
-    // The first move waits longer, because the values of unvisited successors are missing from `slots` after it.
+    // The first move waits longer, because the values of unvisited successors are missing from `misspelt` and `redundant` after it.
     this.#meter = new MachineMeter(search, 4)
   }
 
@@ -87,13 +87,13 @@ export class WalkCursor {
   /** Adds the statistics of the scratch machine to those of the search, and discards it. */
   close(): void {
     if (!this.isScratch) return
-    const { enabled, taken, prunedCount, machine } = this.space
+    const { enabled, taken, effective, prunedCount, machine } = this.space
     const { space } = this.#search
     this.space = space
     space.prunedCount += prunedCount
     for (const [action, count] of enabled.entries()) space.enabled[action] = (space.enabled[action] as number) + count
     for (const [action, count] of taken.entries()) space.taken[action] = (space.taken[action] as number) + count
-    for (const action of machine.successors.entries.effectiveActions) space.machine.successors.entries.effectiveActions.add(action)
+    for (const action of effective) space.effective.add(action)
     const { missing } = space.machine.memo.tracker
     for (const [name, member] of machine.memo.tracker.missing) if (!missing.has(name)) missing.set(name, member)
     space.machine.memo.runs += machine.memo.runs

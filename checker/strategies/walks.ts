@@ -151,6 +151,7 @@ export function* walk(
       const before = table.size
       const step = takeStep(cursor.space, scheduler, candidates)
       if (step === null) return
+      if (step.state !== current) cursor.space.effective.add(actionOf(cursor.space, step.candidate))
       const next = cursor.store(step.state)
       scheduler.taken(step.candidate, next === state ? 'nowhere' : seenInWalk.has(next) ? 'back' : 'on')
       seenInWalk.add(next)

@@ -2,6 +2,7 @@
  * The reference explorer, written for clarity instead of speed. A state is an array of plain values, the visited set is a Map keyed by
  * canonical JSON, and nothing is memoized. The engine must agree with it on every count and finding.
  */
+import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { type Finding, type State, simulation } from '../interpreter/simulation.ts'
 import { type Program, requireInitial } from '../language/program.ts'
@@ -16,6 +17,10 @@ export interface ReferenceResult {
   readonly outside: number
   readonly complete: boolean
   readonly actions: Readonly<Record<string, { taken: number; enabled: number }>>
+  /** The actions that were taken and never changed the state, in the model's order. */
+  readonly ineffective: readonly string[]
+  /** The number of distinct values of each slot or family, except sets with `among`. */
+  readonly slots: Readonly<Record<string, number>>
   /** The first finding per property, with its level. */
   readonly found: Readonly<Record<string, Finding & { depth: number }>>
 }
@@ -26,6 +31,7 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
   const states = new Map<string, State>()
   const found: Record<string, Finding & { depth: number }> = {}
   const actions = Object.fromEntries(program.actions.map(({ name }) => [name, { taken: 0, enabled: 0 }]))
+  const effective = new Set<string>()
   const levels: number[] = []
   let [generated, terminal, outside, complete] = [0, 0, 0, true]
 
@@ -58,6 +64,7 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
       for (const { action, after } of transitions) {
         const counts = actions[action]
         if (counts) counts.taken++
+        if (canonicalKey(after) !== canonicalKey(state)) effective.add(action)
         if (model.inside(after)) note(model.checkStep(state, after), levels.length + 1)
         visit(after, next)
       }
@@ -68,5 +75,17 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
     }
     level = next
   }
-  return { states, distinct: states.size, generated, depth: levels.length, levels, terminal, outside, complete, actions, found }
+  const ineffective = Object.entries(actions).flatMap(([name, { taken }]) => (taken > 0 && !effective.has(name) ? [name] : []))
+  const slots = countValues(program, [...states.values()])
+  const counts = { distinct: states.size, generated, depth: levels.length, levels, terminal, outside }
+  return { states, ...counts, complete, actions, ineffective, slots, found }
+}
+
+function countValues({ shape }: Program, states: readonly State[]): Record<string, number> {
+  const values = new Map<string, Set<string>>()
+  for (const [at, { family, slot }] of shape.slots.entries()) {
+    if (slot.kind !== 'cell' && slot.among !== undefined) continue
+    for (const state of states) getOrMake(values, family, () => new Set()).add(canonicalKey(state[at]))
+  }
+  return Object.fromEntries([...values].map(([family, { size }]) => [family, size]))
 }

@@ -89,6 +89,7 @@ export class WasmExpander implements Expander {
   expand(head: number, end: number, sizeMax: number): number {
     const states = this.#prepare()
     if (states === null) return 0
+    this.#cache?.releaseEffectiveActions()
     const pool = this.#poolAt(head, states)
     const threads = pool === null ? 0 : this.workers
     // Compact sleep sets at the same states for any number of threads. Longer batches would leave the index less memory and resize it more

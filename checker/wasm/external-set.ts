@@ -114,8 +114,12 @@ export class WasmExternalSet extends WasmVisitedSet<ExternalMemoryLayout, Extern
   }
 
   copy(from: number, to: Int32Array): void {
-    const at = this.#recentOffset(from)
-    to.set(this.memory.words.subarray(at, at + to.length))
+    const { layout } = this
+    const spilledWords = Math.min(to.length, Math.max(0, this.#firstRecent - from) * layout.words)
+    for (let done = 0; done < spilledWords; )
+      done += layout.words * this.#options.store.read(from + done / layout.words, layout, to.subarray(done, spilledWords))
+    const at = this.#recentOffset(Math.max(from, this.#firstRecent))
+    to.set(this.memory.words.subarray(at, at + to.length - spilledWords), spilledWords)
   }
 
   widen(): VisitedSet {

@@ -1,5 +1,7 @@
+import { getOrMake } from '../../core/get-or-make.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { entryHead, type SuccessorLists } from '../engine/lists.ts'
+import type { Space } from '../engine/space.ts'
 import type { StateLayout } from '../store/layout.ts'
 import type { IndependenceMatrix } from './independence-matrix.ts'
 import { paddingWords, type WasmMemory } from './memory.ts'
@@ -9,9 +11,12 @@ const countersPerBlock = 256
 export const countersApart: number = countersPerBlock + paddingWords
 /** Words in a list header; see `LIST` in `assembly/layout.ts`. */
 const listHead = 5
+/** The flag of a watched effect, in the word that holds its outcome; see `STEP` in `assembly/layout.ts`. */
+const watchedFlag = 1 << 16
 
-/** An encoded effect, shared by all list entries with the same outcome, writes and operations. */
+/** An encoded effect, shared by all list entries with the same action, outcome, writes and operations. */
 interface EncodedEffect {
+  readonly action: number
   readonly outcome: number
   /** Offset of the effect's writes in `SuccessorLists.data`. */
   readonly from: number
@@ -22,6 +27,7 @@ interface EncodedEffect {
 export class WasmListCache {
   /** Maps each operation ID to the slot that it applies to. */
   readonly slotOf: Map<number, number> = new Map()
+  readonly #space: Space
   readonly #lists: SuccessorLists
   readonly #layout: StateLayout
   readonly #memory: WasmMemory
@@ -31,11 +37,17 @@ export class WasmListCache {
   readonly #addresses: Map<number, number> = new Map()
   /** Effects by hash. A collision only causes an effect to be encoded again. */
   readonly #effects: Map<number, EncodedEffect> = new Map()
+  /**
+   * Maps each action that is not yet known to be effective to the addresses of its effects. If one of those changes a state, WebAssembly
+   * leaves the state to JavaScript. `Space.effective` is therefore the same with and without WebAssembly, for any number of threads.
+   */
+  readonly #watched: Map<number, number[]> = new Map()
   /** The address of the next free hit counter, and the number left in its block. */
   #counters = { next: 0, left: 0 }
 
-  constructor(lists: SuccessorLists, states: { layout: StateLayout; memory: WasmMemory }, outcomes: IndependenceMatrix, workers: number) {
-    this.#lists = lists
+  constructor(space: Space, states: { layout: StateLayout; memory: WasmMemory }, outcomes: IndependenceMatrix, workers: number) {
+    this.#space = space
+    this.#lists = space.machine.successors.lists
     this.#layout = states.layout
     this.#memory = states.memory
     this.#outcomes = outcomes
@@ -63,6 +75,16 @@ export class WasmListCache {
     }
   }
 
+  /** Stops watching the effects of the actions that have become effective. */
+  releaseEffectiveActions(): void {
+    const { words } = this.#memory
+    for (const [action, effects] of this.#watched) {
+      if (!this.#space.effective.has(action)) continue
+      for (const effect of effects) words[effect >>> 2] = (words[effect >>> 2] as number) & ~watchedFlag
+      this.#watched.delete(action)
+    }
+  }
+
   #write(list: number): number {
     const lists = this.#lists
     const positions = lists.positions(list)
@@ -86,7 +108,7 @@ export class WasmListCache {
     for (const effect of effects) {
       words[at++] = effect
       if (!this.#outcomes.hasSets) continue
-      const outcome = words[effect >>> 2] as number
+      const outcome = (words[effect >>> 2] as number) & ~watchedFlag
       const set = head + 3 + (outcome >> 5)
       words[set] = (words[set] as number) | (1 << (outcome & 31))
     }
@@ -109,22 +131,25 @@ export class WasmListCache {
     // The entry holds just two zero counts: no writes and no operations.
     if (length === 2) return 0
     const outcome = this.#outcomes.numberOf(this.#lists.outcomeAt(position))
-    let hash = outcome
+    const { action } = this.#space.machine.actions.describeStep(this.#lists.instanceAt(position))
+    let hash = hashPair(action, outcome)
     for (let i = 0; i < length; i++) hash = hashPair(hash, data[from + i] as number)
     // Keep the hash within V8's small-integer range.
     hash >>= 2
     const cached = this.#effects.get(hash)
-    if (cached?.outcome === outcome) {
+    if (cached?.outcome === outcome && cached.action === action) {
       let same = 0
       while (same < length && data[cached.from + same] === data[from + same]) same++
       if (same === length) return cached.address
     }
-    const address = this.#writeEffect(outcome, from)
-    this.#effects.set(hash, { outcome, from, address })
+    const isWatched = !this.#space.effective.has(action)
+    const address = this.#writeEffect(outcome, isWatched, from)
+    if (isWatched) getOrMake(this.#watched, action, () => []).push(address)
+    this.#effects.set(hash, { action, outcome, from, address })
     return address
   }
 
-  #writeEffect(outcome: number, from: number): number {
+  #writeEffect(outcome: number, isWatched: boolean, from: number): number {
     const { wordOf, shiftOf, maskOf, words: width } = this.#layout
     const { data } = this.#lists
     const operationsAt = from + 1 + 2 * (data[from] as number)
@@ -132,7 +157,7 @@ export class WasmListCache {
     const address = this.#memory.allocate(2 + 2 * width + 4 * operations)
     const { words } = this.#memory
     const changes = (address >>> 2) + 2
-    words[changes - 2] = outcome
+    words[changes - 2] = isWatched ? outcome | watchedFlag : outcome
     words[changes - 1] = operations
     for (let word = 0; word < width; word++) words[changes + 2 * word] = -1
     for (let at = from + 1; at < operationsAt; at += 2) {

@@ -106,7 +106,7 @@ export class WasmTransitionCache implements HostCallbacks {
     module.enabledApart.value = 4 * enabledWords
     module.countersApart.value = 4 * countersApart
     this.#outcomes = new IndependenceMatrix(states, machine.successors.independence)
-    this.#lists = new WasmListCache(machine.successors.lists, states, this.#outcomes, check.workers)
+    this.#lists = new WasmListCache(check.space, states, this.#outcomes, check.workers)
   }
 
   /** Whether the engine evaluates a group directly, so that every lookup of its successors would miss. */
@@ -136,6 +136,11 @@ export class WasmTransitionCache implements HostCallbacks {
         words[at] = 0
       }
     }
+  }
+
+  /** Call it after JavaScript has expanded a state, which may have shown that an action is effective. */
+  releaseEffectiveActions(): void {
+    this.#lists.releaseEffectiveActions()
   }
 
   askSuccessors(map: number, state: number): number {

@@ -23,8 +23,9 @@ export const PART: usize = 24
 // A successor list has a LIST-byte header: the address of its hit counter, the number of successors, the number of effects (successors that
 // may change the state), and the 64-bit set of their outcomes. The bitset of enabled actions and the effects' addresses follow.
 //
-// An effect has STEP bytes: its outcome, its number of operations, and a keep mask and set mask per state word. Each operation adds a word
-// offset, shift, mask and operation ID. Many lists share few effects, which keeps the hot data in the CPU cache.
+// An effect has STEP bytes: its 16-bit outcome, a 16-bit flag that is set while it is watched, its number of operations, and a keep mask
+// and set mask per state word. Each operation adds a word offset, shift, mask and operation ID. Many lists share few effects, which keeps
+// the hot data in the CPU cache. An effect is watched until its action has changed a state.
 export const LIST: usize = 20
 export const STEP: usize = 8 + 8 * WORDS
 export const OPERATION: usize = 16

@@ -171,7 +171,8 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       let effect = list + effectsAt
       for (let k = entries; k > 0; k--, effect += 4) {
         let at = load<usize>(effect)
-        const outcome = load<u32>(at)
+        const outcome = <u32>load<u16>(at)
+        const isWatched = load<u16>(at, 2) !== 0
         let operationsLeft = load<u32>(at, 4)
         const isAsleep = hasSets ? ((sleeping >>> outcome) & 1) !== 0 : load<u32>(marks + 4 * outcome) === mark
         if (isAsleep && boundary === 0) {
@@ -211,6 +212,8 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
           if (isAsleep) idle |= (<u64>1) << outcome
           continue
         }
+        // The host expands the first state that an action changes, and records that the action is effective.
+        if (isWatched) return id - from
         if (boundary !== 0) {
           writeState(scratchState, n0, n1, n2, n3)
           let answer = findParts(boundary, scratchState)
