@@ -19,7 +19,8 @@
 import * as fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
 import { badArgument, badOption } from '../core/errors.ts'
-import { type OptionNames, pickOptions, requireOptions } from '../core/history-options.ts'
+import { badHistoryOption, pickOptions } from '../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../core/options.ts'
 import {
   type CallSummary,
   type ConsistencyLevel,
@@ -70,15 +71,20 @@ export interface WalkOptions extends ProgramOptions {
 
 /** Generates random paths that start in an initial state and stay within the boundary. A path ends early if no action is enabled. */
 export function walks(model: Model, options: WalkOptions = {}): fc.Arbitrary<readonly WalkStep[]> {
-  requireOptions('walks', options, {
-    maxLength: true,
-    constants: true,
-    preset: true,
-    bugs: true,
-    properties: true,
-    fairness: true,
-    boundary: true,
-  })
+  validateOptions(
+    'walks',
+    options,
+    {
+      maxLength: true,
+      constants: true,
+      preset: true,
+      bugs: true,
+      properties: true,
+      fairness: true,
+      boundary: true,
+    },
+    badHistoryOption,
+  )
   const { maxLength = 30, ...instance } = options
   const run = simulation(program(model, instance))
   return new PathArbitrary(run, { maxLength }).map(({ transitions }) =>
@@ -99,11 +105,11 @@ export interface ProgramShape {
   readonly keys?: readonly Value[]
 }
 
-const shapeNames: OptionNames<ProgramShape> = { clients: true, operations: true, keys: true }
+const shapeNames: OptionRules<ProgramShape> = { clients: true, operations: true, keys: true }
 
 /** Generates programs of concurrent clients. They shrink to fewer operations, then to less concurrency, then to simpler keys and inputs. */
 export function programs(commands: Commands, shape: ProgramShape = {}): fc.Arbitrary<ConcurrentProgram> {
-  requireOptions('programs', shape, shapeNames)
+  validateOptions('programs', shape, shapeNames, badHistoryOption)
   return new ProgramArbitrary(commands, shape)
 }
 
@@ -134,7 +140,7 @@ export interface ConcurrentOptions<C extends Commands>
 /** The options that apply to each history. */
 const { signal: _, onProgress: __, failOnWarning: ___, ...historyOptionNames } = consistencyOptionNames
 
-const concurrentNames: OptionNames<ConcurrentOptions<Commands>> = {
+const concurrentNames: OptionRules<ConcurrentOptions<Commands>> = {
   ...shapeNames,
   ...historyOptionNames,
   commands: true,
@@ -183,7 +189,7 @@ export function consistent<S extends Value, C extends Commands>(
   spec: Spec<S>,
   options: ConcurrentOptions<C>,
 ): ConcurrentProperty {
-  requireOptions<ConcurrentOptions<C>>(level, options, concurrentNames)
+  validateOptions<ConcurrentOptions<C>>(level, options, concurrentNames, badHistoryOption)
   const { commands, system, interleavings = interleavingsMax } = options
   const isLimited = options.interleavings === undefined
   const unknown = Object.keys(commands).find((f) => !Object.hasOwn(spec.operations, f))

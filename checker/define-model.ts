@@ -2,7 +2,7 @@
 
 import { linkDeprecatedMembers } from '../core/deprecated-members.ts'
 import { badModel, UserError } from '../core/errors.ts'
-import { requireOptions } from '../core/options.ts'
+import { validateOptions } from '../core/options.ts'
 import type { ConstantDecls } from './language/constants.ts'
 import { withDeprecatedConstants, withDeprecatedDeclarations } from './language/deprecated-constants.ts'
 import { type Bug, type ErasedSpec, isModel, type Model, type ModelSpec, type RefinedModel, type Variant } from './language/model.ts'
@@ -104,7 +104,7 @@ function withRefinementProperty<C extends ConstantDecls, B extends Readonly<Reco
 ): ErasedSpec['properties'] {
   if (!isModel(refines.model) || typeof refines.view !== 'function')
     throw badModel(`\`refines\` of model ${name} needs a model and a view function; use { model, view: (s) => ({ ... }) }`)
-  requireOptions(`\`refines\` of model ${name}`, refines, ['model', 'view', 'constants'], badModel)
+  validateOptions(`\`refines\` of model ${name}`, refines, ['model', 'view', 'constants'], badModel)
   const { model, view, constants } = refines
   const all: ModelSpec<C, B, L>['properties'] = (on, c, bug) => {
     const declared = requireRecord(properties(on, c, bug))

@@ -2,10 +2,10 @@
  * Checks refinement for safety: every step of a model maps to a step of a more abstract model, or to a stuttering step (Abadi & Lamport,
  * The Existence of Refinement Mappings, 1991). The abstract model runs in the interpreter.
  */
-import { badModel, badOption } from '../core/errors.ts'
+import { badModel } from '../core/errors.ts'
 import { canonicalKey, type Json, plain, sameJson } from '../core/json.ts'
 import { nearest } from '../core/names.ts'
-import { requireOptions } from '../core/options.ts'
+import { validateOptions } from '../core/options.ts'
 import { type Simulation, type State, simulation } from './interpreter/simulation.ts'
 import { kindOf } from './language/actions.ts'
 import { isPlainField } from './language/decoded-cells.ts'
@@ -33,7 +33,7 @@ export function refinement<V>(
   view: (s: V) => Readonly<Record<string, unknown>>,
   options: ProgramOptions = {},
 ): Refinement<V> {
-  requireOptions('refinement', options, checkOptionNames, badOption)
+  validateOptions('refinement', options, checkOptionNames)
   const abstract = new AbstractModel(model, options)
   const check = (before: V, after: V): PredicateResult => abstract.checkStep(view(before), view(after))
   return Object.assign(check, { begins: (start: V) => abstract.checkInitial(view(start)) })

@@ -4,16 +4,7 @@ import type { SharedCheckResult } from '../core/caveats.ts'
 import { rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
 import { badOption } from '../core/errors.ts'
 import { suggest } from '../core/names.ts'
-import {
-  booleanRule,
-  countRule,
-  functionRule,
-  type OptionRule,
-  type OptionRules,
-  stringRule,
-  validateOptions,
-} from '../core/option-rules.ts'
-import { requireOptions } from '../core/options.ts'
+import { booleanRule, countRule, functionRule, type OptionRule, type OptionRules, stringRule, validateOptions } from '../core/options.ts'
 import { formatValue } from '../core/text/format-value.ts'
 import type { Value } from '../core/value.ts'
 import type { RecorderOptions } from '../histories/recording/recorder.ts'
@@ -219,7 +210,7 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
     if (options.start === undefined && options[name] !== undefined) fail(`${name} applies only to nodes that start creates; remove it`)
   for (const [name, call] of Object.entries(calls)) {
     if (typeof call === 'function') continue
-    requireOptions(`checkCluster: calls.${name}`, call, { run: true, nodes: true, value: true, key: true }, badOption)
+    validateOptions(`checkCluster: calls.${name}`, call, { run: true, nodes: true, value: true, key: true })
     selectNodes(options, name, call.nodes)
     for (const field of ['value', 'key'] as const)
       if (call[field] !== undefined && !isFunction(call[field])) fail(`calls.${name}.${field} must be a function of the unique number`)

@@ -1,5 +1,5 @@
 /** The options that `check`, `checkRaces`, `checkCluster`, `fuzz`, `verify` and `checkDatabase` share. */
-import { booleanRule, functionRule, type OptionRule } from './option-rules.ts'
+import { booleanRule, functionRule, limitRule, type OptionRule } from './options.ts'
 
 /** The options of every check. */
 export interface SharedCheckOptions {
@@ -17,7 +17,7 @@ export interface SharedCheckOptions {
 }
 
 export const sharedOptionRules: Readonly<Record<keyof SharedCheckOptions, OptionRule>> = {
-  timeMs: { expected: 'a number greater than 0', fits: (value) => typeof value === 'number' && value > 0 },
+  timeMs: limitRule,
   signal: { expected: 'an AbortSignal', fits: (value) => value === null || 'aborted' in Object(value) },
   onProgress: { ...functionRule, fits: (value) => value === null || functionRule.fits(value) },
   failOnWarning: booleanRule,

@@ -1,10 +1,8 @@
-/** Options shared by the history checkers, and their validation. */
+/** Options shared by the history checkers, and their rules. */
 import type { Limits } from './budget.ts'
 import { HistoryError } from './history-error.ts'
-import { type OptionNames, requireOptions as requireKnown, requireLimit } from './options.ts'
+import { limitRule, type OptionRules } from './options.ts'
 import type { Value } from './value.ts'
-
-export type { OptionNames } from './options.ts'
 
 /** How to interpret the ambiguities of a recorded history. Each choice can change the verdict. */
 export interface Reading {
@@ -36,9 +34,13 @@ export interface LimitOptions {
   readonly limits?: Limits
 }
 
-export const limitOptionNames: OptionNames<LimitOptions> = { timeMs: true, memoryBytes: true, limits: true }
-const limitNames: OptionNames<Limits> = { seconds: true, readSeconds: true, megabytes: true }
-export const readingNames: OptionNames<Reading> = {
+const limitsRules: OptionRules<Limits> = { seconds: true, readSeconds: true, megabytes: true }
+export const limitOptionRules: OptionRules<LimitOptions> = {
+  timeMs: { ...limitRule, alias: { option: 'limits', member: 'seconds', unit: 1000 } },
+  memoryBytes: { ...limitRule, alias: { option: 'limits', member: 'megabytes', unit: 2 ** 20 } },
+  limits: { members: limitsRules },
+}
+export const readingRules: OptionRules<Reading> = {
   fail: ['did-not-happen', 'observed'],
   nil: ['value', 'unknown'],
   neverWritten: ['violation', 'ignored'],
@@ -48,30 +50,7 @@ export const readingNames: OptionNames<Reading> = {
 
 export const badHistoryOption = (message: string): HistoryError => new HistoryError('option', message)
 
-/**
- * Validates option names and enumerated values, including those nested in `limits` and `reading`.
- * @throws HistoryError `option`, suggesting the closest valid name
- */
-export function requireOptions<T extends object>(context: string, options: T, names: OptionNames<NoInfer<T>>): void {
-  requireKnown(context, options, names, badHistoryOption)
-  requireNestedOptions(context, options, Object.hasOwn(names, 'limits'))
-}
-
-/**
- * Validates `limits` and `reading`, and that each limit agrees with its alias.
- * @param hasAliases false for a function without `limits`, which validates its own limits
- */
-export function requireNestedOptions(context: string, options: object, hasAliases: boolean = true): void {
-  const { timeMs, memoryBytes, limits, reading } = options as LimitOptions & { readonly reading?: Reading }
-  if (limits !== undefined) requireKnown(`${context}: limits`, limits, limitNames, badHistoryOption)
-  if (reading !== undefined) requireKnown(`${context}: reading`, reading, readingNames, badHistoryOption)
-  if (!hasAliases) return
-  const badLimit = (problem: string): HistoryError => badHistoryOption(`${context}: ${problem}`)
-  requireLimit('timeMs', timeMs, { name: 'limits.seconds', value: limits?.seconds, unit: 1000 }, badLimit)
-  requireLimit('memoryBytes', memoryBytes, { name: 'limits.megabytes', value: limits?.megabytes, unit: 2 ** 20 }, badLimit)
-}
-
-/** Merges the limits and their aliases, which `requireOptions` has found to agree. */
+/** Merges the limits and their aliases, which `validateOptions` has found to agree. */
 export function resolveLimits({ timeMs, memoryBytes, limits }: LimitOptions): Limits {
   return {
     ...limits,

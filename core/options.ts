@@ -1,28 +1,71 @@
-/** Rejects unknown and conflicting options. They would otherwise be ignored silently, and the verdict trusted. */
+/** Rejects unknown, invalid and conflicting options. They would otherwise be ignored silently, and the verdict trusted. */
+import { inspect } from 'node:util'
+import { badOption } from './errors.ts'
 import { suggest } from './names.ts'
 
-/** Lists every option of `T`, as checked by the compiler. Each maps to its allowed strings, or to `true` if any value is accepted. */
-export type OptionNames<T> = Readonly<Record<keyof T, true | readonly string[]>>
+/** The values that an option accepts besides `undefined`. */
+export interface OptionRule {
+  /** Completes the sentence "The option must be ...". */
+  readonly expected: string
+  readonly fits: (value: unknown) => boolean
+  /** A member of another option that sets the same limit, in units of `unit` times those of this option. If both are given, they must agree. */
+  readonly alias?: { readonly option: string; readonly member: string; readonly unit: number }
+}
+
+/** The rule for an option whose value is itself an object of options. */
+interface NestedRule {
+  readonly members: Readonly<Record<string, AnyRule>>
+}
+
+/** A list allows only its strings, and any value that is not a string. `true` leaves the validation to the code that reads the option. */
+type AnyRule = OptionRule | NestedRule | readonly string[] | true
+
+/** A table with a rule for every option of `T`, as checked by the compiler. */
+export type OptionRules<T> = Readonly<Record<keyof T, AnyRule>>
+
+export const functionRule: OptionRule = { expected: 'a function', fits: (value) => typeof value === 'function' }
+export const booleanRule: OptionRule = { expected: 'true or false', fits: (value) => typeof (value ?? false) === 'boolean' }
+export const stringRule: OptionRule = { expected: 'a string', fits: (value) => typeof value === 'string' }
+export const countRule: OptionRule = { expected: 'a positive integer', fits: (value) => Number.isSafeInteger(value) && Number(value) > 0 }
+export const limitRule: OptionRule = { expected: 'a number greater than 0', fits: (value) => typeof value === 'number' && value > 0 }
 
 /**
- * Throws if `options` has an unknown name or a string value that is not allowed.
+ * Throws if an option is unknown or breaks its rule. An option that is `undefined` breaks no rule.
  * @param context prefix for the error message, such as the name of the called function
- * @param names the valid options; a plain list accepts any values
+ * @param rules a table of rules, or a list of the names of options that accept any value
  * @param errorOf creates the error to throw
+ * @param parent the name of the option whose value `options` is, if they are nested
  */
-export function requireOptions<T extends object>(
+export function validateOptions<T extends object>(
   context: string,
   options: T,
-  names: OptionNames<NoInfer<T>> | readonly string[],
-  errorOf: (message: string) => Error,
+  rules: OptionRules<NoInfer<T>> | readonly string[],
+  errorOf: (message: string) => Error = badOption,
+  parent?: string,
 ): void {
-  if (options === null || options === undefined) throw errorOf(`${context}: the options must be an object, not ${options}`)
-  const validNames: readonly string[] = isList(names) ? names : Object.keys(names)
+  const where = parent ? `${context}: ${parent}` : context
+  if (options === null || options === undefined) throw errorOf(`${where}: the options must be an object, not ${options}`)
+  const names = isList(rules) ? rules : Object.keys(rules)
+  const unknown = Object.keys(options).find((name) => !names.includes(name))
+  if (unknown !== undefined) throw errorOf(`${where}: unknown option "${unknown}"${suggest(unknown, names, names.length)}`)
+  if (isList(rules)) return
+
   for (const [name, value] of Object.entries(options)) {
-    if (!validNames.includes(name)) throw errorOf(`${context}: unknown option "${name}"${suggest(name, validNames, validNames.length)}`)
-    const allowed = isList(names) ? true : (names as Readonly<Record<string, true | readonly string[]>>)[name]
-    if (typeof value === 'string' && typeof allowed === 'object' && !allowed.includes(value))
-      throw errorOf(`${context}: ${name} cannot be "${value}"${suggest(value, allowed)}`)
+    const rule: AnyRule = rules[name as keyof T]
+    if (value === undefined || rule === true) continue
+    const path = parent ? `${parent}.${name}` : name
+    if (isList(rule)) {
+      if (typeof value === 'string' && !rule.includes(value)) throw errorOf(`${where}: ${name} cannot be "${value}"${suggest(value, rule)}`)
+    } else if ('members' in rule) {
+      validateOptions<Record<string, unknown>>(context, value, rule.members, errorOf, path)
+    } else if (!rule.fits(value)) {
+      const given = inspect(value, { depth: 1, breakLength: Number.POSITIVE_INFINITY, compact: true, maxStringLength: 200 })
+      throw errorOf(`${context}: ${path} must be ${rule.expected}, not ${given}`)
+    } else if (rule.alias !== undefined) {
+      const { option, member, unit } = rule.alias
+      const alias = { name: `${option}.${member}`, value: Object(Reflect.get(options, option))[member], unit }
+      requireLimit(path, value, alias, (problem) => errorOf(`${context}: ${problem}`))
+    }
   }
 }
 
@@ -37,18 +80,13 @@ interface LimitAlias {
  * Validates a limit that the caller may also have given under an alias.
  * @throws the result of `errorOf` if `value` is not a positive number, or if the alias has a different value
  */
-export function requireLimit(
-  name: 'timeMs' | 'memoryBytes',
-  value: number | undefined,
-  alias: LimitAlias,
-  errorOf: (problem: string) => Error,
-): void {
+export function requireLimit(name: string, value: number | undefined, alias: LimitAlias, errorOf: (problem: string) => Error): void {
   if (value === undefined) return
-  if (!(typeof value === 'number' && value > 0)) throw errorOf(`${name} must be a number greater than 0, not ${value}`)
+  if (!limitRule.fits(value)) throw errorOf(`${name} must be ${limitRule.expected}, not ${value}`)
   if (alias.value !== undefined && alias.value !== value / (alias.unit ?? 1))
     throw errorOf(`${name} (${value}) and ${alias.name} (${alias.value}) set the same limit to different values; remove ${alias.name}`)
 }
 
-function isList(names: object): names is readonly string[] {
-  return Array.isArray(names)
+function isList(rules: object): rules is readonly string[] {
+  return Array.isArray(rules)
 }

@@ -5,7 +5,7 @@ import { type SharedCheckOptions, sharedOptionRules } from '../core/check-option
 import { clock } from '../core/clock.ts'
 import { isUserError, thrownText, UserError } from '../core/errors.ts'
 import { badHistoryOption } from '../core/history-options.ts'
-import { type OptionRules, validateOptions } from '../core/option-rules.ts'
+import { type OptionRules, validateOptions } from '../core/options.ts'
 import { redactText, redactUrl } from '../core/redact.ts'
 import { worstVerdict } from '../histories/verdicts/verdict-document.ts'
 import type { OracleVerdict } from '../properties/decision.ts'

@@ -4,7 +4,7 @@ import type { Incarnation } from '../cluster/engine/simulator.ts'
 import { type NodeHost, RequestError, type RunOutside } from '../cluster/node-host.ts'
 import type { ClusterNodeContext } from '../cluster/options.ts'
 import { badOption } from '../core/errors.ts'
-import { requireOptions } from '../core/options.ts'
+import { validateOptions } from '../core/options.ts'
 import type { Value } from '../core/value.ts'
 import { requirePosix } from '../io/posix.ts'
 import { ProcessReaper } from '../io/reaper.ts'
@@ -56,7 +56,7 @@ export class MaelstromHost implements NodeHost {
   #run: RunResources
 
   constructor(options: MaelstromHostOptions) {
-    requireOptions('checkCluster: maelstrom', options, { bin: true, args: true, folder: true, setup: true }, badOption)
+    validateOptions('checkCluster: maelstrom', options, { bin: true, args: true, folder: true, setup: true })
     requirePosix('running Maelstrom nodes')
     const program = resolveProgram({ folder: process.cwd(), ...options })
     if (program.clock !== 'virtual')

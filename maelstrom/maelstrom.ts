@@ -6,9 +6,9 @@
 import { UserError } from '../checker/index.ts'
 import { clock as hostClock } from '../core/clock.ts'
 import { linkDeprecatedMembers } from '../core/deprecated-members.ts'
-import { type OptionNames, requireOptions } from '../core/history-options.ts'
+import { badHistoryOption } from '../core/history-options.ts'
 import { suggest } from '../core/names.ts'
-import { requireLimit } from '../core/options.ts'
+import { type OptionRules, requireLimit, validateOptions } from '../core/options.ts'
 import { seeded } from '../core/random.ts'
 import { shellQuote } from '../core/text/shell-quote.ts'
 import { requirePosix } from '../io/posix.ts'
@@ -108,7 +108,7 @@ export interface MaelstromRun extends SimulationRecord {
 /** The names of the workloads. */
 export const maelstromWorkloads: readonly string[] = [...workloads.keys()]
 
-const optionNames: OptionNames<MaelstromOptions> = {
+const optionNames: OptionRules<MaelstromOptions> = {
   bin: true,
   args: true,
   folder: true,
@@ -253,7 +253,7 @@ export async function replayMaelstrom(
     readonly bin?: string
   } = {},
 ): Promise<MaelstromResult> {
-  requireOptions('replayMaelstrom', options, optionNames)
+  validateOptions('replayMaelstrom', options, optionNames, badHistoryOption)
   const { workload, bin, args, nodes, clients, clock, level, seed, steps } = document
   const runner = new ScheduleRunner(
     { bin, args, workload, nodes, clients, clock, ...(level === undefined ? {} : { level }), ...options },
@@ -310,7 +310,7 @@ class ScheduleRunner {
 
   /** @param version the format version of the schedule being replayed */
   constructor(options: MaelstromOptions, version: ScheduleVersion = scheduleVersion) {
-    requireOptions('maelstrom', options, optionNames)
+    validateOptions('maelstrom', options, optionNames, badHistoryOption)
     requireLimit('timeMs', options.timeMs, { name: 'timeLimitMs', value: options.timeLimitMs }, (text) => new UserError('bad-option', text))
     requirePosix('running Maelstrom nodes')
     const { bin, args, clock, level, nodes = defaults.nodes, clients = nodes } = options

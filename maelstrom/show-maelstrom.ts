@@ -1,5 +1,6 @@
 /** Formats the result of a Maelstrom test as text: the verdict, the checker's evidence and the failing schedule. */
-import { requireOptions } from '../core/history-options.ts'
+import { badHistoryOption } from '../core/history-options.ts'
+import { validateOptions } from '../core/options.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, renderLines, type StyledText, span, textWidth, visible, wrap } from '../core/text/text.ts'
 import { showJson } from '../histories/formats/write.ts'
@@ -15,7 +16,7 @@ const maxRecoverySteps = 12
 
 /** Renders the verdict of `runMaelstrom` or `replayMaelstrom` as text, with the evidence for a violation. */
 export function showMaelstrom(result: MaelstromResult, options: TextOptions): string {
-  requireOptions('showMaelstrom', options, { width: true, colours: true })
+  validateOptions('showMaelstrom', options, { width: true, colours: true }, badHistoryOption)
   const { verdict, reason, workload, nodes, clock, schedules, operations, seconds, run } = result
   const [mark, style] = marks[verdict]
   const times = clock === 'virtual' ? 'virtual clock' : 'real clocks, so a seed may not reproduce the run'

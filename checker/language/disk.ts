@@ -6,7 +6,7 @@ import { posix } from 'node:path'
 import { createCanonicalKey } from '../../core/canonical-key.ts'
 import { badModel, UserError } from '../../core/errors.ts'
 import { type Json, sameJson } from '../../core/json.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { escapeKey, tags, unescapeKey } from '../../core/value-tags.ts'
 import { isArrayIndex } from '../values/classes.ts'
 import { type Action, type ActionRecord, type DiskActions, type DiskTag, eraseAction, kindOf, markGenerated } from './actions.ts'
@@ -375,7 +375,7 @@ function normalize(path: string): string {
 }
 
 function validate(options: DiskOptions<unknown>): void {
-  requireOptions('disk', options, ['nodes', 'initial', 'crashes', 'syncFailures', 'atomicWrites'], badModel)
+  validateOptions('disk', options, ['nodes', 'initial', 'crashes', 'syncFailures', 'atomicWrites'], badModel)
   const { nodes = 1, crashes = 0, syncFailures = 0, atomicWrites = false } = options
   if (!Number.isInteger(nodes) || nodes < 1) throw badModel(`nodes of a disk must be a positive integer, not ${nodes}`)
   if (typeof atomicWrites !== 'boolean') throw badModel(`atomicWrites of a disk must be true or false, not ${String(atomicWrites)}`)

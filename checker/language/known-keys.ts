@@ -1,7 +1,7 @@
 /** Rejects unknown keys anywhere in a model definition, and suggests the nearest known one. */
 import { linkDeprecatedMembers, omitDeprecatedMembers } from '../../core/deprecated-members.ts'
 import { badModel, UserError } from '../../core/errors.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { kindOf, requireFunction } from './actions.ts'
 import { isModel, type Model } from './model.ts'
 
@@ -59,9 +59,9 @@ export function requireKnownKeys(model: Model): void {
   const { constants, bugs, instances, tables } = model
   const spec = linkDeprecatedMembers('ModelSpec', model.spec, badModel)
   const of = `of model ${model.name}`
-  requireOptions(`model ${model.name}`, omitDeprecatedMembers('ModelSpec', spec), [...dataKeys, ...functionKeys], badModel)
+  validateOptions(`model ${model.name}`, omitDeprecatedMembers('ModelSpec', spec), [...dataKeys, ...functionKeys], badModel)
   for (const name of functionKeys) requireFunction(spec[name], `\`${name}\` ${of}`)
-  requireOptions(`\`internal\` ${of}`, spec.internal ?? {}, ['slots', 'fields'], badModel)
+  validateOptions(`\`internal\` ${of}`, spec.internal ?? {}, ['slots', 'fields'], badModel)
   for (const [key, names] of Object.entries(spec.internal ?? {}))
     if (!Array.isArray(names)) throw badModel(`\`internal.${key}\` ${of} is ${kindOf(names)}; it must be a list of names`)
   if (spec.valueSemantics !== undefined && typeof spec.valueSemantics !== 'boolean')
@@ -70,25 +70,25 @@ export function requireKnownKeys(model: Model): void {
     const functions = ['is', 'encode', 'decode'] as const
     if (functions.some((key) => typeof codec?.[key] !== 'function'))
       throw badModel(`codec ${name} ${of} needs the functions is, encode and decode`)
-    requireOptions(`codec ${name} ${of}`, codec, functions, badModel)
+    validateOptions(`codec ${name} ${of}`, codec, functions, badModel)
   }
   for (const [name, constant] of Object.entries(constants)) {
     if (typeof constant !== 'object') continue
     const numeric = typeof constant?.default === 'number' ? ['isBound'] : []
-    requireOptions(`constant ${name} ${of}`, constant, ['default', 'min', 'max', 'oneOf', 'about', ...numeric], badModel)
+    validateOptions(`constant ${name} ${of}`, constant, ['default', 'min', 'max', 'oneOf', 'about', ...numeric], badModel)
   }
-  for (const [name, preset] of Object.entries(spec.presets ?? {})) requireOptions(`preset ${name} ${of}`, preset, ['constants'], badModel)
+  for (const [name, preset] of Object.entries(spec.presets ?? {})) validateOptions(`preset ${name} ${of}`, preset, ['constants'], badModel)
   for (const [name, bug] of Object.entries(bugs))
-    requireOptions(`bug ${name} ${of}`, bug, ['about', 'source', 'violates', 'constants'], badModel)
+    validateOptions(`bug ${name} ${of}`, bug, ['about', 'source', 'violates', 'constants'], badModel)
   for (const [i, instance] of instances.entries())
-    requireOptions(
+    validateOptions(
       `instance ${i + 1} ${of}`,
       instance,
       [...variantKeys, 'expect', 'distinct', 'generated', 'depth', 'source', 'isSlow'],
       badModel,
     )
   for (const [name, table] of Object.entries(tables)) {
-    requireOptions(
+    validateOptions(
       `table ${name} ${of}`,
       table,
       ['about', 'source', 'rows', 'columns', 'expect', 'parameters', 'summarize', 'isSlow'],
@@ -96,9 +96,9 @@ export function requireKnownKeys(model: Model): void {
     )
     requireFunction(table.summarize, `\`summarize\` of table ${name} ${of}`)
     for (const [row, given] of Object.entries(table.rows))
-      requireOptions(`row "${row}" of table ${name} ${of}`, given, variantKeys, badModel)
+      validateOptions(`row "${row}" of table ${name} ${of}`, given, variantKeys, badModel)
     for (const [column, given] of Object.entries(table.columns))
-      requireOptions(
+      validateOptions(
         `column "${column}" of table ${name} ${of}`,
         omitDeprecatedMembers('Column', given),
         ['property', 'variants', 'labels', 'scope'],

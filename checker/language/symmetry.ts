@@ -8,7 +8,7 @@ import { badModel, UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { nearest, suggest } from '../../core/names.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { containsTag, tags } from '../../core/value-tags.ts'
 import { isEncoded } from '../values/cell-codec.ts'
 import { kindOf } from './actions.ts'
@@ -98,7 +98,7 @@ export function perId(names: Names = {}, first: number = 0): PerId {
 export function symmetryOf(model: string, layout: Layout, slots: readonly FlatSlot[], spec: SymmetrySpec<Layout> | Symmetry): Symmetry {
   if ('slot' in spec) return spec
   const where = `symmetry of model ${model}`
-  requireOptions(where, spec, ['ids', 'in'], badModel)
+  validateOptions(where, spec, ['ids', 'in'], badModel)
   const given = spec.in ?? {}
   const unlisted = Object.keys(layout).filter((name) => given[name] === undefined && 'names' in (layout[name] as object))
   const ids = idsOf(where, spec.ids)

@@ -1,7 +1,7 @@
 /** Options accepted by `check` and `explore`. */
 
 import { type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
-import type { OptionRules } from '../../core/option-rules.ts'
+import type { OptionRules } from '../../core/options.ts'
 import { checkOptionNames, type programOptionNames } from '../language/options.ts'
 import type { ProgramOptions } from '../language/program.ts'
 import type { Strategy } from '../language/trace.ts'

@@ -1,6 +1,6 @@
 /** The option `programs` of `checkCluster`. */
 import { badOption } from '../../core/errors.ts'
-import { countRule, type OptionRules, validateOptions } from '../../core/option-rules.ts'
+import { countRule, type OptionRules, validateOptions } from '../../core/options.ts'
 import { type ClusterFaultKind, selectableFaults } from '../engine/plan.ts'
 import type { NodeRole } from '../engine/simulator.ts'
 

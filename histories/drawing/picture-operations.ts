@@ -2,7 +2,8 @@
  * Draws operations as a text timeline: one lane per process, and one bar from each call to its return. The output stays within the
  * requested width and is readable without colour.
  */
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { renderLines, type Style, type StyledText, span, textWidth, visible } from '../../core/text/text.ts'
 import type { Operation } from '../../properties/index.ts'
 import { operationText, shortened } from '../../properties/operation-text.ts'
@@ -25,7 +26,7 @@ export const widthMin = 40
 
 /** Returns the timeline as text, or an empty string if there are no operations. */
 export function showOperations(operations: readonly Operation[], options: OperationsOptions = {}): string {
-  requireOptions('showOperations', options, { width: true, colours: true, mark: true, core: true })
+  validateOptions('showOperations', options, { width: true, colours: true, mark: true, core: true }, badHistoryOption)
   return renderLines(operationRows(operations, options), options.colours ?? false)
 }
 

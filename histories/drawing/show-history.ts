@@ -5,7 +5,8 @@
 
 import { match } from 'ts-pattern'
 import { sortBy } from '../../core/collections.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { keyOf, showValue } from '../../core/value.ts'
@@ -40,7 +41,7 @@ export interface ConsistencyTextOptions {
  * console.log(showConsistency(verify(history, register)))
  */
 export function showConsistency(result: ConsistencyResult, options: ConsistencyTextOptions = {}): string {
-  requireOptions('showConsistency', options, { file: true, width: true, colours: true, operations: true, hint: true })
+  validateOptions('showConsistency', options, { file: true, width: true, colours: true, operations: true, hint: true }, badHistoryOption)
   const width = Math.max(options.width ?? 80, widthMin)
   const { decision } = result
   const evidence = match(decision)

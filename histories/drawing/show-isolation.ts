@@ -1,5 +1,6 @@
 /** Formats isolation verdicts: one level with its proof, or a table of levels with proofs for the weakest violated ones. */
-import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { formatShortDuration } from '../../core/text/quantities.ts'
 import { renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import type { IsolationEvidence, IsolationResult, LevelResult } from '../../properties/index.ts'
@@ -24,11 +25,11 @@ export interface IsolationTextOptions {
   readonly hint?: string
 }
 
-const textOptionNames: OptionNames<IsolationTextOptions> = { file: true, model: true, width: true, colours: true, hint: true }
+const textOptionNames: OptionRules<IsolationTextOptions> = { file: true, model: true, width: true, colours: true, hint: true }
 
 /** Formats an isolation verdict for a terminal: in detail for a single level, and as a table for several. */
 export function showIsolation(result: IsolationResult, options: IsolationTextOptions): string {
-  requireOptions('showIsolation', options, textOptionNames)
+  validateOptions('showIsolation', options, textOptionNames, badHistoryOption)
   const [only] = result.levels
   if (only && result.levels.length === 1) return showSingleLevel(result, only, options)
   return showLevelTable(result, options)
@@ -36,7 +37,7 @@ export function showIsolation(result: IsolationResult, options: IsolationTextOpt
 
 /** Lists the anomalies that were found, with a proof of the first of each kind. */
 export function showAnomalies(result: IsolationResult, options: IsolationTextOptions): string {
-  requireOptions('showAnomalies', options, textOptionNames)
+  validateOptions('showAnomalies', options, textOptionNames, badHistoryOption)
   const { width = 80, colours = false } = options
   const { anomalies, counts, facts, anomaliesLimit } = result
   const stopped = anomaliesLimit === null ? '' : ` before the ${anomaliesLimit} limit`

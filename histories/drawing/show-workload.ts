@@ -1,5 +1,6 @@
 /** Formats the verdict on a workload, with the explanation and the events of each finding. */
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { formatShortDuration } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { showValue } from '../../core/value.ts'
@@ -31,7 +32,7 @@ const shownMax = 3
 
 /** Formats a workload verdict for a terminal. */
 export function showWorkload(result: CheckedWorkload, options: WorkloadTextOptions = {}): string {
-  requireOptions('showWorkload', options, { file: true, width: true, colours: true })
+  validateOptions('showWorkload', options, { file: true, width: true, colours: true }, badHistoryOption)
   const { file, width = 80, colours = false } = options
   const { model, history, decision, seconds } = result
   const { verdict, findings, counts, operations, note } = decision

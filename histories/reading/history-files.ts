@@ -1,7 +1,7 @@
 /** Opens a history stored in one file, or merged from several, and yields its events in chronological order. */
 import { statSync } from 'node:fs'
 import { HistoryError } from '../../core/history-error.ts'
-import type { OptionNames } from '../../core/history-options.ts'
+import type { OptionRules } from '../../core/options.ts'
 import type { HistoryEvent, Reading, Spec, Value } from '../../properties/index.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SkippedLines } from '../formats/text-source.ts'
@@ -21,7 +21,7 @@ export interface ReadFileOptions extends Partial<ReadOptions> {
   readonly onProgress?: (share: number, events: number) => void
 }
 
-export const readFileOptionNames: OptionNames<ReadFileOptions> = { ...readOptionNames, merge: true, onProgress: true }
+export const readFileOptionNames: OptionRules<ReadFileOptions> = { ...readOptionNames, merge: true, onProgress: true }
 
 export interface HistoryFiles extends OpenHistory {
   readonly file: string

@@ -1,5 +1,6 @@
 /** Distinguishes histories of transactions from histories of single operations. */
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { isList } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import { isRowFormat } from '../formats/formats.ts'
@@ -21,7 +22,7 @@ const eventsMax = 1000
  * const result = historyKind(path) === 'transactions' ? verifyTransactionsFile(path) : verifyFile(path)
  */
 export function historyKind(path: string, options: Partial<ReadOptions> = {}): HistoryKind {
-  requireOptions('historyKind', options, readOptionNames)
+  validateOptions('historyKind', options, readOptionNames, badHistoryOption)
   const file = options.file ?? path
   const { format, model } = recognizeFile(fileChunks(path, file), { ...options, file })
   if (model !== null) return model === 'rw-register' ? 'transactions' : 'operations'

@@ -1,6 +1,7 @@
 /** Reads transactions in any supported format into a table. Events are streamed unless they must be sorted. */
 import { HistoryError } from '../../core/history-error.ts'
-import { type OptionNames, pickOptions, requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption, pickOptions } from '../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { equal, isList, showValue } from '../../core/value.ts'
 import type { HistoryEvent, Transaction, TransactionTable, Value } from '../../properties/index.ts'
 import { TableBuilder } from '../../properties/isolation/table/table-builder.ts'
@@ -27,7 +28,7 @@ export interface ReadTransactionsOptions extends ReadFileOptions {
   readonly initial?: Value
 }
 
-export const transactionOptionNames: OptionNames<ReadTransactionsOptions> = {
+export const transactionOptionNames: OptionRules<ReadTransactionsOptions> = {
   ...readFileOptionNames,
   model: true,
   initial: true,
@@ -57,7 +58,7 @@ export interface ReadTransactions {
  * verifyIsolation(table, { levels: ['serializable'] })
  */
 export function readTransactionsFile(path: string, options: ReadTransactionsOptions = {}): ReadTransactions {
-  requireOptions('readTransactionsFile', options, transactionOptionNames)
+  validateOptions('readTransactionsFile', options, transactionOptionNames, badHistoryOption)
   const { open, read } = readTransactionsWith(path, options, new ReadNotes())
   return { ...read, warnings: [...open.warnings, ...read.warnings] }
 }
@@ -95,7 +96,7 @@ export function readTransactions(
   chunks: Iterable<Uint8Array>,
   options: Omit<ReadTransactionsOptions, 'onProgress' | 'merge'> & ReadOptions,
 ): ReadTransactions {
-  requireOptions('readTransactions', options, transactionOptionNames)
+  validateOptions('readTransactions', options, transactionOptionNames, badHistoryOption)
   const open = openFile(chunks, { ...pickOptions(options, readOptionNames), file: options.file })
   const { history } = readInOrder(open, open.events)
   return buildTransactionTable({ ...open, events: history }, options, options.file, open.ties)

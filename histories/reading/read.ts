@@ -5,7 +5,8 @@
  * events, validate each event, and arrange events with equal times.
  */
 import { HistoryError } from '../../core/history-error.ts'
-import { type LimitOptions, limitOptionNames, type OptionNames, requireOptions, resolveLimits } from '../../core/history-options.ts'
+import { badHistoryOption, type LimitOptions, limitOptionRules, resolveLimits } from '../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import type { History, HistoryEvent, Reading, Spec, Value } from '../../properties/index.ts'
 import { listMemberEntries, renameMembers } from '../formats/argument-members.ts'
 import { awditEvents } from '../formats/awdit.ts'
@@ -59,7 +60,7 @@ export interface ReadOptions extends LimitOptions {
   readonly map?: FieldMap
 }
 
-export const readOptionNames: OptionNames<ReadOptions> = {
+export const readOptionNames: OptionRules<ReadOptions> = {
   file: true,
   format: true,
   ties: true,
@@ -67,7 +68,7 @@ export const readOptionNames: OptionNames<ReadOptions> = {
   timeUnit: true,
   renumber: true,
   map: true,
-  ...limitOptionNames,
+  ...limitOptionRules,
 }
 
 /** A history that is being read. `line`, `annotations`, `setAside`, `mended` and `warnings` reflect the events consumed so far. */
@@ -137,7 +138,7 @@ const headLengthMax = 1 << 22
  * for (const event of events) console.log(event.process, event.type, event.f)
  */
 export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): OpenHistory {
-  requireOptions('openHistory', options, readOptionNames)
+  validateOptions('openHistory', options, readOptionNames, badHistoryOption)
   const file = openFile(chunks, options, { isStreamed: true })
   const { clients, events } = file
   return {
@@ -164,7 +165,7 @@ export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions):
  * verify(history, register, { reading })
  */
 export function readHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): ReadHistory {
-  requireOptions('readHistory', options, readOptionNames)
+  validateOptions('readHistory', options, readOptionNames, badHistoryOption)
   const file = openFile(chunks, options)
   const { history, isSorted } = readInOrder(file, file.events)
   return { ...publicFields(file), events: history, history, isSorted }

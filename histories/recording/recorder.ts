@@ -5,7 +5,8 @@
 
 import { badArgument } from '../../core/errors.ts'
 import { HistoryError } from '../../core/history-error.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
 import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
@@ -91,7 +92,7 @@ export interface Recorder {
  * verify(record.history, register)
  */
 export function recorder(options: RecorderOptions = {}): Recorder {
-  requireOptions('recorder', options, { clock: true, timeMs: true, timeoutMs: true, errors: true })
+  validateOptions('recorder', options, { clock: true, timeMs: true, timeoutMs: true, errors: true }, badHistoryOption)
   const defaultTimeoutMs = resolveTimeout('recorder', options)
   const events: HistoryEvent[] = []
   const clock = options.clock ?? startClock()
@@ -112,7 +113,12 @@ export function recorder(options: RecorderOptions = {}): Recorder {
     const idle = [first]
     return {
       call: async (f, input, run, callOptions = {}) => {
-        requireOptions(`call of ${f}`, callOptions, { key: true, final: true, result: true, timeMs: true, timeoutMs: true })
+        validateOptions(
+          `call of ${f}`,
+          callOptions,
+          { key: true, final: true, result: true, timeMs: true, timeoutMs: true },
+          badHistoryOption,
+        )
         const timeoutMs = resolveTimeout(`call of ${f}`, callOptions) ?? defaultTimeoutMs
         const call = recordedCall(f, input, callOptions.key)
         const process = idle.shift() ?? names.allocate(first)

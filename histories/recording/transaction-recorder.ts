@@ -4,7 +4,8 @@
  * another transaction observes one of them, its reads are checked too.
  */
 import { HistoryError } from '../../core/history-error.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { isList, showValue } from '../../core/value.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
 import { compilePredicate, type RowPredicate } from '../../properties/isolation/predicates/predicate.ts'
@@ -115,7 +116,7 @@ interface DeferredEvent {
  * })
  */
 export function transactionRecorder(options: TransactionRecorderOptions = {}): TransactionRecorder {
-  requireOptions('transactionRecorder', options, { clock: true, timeMs: true, timeoutMs: true, isAbort: true })
+  validateOptions('transactionRecorder', options, { clock: true, timeMs: true, timeoutMs: true, isAbort: true }, badHistoryOption)
   const timeoutMs = resolveTimeout('transactionRecorder', options)
   const clock = options.clock ?? startClock()
   const moments: DeferredEvent[] = []

@@ -1,7 +1,8 @@
 /** Checks a recorded history at a consistency level, for the test matchers. */
 
 import { badArgument } from '../../core/errors.ts'
-import { type OptionNames, pickOptions, requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption, pickOptions } from '../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { equal } from '../../core/value.ts'
 import { numberEvents } from '../../properties/history.ts'
@@ -24,7 +25,7 @@ export interface ConsistencyOptions extends Omit<VerifyOptions, 'level'> {
 }
 
 const { level: _, ...verifying } = verifyOptionNames
-export const consistencyOptionNames: OptionNames<ConsistencyOptions> = { ...verifying, save: true }
+export const consistencyOptionNames: OptionRules<ConsistencyOptions> = { ...verifying, save: true }
 
 /** The result of checking a recorded history, from which a matcher builds its outcome and message. */
 export interface RecordingVerdict {
@@ -58,7 +59,7 @@ export function checkRecordedConsistency<S extends Value>(
   spec: Spec<S>,
   options: ConsistencyOptions = {},
 ): RecordingVerdict & { readonly isEmpty: boolean; readonly reads: CallSummary; readonly updates: CallSummary } {
-  requireOptions('matcher', options, consistencyOptionNames)
+  validateOptions('matcher', options, consistencyOptionNames, badHistoryOption)
   const history = historyOf(recorded)
   const { save, ...verifying } = options
   const { result, survey } = verifyAndSurvey(history, spec as unknown as Spec, { ...verifying, level })

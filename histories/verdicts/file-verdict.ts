@@ -1,5 +1,6 @@
 /** The options and the result of checking a history file of single operations. */
-import type { OptionNames } from '../../core/history-options.ts'
+import { readingRules } from '../../core/history-options.ts'
+import type { OptionRules } from '../../core/options.ts'
 import type { ConsistencyResult, LevelName, Operation, Reading, Spec, VerifyOperationsOptions } from '../../properties/index.ts'
 import { verifyOperationsOptionNames } from '../../properties/verify.ts'
 import type { FieldMap } from '../formats/field-map.ts'
@@ -26,13 +27,13 @@ export interface VerifyFileOptions extends Omit<VerifyOperationsOptions, 'level'
 }
 
 const { level: _, ...withoutLevel } = verifyOperationsOptionNames
-export const optionsOfEachLevel: OptionNames<Omit<VerifyOperationsOptions, 'level'>> = withoutLevel
-export const verifyFileOptionNames: OptionNames<VerifyFileOptions> = {
+export const optionsOfEachLevel: OptionRules<Omit<VerifyOperationsOptions, 'level'>> = withoutLevel
+export const verifyFileOptionNames: OptionRules<VerifyFileOptions> = {
   ...withoutLevel,
   ...readFileOptionNames,
   spec: true,
   levels: true,
-  reading: true,
+  reading: { members: readingRules },
   stream: true,
 }
 

@@ -3,8 +3,9 @@
 import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { badArgument } from '../../core/errors.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
+import { validateOptions } from '../../core/options.ts'
 import type { History, Value } from '../../properties/index.ts'
 import { type WorkloadName, type WorkloadOptions, workloadOptionNames, workloads } from '../../properties/isolation/workloads/index.ts'
 import { describeWorkloadWarnings } from '../../properties/isolation/workloads/warnings.ts'
@@ -32,7 +33,7 @@ export function checkRecordedInvariant<Name extends WorkloadName>(
   const history = historyOf(recorded) as History<Value>
   if (!Object.hasOwn(workloads, model)) throw badArgument(`unknown workload "${model}"${suggest(model, Object.keys(workloads))}`)
   const { save, failOnWarning: _, ...checkOptions } = options
-  requireOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true, failOnWarning: true })
+  validateOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true, failOnWarning: true }, badHistoryOption)
   const started = clock.now()
   const result = workloads[model](history, checkOptions as WorkloadOptions[Name])
   // Without a read, the invariant holds only vacuously.

@@ -1,7 +1,8 @@
 /** Checks recorded transactions at an isolation level, for the test matchers. */
 
 import type { SharedCheckOptions } from '../../core/check-options.ts'
-import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import type { History, IsolationLevel, IsolationOptions, Transaction, Value } from '../../properties/index.ts'
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
@@ -20,7 +21,7 @@ export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels'
 }
 
 const { levels: _, anomalies: __, ...verifyOptions } = isolationOptionNames
-const optionNames: OptionNames<IsolationMatcherOptions> = { ...verifyOptions, initial: true, save: true, failOnWarning: true }
+const optionNames: OptionRules<IsolationMatcherOptions> = { ...verifyOptions, initial: true, save: true, failOnWarning: true }
 
 /**
  * Checks a history or a transaction recorder at one isolation level.
@@ -28,7 +29,7 @@ const optionNames: OptionNames<IsolationMatcherOptions> = { ...verifyOptions, in
  * @throws HistoryError if its operations are not transactions
  */
 export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel, options: IsolationMatcherOptions = {}): RecordingVerdict {
-  requireOptions('matcher', options, optionNames)
+  validateOptions('matcher', options, optionNames, badHistoryOption)
   const history = historyOf(recorded)
   const { save, initial, failOnWarning: _, ...verifyOptions } = options
   const transactions = [...transactionsOf(history as History<Value>)]

@@ -4,7 +4,8 @@
  */
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
 import { HistoryError } from '../../core/history-error.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { withAmbiguity } from '../../properties/decision.ts'
 import type { ConsistencyResult, HistoryEvent, Value } from '../../properties/index.ts'
 import { isCustomSpec } from '../../properties/specs/index.ts'
@@ -34,7 +35,7 @@ export type { FileVerdict, VerifyFileOptions }
  * for (const { level, verdict } of results) console.log(level, verdict)
  */
 export function verifyFile(path: string, options: VerifyFileOptions = {}): FileVerdict {
-  requireOptions('verifyFile', options, verifyFileOptionNames)
+  validateOptions('verifyFile', options, verifyFileOptionNames, badHistoryOption)
   const { levels = ['linearizable'], merge = [] } = options
   const obstacle = merge.length > 0 ? 'merged files cannot be streamed' : whyNotStreamable(levels, options.reading)
   if (options.stream && obstacle !== null) throw new HistoryError('option', `${obstacle}; remove --stream`)

@@ -1,7 +1,8 @@
 /** Checks the isolation levels of a file of transactions. */
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
 import { HistoryError } from '../../core/history-error.ts'
-import { pickOptions, requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption, pickOptions } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import type { IsolationOptions, IsolationResult, LevelResult, Value } from '../../properties/index.ts'
 import { isolationOptionNames } from '../../properties/isolation/verify-isolation.ts'
 import type { FieldMap } from '../formats/field-map.ts'
@@ -58,7 +59,7 @@ export interface TransactionsVerdict {
  * console.log(result.levels[0]?.verdict)
  */
 export function verifyTransactionsFile(path: string, options: VerifyTransactionsOptions = {}): TransactionsVerdict {
-  requireOptions('verifyTransactionsFile', options, { ...isolationOptionNames, ...transactionOptionNames })
+  validateOptions('verifyTransactionsFile', options, { ...isolationOptionNames, ...transactionOptionNames }, badHistoryOption)
   const file = historyName(path, options)
   const { neverWritten = 'violation', versions } = options
   const notes = new ReadNotes()

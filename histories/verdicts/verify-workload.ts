@@ -2,7 +2,8 @@
 
 import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { isList, isRecord, keyOf } from '../../core/value.ts'
@@ -80,13 +81,18 @@ export interface WorkloadVerdict {
  * console.log(decision.verdict, decision.findings)
  */
 export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions = {}): WorkloadVerdict {
-  requireOptions('verifyWorkloadFile', options, {
-    ...readFileOptionNames,
-    model: true,
-    initial: true,
-    negativeBalances: true,
-    nil: ['value', 'unknown'],
-  })
+  validateOptions(
+    'verifyWorkloadFile',
+    options,
+    {
+      ...readFileOptionNames,
+      model: true,
+      initial: true,
+      negativeBalances: true,
+      nil: ['value', 'unknown'],
+    },
+    badHistoryOption,
+  )
   const notes = new ReadNotes()
   const found = checkWorkload(path, options, notes)
   const review = reviewAmbiguities(notes, [found.decision.verdict], (other) => [

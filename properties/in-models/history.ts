@@ -4,7 +4,8 @@
  */
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
 import { HistoryError } from '../../core/history-error.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { keyOf, showValue, type Value } from '../../core/value.ts'
 import { explainWithoutCore } from '../linearizability/explain.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
@@ -73,7 +74,7 @@ export interface HistoryMonitor<V = HistoryValue> {
  * queries.linearizable(events.ok(events.invoke(written, 1, 'read'), 1, 1)) // true
  */
 export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions = {}): HistoryMonitor {
-  requireOptions('history', options, { fail: true, initial: true })
+  validateOptions('history', options, { fail: true, initial: true }, badHistoryOption)
   const { fail = 'did-not-happen', initial } = options
   const untypedSpec = spec as unknown as Spec
   if (spec.timed) throw new HistoryError('specification', `${spec.name} uses the timestamps of operations, which models do not have`)

@@ -10,15 +10,9 @@ import { Budget, withinLimits } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { sortBy } from '../../core/collections.ts'
 import { HistoryError } from '../../core/history-error.ts'
-import {
-  type LimitOptions,
-  limitOptionNames,
-  type OptionNames,
-  requireOptions,
-  resolveLimits,
-  withTimeLeft,
-} from '../../core/history-options.ts'
+import { badHistoryOption, type LimitOptions, limitOptionRules, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import type { Anomaly, AnomalyName } from './anomaly.ts'
 import { checkAmbiguousReads, type IsolationDetail } from './check-ambiguous-reads.ts'
 import { findCycleAnomalies } from './cycles/cycle-anomalies.ts'
@@ -48,9 +42,9 @@ export interface IsolationOptions extends Omit<InferOptions, 'fracturedReads'>, 
   readonly onStage?: (stage: string) => void
 }
 
-export const isolationOptionNames: OptionNames<IsolationOptions> = {
+export const isolationOptionNames: OptionRules<IsolationOptions> = {
   levels: true,
-  ...limitOptionNames,
+  ...limitOptionRules,
   anomalies: true,
   onStage: true,
   neverWritten: ['violation', 'ignored'],
@@ -68,7 +62,7 @@ export const isolationOptionNames: OptionNames<IsolationOptions> = {
  * for (const { level, verdict } of levels) console.log(level, verdict)
  */
 export function verifyIsolation(table: TransactionTable, options: IsolationOptions = {}): IsolationResult {
-  requireOptions('verifyIsolation', options, isolationOptionNames)
+  validateOptions('verifyIsolation', options, isolationOptionNames, badHistoryOption)
   const started = clock.now()
   const { levels = ['serializable'] } = options
   const other = levels.find((level) => !isolationLevels.includes(level))

@@ -1,5 +1,5 @@
 import { badArgument, badOption } from '../../core/errors.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { formatValue } from '../../core/text/format-value.ts'
 import { copyValue } from '../oracle/outcome.ts'
 import { currentCall } from '../scheduler/context.ts'
@@ -24,7 +24,7 @@ export function controlled<This, Args extends unknown[], Result>(
     readonly idempotencyKey?: (...args: NoInfer<Args>) => string | number | undefined
   } = {},
 ): (this: This, ...args: Args) => Promise<Awaited<Result>> {
-  requireOptions('controlled', options, { effect: true, idempotencyKey: true }, badOption)
+  validateOptions('controlled', options, { effect: true, idempotencyKey: true })
   if (typeof operation !== 'function') throw badArgument('controlled: expected a function; wrap each method of an object separately')
   if (options.idempotencyKey !== undefined && (typeof options.idempotencyKey !== 'function' || !options.effect))
     throw badOption('controlled: idempotencyKey must be a function of the arguments, and needs effect: true')

@@ -4,7 +4,8 @@
  */
 
 import { badArgument, badOption } from '../../core/errors.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { equal } from '../../core/value.ts'
 import { type RecordedCall, type RecordingClient, recorder } from '../../histories/recording/recorder.ts'
 import { type History, isHistoryError, operations, type Value } from '../../properties/index.ts'
@@ -97,7 +98,7 @@ export async function runProgram(
   system: (schedule: ClientSchedule) => object,
   options: RunOptions = {},
 ): Promise<ProgramRun> {
-  requireOptions('runProgram', options, { errors: true, latency: true, teardown: true })
+  validateOptions('runProgram', options, { errors: true, latency: true, teardown: true }, badHistoryOption)
   const { history, steps, failures } = await withProgramRuntime(() =>
     attemptProgram(program, createFastCheckStrategy(scheduler), system, { ...options, mayBlock: true }),
   )

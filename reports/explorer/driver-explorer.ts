@@ -3,8 +3,8 @@
 import { type CheckOptions, check, program } from '../../checker/index.ts'
 import { upgradeConstants } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
-import { badOption, isUserError, type UserError } from '../../core/errors.ts'
-import { requireOptions } from '../../core/options.ts'
+import { isUserError, type UserError } from '../../core/errors.ts'
+import { validateOptions } from '../../core/options.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { describeDivergence } from '../../traces/drivers/divergence-text.ts'
 import { type DriverCommand, DriverProcess } from '../../traces/drivers/driver-process.ts'
@@ -49,7 +49,7 @@ const optionNames = [
  * await explorer.close()
  */
 export async function exploreDriver(start: string | TraceDocument, options: DriverExplorerOptions): Promise<RunningExplorer> {
-  requireOptions('exploreDriver', options, optionNames, badOption)
+  validateOptions('exploreDriver', options, optionNames)
   const process = new DriverProcess(pick(options, ['driver', 'cwd', 'driverTimeoutMs']))
   try {
     const explorer = await exploreProcess(process, start, options, check)

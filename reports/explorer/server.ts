@@ -4,7 +4,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net'
 import { isUserError, type Program, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { visible } from '../../core/text/text.ts'
 import { pageHtml } from '../html/report.ts'
 import { type Admission, rejectionReason } from './admission.ts'
@@ -38,7 +39,12 @@ export interface RunningExplorer {
  * await explorer.close()
  */
 export async function startExplorer(program: Program, options: ExplorerOptions = {}): Promise<RunningExplorer> {
-  requireOptions('startExplorer', options, { port: true, save: true, trace: true, command: true, maxStates: true, timeMs: true })
+  validateOptions(
+    'startExplorer',
+    options,
+    { port: true, save: true, trace: true, command: true, maxStates: true, timeMs: true },
+    badHistoryOption,
+  )
   return serveSession(new ExplorerSession(program, options), options.port)
 }
 

@@ -1,4 +1,5 @@
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { isolateDirection } from '../../core/text/text.ts'
 import type { Replay } from '../../traces/document/replay.ts'
 import { type Drawable, drawable } from '../../traces/drawing/drawable.ts'
@@ -30,7 +31,7 @@ export interface TraceReportOptions {
  * const html = reportHtml(traceReport(replay(model, trace)))
  */
 export function traceReport(replayed: Replay | Drawable, options: TraceReportOptions = {}): ReportDocument {
-  requireOptions('traceReport', options, { command: true, next: true, facts: true, others: true, views: true })
+  validateOptions('traceReport', options, { command: true, next: true, facts: true, others: true, views: true }, badHistoryOption)
   const { command, facts, others = [], views = [] } = options
   const { next = command === undefined ? [] : [{ what: 'Reproduce this result', command }] } = options
   const drawn = drawable(replayed)

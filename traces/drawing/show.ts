@@ -5,7 +5,8 @@
  */
 import type { Model, State } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
-import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { packLines, renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { type Replay, replay } from '../document/replay.ts'
@@ -31,7 +32,7 @@ export interface ShowOptions {
   readonly states?: boolean
 }
 
-const showOptionNames: OptionNames<ShowOptions> = { width: true, colour: true, states: true }
+const showOptionNames: OptionRules<ShowOptions> = { width: true, colour: true, states: true }
 
 /**
  * Replays a trace and renders it as a text sequence diagram.
@@ -41,13 +42,13 @@ const showOptionNames: OptionNames<ShowOptions> = { width: true, colour: true, s
  * console.log(showTrace(model, trace, { width: 100, colour: true }))
  */
 export function showTrace(model: Model, trace: TraceDocument, options: ShowOptions = {}): string {
-  requireOptions('showTrace', options, showOptionNames)
+  validateOptions('showTrace', options, showOptionNames, badHistoryOption)
   return showReplay(replay(model, trace), options)
 }
 
 /** Like `showTrace`, for a trace that has already been replayed. */
 export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {}): string {
-  requireOptions('showReplay', options, showOptionNames)
+  validateOptions('showReplay', options, showOptionNames, badHistoryOption)
   const { width: requestedWidth = 80, colour = false, states = true } = options
   const width = Math.max(requestedWidth, widthMin)
   const completed = drawable(replayed)

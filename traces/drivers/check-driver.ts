@@ -1,8 +1,7 @@
 /** Checks real nodes without a guide. */
 import { type CheckOptions, check } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/internal.ts'
-import { badOption } from '../../core/errors.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import type { PropertySelection } from './property-selection.ts'
@@ -34,7 +33,7 @@ export interface DriverCheckOptions
  * expect(result.verdict).toBe('holds')
  */
 export function checkDriver(model: string, options: DriverCheckOptions): Promise<DriverCheckResult> {
-  requireOptions('checkDriver', options, optionNames, badOption)
+  validateOptions('checkDriver', options, optionNames)
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...checkOptions } = options
   return withDriverProcess(options, (process) => {
     const session = new DriverSession(process, model)

@@ -7,7 +7,7 @@ import type { ClusterNodeContext } from '../../cluster/options.ts'
 import { badOption } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { suggest } from '../../core/names.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { requireDriverKind } from './driver-kind.ts'
 import { DriverPool } from './driver-pool.ts'
 import { type NodeDriver, type NodeOutput, unstartedNode } from './node-driver.ts'
@@ -50,7 +50,7 @@ export class DriverHost implements NodeHost {
   readonly #offeredTimers: Set<string> = new Set()
 
   constructor(options: DriverHostOptions) {
-    requireOptions('checkCluster: driver', options, { command: true, cwd: true, timeoutMs: true, config: true, timers: true }, badOption)
+    validateOptions('checkCluster: driver', options, { command: true, cwd: true, timeoutMs: true, config: true, timers: true })
     const { command, cwd = process.cwd(), timeoutMs, timers = {} } = options
     for (const [name, delay] of Object.entries(timers)) {
       const [minMs = 0, maxMs = minMs] = [delay].flat()

@@ -5,7 +5,7 @@ import { upgradeConstants } from '../../checker/internal.ts'
 import { describeSample } from '../../cluster/engine/sample.ts'
 import { clock } from '../../core/clock.ts'
 import { badOption, UserError } from '../../core/errors.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { deprecatedConstantsOf } from '../../models/deprecated.ts'
 import type { TraceDocument } from '../document/format.ts'
@@ -92,7 +92,7 @@ export function replayOnDriver(trace: TraceDocument, options: DriverReplayOption
     'memoryBytes',
     'signal',
   ] as const
-  requireOptions('replayOnDriver', options, names, badOption)
+  validateOptions('replayOnDriver', options, names)
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...search } = options
   return withDriverProcess(options, (process) => replayOrSimulate(new DriverSession(process, trace.model), trace, search, check))
 }

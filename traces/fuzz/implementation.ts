@@ -2,8 +2,9 @@
 
 import { type Json, type Model, type Simulation, type State, UserError } from '../../checker/index.ts'
 import { blameModel } from '../../checker/internal.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
 import { sameJson } from '../../core/json.ts'
+import { validateOptions } from '../../core/options.ts'
 import { type Replay, stepText } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
 import { removeTags } from '../drawing/tagged-values.ts'
@@ -83,11 +84,16 @@ export interface ImplementationSpec<System, State> {
  * })
  */
 export function implementation<System, State>(spec: ImplementationSpec<System, State>): Target {
-  requireOptions('implementation', spec, { name: true, model: true, start: true, actions: true, see: true, isRefusal: true, stop: true })
+  validateOptions(
+    'implementation',
+    spec,
+    { name: true, model: true, start: true, actions: true, see: true, isRefusal: true, stop: true },
+    badHistoryOption,
+  )
   const { name, model } = spec
   requireFunctions(name, { start: spec.start, isRefusal: spec.isRefusal, stop: spec.stop })
   if (spec.see !== undefined) {
-    requireOptions(`${name}: see`, spec.see, { real: true, model: true })
+    validateOptions(`${name}: see`, spec.see, { real: true, model: true }, badHistoryOption)
     requireFunctions(`${name}: see`, { real: spec.see.real, model: spec.see.model })
   }
   const actions = new Map(
@@ -134,7 +140,7 @@ function resolveAction({ name, actions }: UntypedSpec, action: string, entry: un
   if (entry === null) return { call: action, do: null, returns: null, with: null }
   if (typeof entry === 'function') return { call: action, do: entry as StepCall<unknown>, returns: null, with: null }
   const where = `${name}: action ${action}`
-  requireOptions(where, entry as object, { do: true, of: true, returns: true, with: true })
+  validateOptions(where, entry as object, { do: true, of: true, returns: true, with: true }, badHistoryOption)
   const { do: perform, of, returns = null, with: args = null } = entry as Partial<CallSpec<unknown, unknown> & OutcomeSpec<unknown>>
   const { of: _, ...functions } = entry as object & { readonly of?: string }
   requireFunctions(where, functions)

@@ -1,5 +1,6 @@
 /** Formats the result of `fuzz` for a terminal. */
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { showRun } from '../replay/show-run.ts'
@@ -17,7 +18,7 @@ const marks = { conforms: ['✓', 'green'], diverged: ['≠', 'yellow'], inconcl
 
 /** Returns a summary of a fuzzing result, preceded by the diverging run if there is one. */
 export function showFuzz(result: FuzzResult, options: FuzzTextOptions = {}): string {
-  requireOptions('showFuzz', options, { width: true, colours: true })
+  validateOptions('showFuzz', options, { width: true, colours: true }, badHistoryOption)
   const { width = 80, colours = false } = options
   const { divergence } = result
   const summary = [...summaryLines(result), ...verdictLines(result)].flatMap((line) => wrap(line, { width, indent: 14 }))

@@ -1,8 +1,9 @@
 /** Reuses an open target across runs. The adapter is reset between runs if possible, and reopened otherwise. */
 import { isUserError, type Json, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
 import { canonicalKey } from '../../core/json.ts'
+import { validateOptions } from '../../core/options.ts'
 import { redactText } from '../../core/redact.ts'
 import type { Replay } from '../document/replay.ts'
 import type { Adapter } from './adapter.ts'
@@ -32,7 +33,7 @@ export class ReusableTarget {
   #openings = 0
 
   constructor(target: Target, options: TargetOptions, called: string = target.name) {
-    requireOptions('ReadyTarget', options, targetOptionNames)
+    validateOptions('ReadyTarget', options, targetOptionNames, badHistoryOption)
     this.#target = target
     this.#options = options
     this.called = called

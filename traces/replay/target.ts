@@ -1,7 +1,7 @@
 /** The `Target` interface for systems that traces can be replayed on, and helpers for implementing it. */
 import { randomBytes } from 'node:crypto'
 import { UserError } from '../../checker/index.ts'
-import type { OptionNames } from '../../core/history-options.ts'
+import type { OptionRules } from '../../core/options.ts'
 import { type ServerResources, ServerSandbox } from '../../servers/server-sandbox.ts'
 import type { Replay } from '../document/replay.ts'
 import type { Adapter } from './adapter.ts'
@@ -17,7 +17,7 @@ export interface TargetOptions {
   readonly keep?: boolean
 }
 
-export const targetOptionNames: OptionNames<TargetOptions> = { level: true, url: true, keep: true }
+export const targetOptionNames: OptionRules<TargetOptions> = { level: true, url: true, keep: true }
 
 /** An opened target. Call `close` to release its servers. */
 export interface OpenTarget {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import type { Model } from '../../checker/index.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
-import { requireOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { decodeText } from '../../io/text-file.ts'
 import { chubby, dynamo, replication, transactions } from '../../models/index.ts'
 import type { TraceDocument } from '../document/format.ts'
@@ -106,8 +106,7 @@ function validateSpec(spec: SystemSpec): void {
   const functions = ['start', 'stop', 'isRefusal', ...required, ...optional, ...faults]
   const known = ['name', 'model', 'guarantee', 'blockedAfterMs', ...(faults.includes('cut') ? ['nodes'] : []), ...functions]
   // An instance of a class may have fields of its own.
-  if (spec.constructor?.name === 'Object')
-    requireOptions('defineSystem', fields, Object.fromEntries(known.map((name) => [name, true] as const)), badOption)
+  if (spec.constructor?.name === 'Object') validateOptions('defineSystem', fields, known)
   const needed = [
     'start',
     ...required,
@@ -132,7 +131,7 @@ function requireInteger(name: string, value: unknown, min: number): void {
 }
 
 async function checkSystem(spec: SystemSpec, options: SystemCheckOptions = {}): Promise<SystemResult> {
-  requireOptions('check', options, { trace: true, guarantee: true, only: true, skip: true, schedules: true, signal: true }, badOption)
+  validateOptions('check', options, { trace: true, guarantee: true, only: true, skip: true, schedules: true, signal: true })
   requireInteger('schedules', options.schedules, 1)
   const check = new SystemCheck(spec, options.guarantee ?? spec.guarantee, options.signal)
   const anomalies = await runSelection(check, spec, options)

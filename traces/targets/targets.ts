@@ -1,7 +1,8 @@
 /** The registry of built-in replay targets. */
 import { UserError } from '../../checker/index.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
+import { validateOptions } from '../../core/options.ts'
 import { type Target, type TargetOptions, targetOptionNames } from '../replay/target.ts'
 import { consulTarget } from './consul/consul-target.ts'
 import { couchdbTarget } from './couchdb/couchdb-target.ts'
@@ -54,7 +55,7 @@ export const targets: readonly Target[] = [
  * @throws UserError `bad-option` if the name or level is unknown
  */
 export function targetNamed(name: string, options: TargetOptions = {}): Target {
-  requireOptions('targetNamed', options, targetOptionNames)
+  validateOptions('targetNamed', options, targetOptionNames, badHistoryOption)
   const { level } = options
   const target = targets.find((one) => one.name === name)
   if (target === undefined)

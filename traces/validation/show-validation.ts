@@ -2,7 +2,8 @@
 import { match } from 'ts-pattern'
 import type { Json, TraceStep } from '../../checker/index.ts'
 import { countBy } from '../../core/collections.ts'
-import { requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { validateOptions } from '../../core/options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { clip, renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { stepText } from '../document/replay.ts'
@@ -23,7 +24,7 @@ export interface ValidationTextOptions {
 
 /** Returns the verdict and, if the log is not fully explained, the first unexplained event with the steps that the model allows instead. */
 export function showValidation(validation: Validation, options: ValidationTextOptions = {}): string {
-  requireOptions('showValidation', options, { where: true, width: true, colour: true })
+  validateOptions('showValidation', options, { where: true, width: true, colour: true }, badHistoryOption)
   const { where = 'log', width = 80, colour = false } = options
   const { failure } = validation
   const lines = [...summaryLines(validation, where), ...(failure === null ? [] : [[], ...failureLines(validation, failure)])]

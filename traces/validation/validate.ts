@@ -10,7 +10,8 @@ import { type Model, type ProgramOptions, program, type TraceStep, UserError } f
 import type { StateShape } from '../../checker/internal.ts'
 import { enumerateInitialStates, findIneffectiveOptions, iterateWithWrappers, limits, Machine, Space } from '../../checker/internal.ts'
 import { finish } from '../../core/generators.ts'
-import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { noProperty, pathDocument } from '../document/path-document.ts'
 import { constraintsOf, hiddenActions, requireArguments } from './constraints.ts'
@@ -41,7 +42,7 @@ export interface ValidateOptions extends Pick<ProgramOptions, 'constants' | 'bug
   readonly order?: 'deepest' | 'shallowest'
 }
 
-const validateOptionNames: OptionNames<ValidateOptions> = {
+const validateOptionNames: OptionRules<ValidateOptions> = {
   constants: true,
   bugs: true,
   hidden: true,
@@ -103,7 +104,7 @@ export function validating(
 }
 
 function* explainLog(model: Model, events: readonly LogEvent[], options: ValidateOptions): Generator<SearchProgress, Validation, void> {
-  requireOptions('validate', options, validateOptionNames)
+  validateOptions('validate', options, validateOptionNames, badHistoryOption)
   const { maxHidden = Number.POSITIVE_INFINITY, constants = {}, bugs = [] } = options
   if (maxHidden !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(maxHidden) && maxHidden >= 0))
     throw new UserError('bad-option', `maxHidden must be a non-negative integer, not ${maxHidden}`)

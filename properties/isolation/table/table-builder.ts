@@ -3,7 +3,8 @@
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { HistoryError } from '../../../core/history-error.ts'
-import { requireOptions } from '../../../core/history-options.ts'
+import { badHistoryOption } from '../../../core/history-options.ts'
+import { validateOptions } from '../../../core/options.ts'
 import { isList, isRecord, showValue, type Value } from '../../../core/value.ts'
 import { compilePredicate } from '../predicates/predicate.ts'
 import { resolveReadSources } from './read-sources.ts'
@@ -151,7 +152,7 @@ export class TableBuilder {
   #hasTimes = true
 
   constructor(options: TransactionTableOptions = {}) {
-    requireOptions('TableBuilder', options, { initial: true, explicitSetup: true })
+    validateOptions('TableBuilder', options, { initial: true, explicitSetup: true }, badHistoryOption)
     const { initial, explicitSetup = false } = options
     this.#explicitSetup = explicitSetup
     this.#initialCode = initial === undefined || initial === null ? null : this.#codes.codeOf(initial)

@@ -2,7 +2,8 @@
  * Maelstrom's broadcast workload. Like Maelstrom's checker, it treats the messages of all nodes as one grow-only set: a message may reach
  * a node late, but the last read must contain it.
  */
-import { requireOptions } from '../../../core/history-options.ts'
+import { badHistoryOption } from '../../../core/history-options.ts'
+import { validateOptions } from '../../../core/options.ts'
 import { isRecord, type Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
 import { checkSets, type SetOptions, setOptionNames } from './set.ts'
@@ -21,7 +22,7 @@ const setupOperations: ReadonlySet<string> = new Set(['topology', 'init'])
  * const { verdict, counts } = verifyBroadcast(events)
  */
 export function verifyBroadcast(history: Iterable<HistoryEvent<Value>>, options: SetOptions = {}): WorkloadDecision {
-  requireOptions('verifyBroadcast', options, setOptionNames)
+  validateOptions('verifyBroadcast', options, setOptionNames, badHistoryOption)
   const events = [...history]
     .filter(({ f }) => !setupOperations.has(f))
     .map(({ key: _, ...event }) => {

@@ -1,5 +1,5 @@
 /** The workloads that are checked by an application invariant, as opposed to dependency analysis. */
-import type { OptionNames } from '../../../core/history-options.ts'
+import type { OptionRules } from '../../../core/options.ts'
 import type { Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
 import { type BankOptions, bankOptionNames, verifyBank } from './bank.ts'
@@ -33,7 +33,7 @@ export interface WorkloadOptions {
 /** The name of a Jepsen workload whose invariant can be checked. */
 export type WorkloadName = keyof WorkloadOptions
 
-export const workloadOptionNames: { readonly [Name in WorkloadName]: OptionNames<WorkloadOptions[Name]> } = {
+export const workloadOptionNames: { readonly [Name in WorkloadName]: OptionRules<WorkloadOptions[Name]> } = {
   bank: bankOptionNames,
   counter: counterOptionNames,
   set: setOptionNames,

@@ -1,8 +1,6 @@
 /** Fuzzing and replay on an implementation in any language, through a driver. */
 import type { Model } from '../../../checker/index.ts'
-import { badOption } from '../../../core/errors.ts'
-import { validateOptions } from '../../../core/option-rules.ts'
-import { requireOptions } from '../../../core/options.ts'
+import { validateOptions } from '../../../core/options.ts'
 import type { TraceDocument } from '../../document/format.ts'
 import { replay } from '../../document/replay.ts'
 import { concludeFuzz, type FuzzOptions, type FuzzResult, runWalks, walkOptionRules } from '../../fuzz/fuzz.ts'
@@ -67,7 +65,7 @@ export async function replayOnImplementation(
   trace: TraceDocument,
   options: ImplementationReplayOptions,
 ): Promise<ImplementationReplay> {
-  requireOptions('replayOnImplementation', options, [...commandOptions, 'signal'], badOption)
+  validateOptions('replayOnImplementation', options, [...commandOptions, 'signal'])
   const replayed = replay(model, trace)
   return withDriverProcess(options, async (process) => {
     const target = new DriverTarget(process, replayed.program.model)

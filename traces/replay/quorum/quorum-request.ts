@@ -6,7 +6,8 @@
  * See DeCandia et al., Dynamo, SOSP 2007, sections 4.5 and 4.6; Attiya, Bar-Noy & Dolev, Sharing memory robustly in message-passing
  * systems, JACM 1995 (write-back); and Lynch & Shvartsman, FTCS 1997 (querying for timestamps).
  */
-import { type OptionNames, requireOptions } from '../../../core/history-options.ts'
+import { badHistoryOption } from '../../../core/history-options.ts'
+import { type OptionRules, validateOptions } from '../../../core/options.ts'
 
 /** A timestamped value. The later timestamp wins, and ties go to the greater value. */
 export interface QuorumVersion {
@@ -55,7 +56,7 @@ export interface QuorumOptions {
   readonly preferenceList?: readonly number[]
 }
 
-export const quorumOptionNames: OptionNames<QuorumOptions> = {
+export const quorumOptionNames: OptionRules<QuorumOptions> = {
   N: true,
   R: true,
   W: true,
@@ -93,7 +94,7 @@ export class QuorumRequest {
 
   /** @param coordinator The index of the server on which the coordinator runs. */
   constructor(replicas: readonly QuorumReplica[], options: QuorumOptions, coordinator: number, operation: QuorumOperation) {
-    requireOptions('QuorumRequest', options, quorumOptionNames)
+    validateOptions('QuorumRequest', options, quorumOptionNames, badHistoryOption)
     this.operation = operation
     this.coordinator = coordinator
     this.#replicas = replicas
