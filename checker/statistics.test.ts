@@ -122,3 +122,21 @@ describe.each([
     for (const memoize of [true, false]) expect(statisticsOf(check(leaving, { memoize }))).toEqual({ ineffective: [], slots: { count: 1 } })
   })
 })
+
+it('counts the values of every state if the states fill several blocks of the scan', { tags: 'slow' }, () => {
+  const long = defineModel({
+    name: 'long',
+    about: '',
+    state: () => ({ count: cell(0) }),
+    boundary: (s) => s.count < 17_000,
+    actions: (on) => ({
+      increment: on.action({
+        then: (s) => {
+          s.count += 1
+        },
+      }),
+    }),
+    properties: () => ({}),
+  })
+  expect(check(long, withSettings(inJavaScript, {})).slots).toEqual({ count: 17_000 })
+})

@@ -24,7 +24,7 @@ interface ValueCounter {
 
 /**
  * Returns the counts by the name of the slot or family. Sets that are spread over several slots are omitted.
- * @param reserve see `SearchLimits.reserve`; if it throws, the count of a split array covers only the states up to that point
+ * @param reserve see `SearchLimits.reserve`; if it throws, the count of a split array covers only the states scanned until then
  */
 export function countDistinctValues({ machine, table }: Space, reserve: (bytes: number) => void): Record<string, number> {
   const { layout, size } = table
@@ -45,7 +45,10 @@ export function countDistinctValues({ machine, table }: Space, reserve: (bytes: 
   const blockStates = Math.min(size, Math.ceil(blockWords / layout.words))
   const buffer = new Int32Array(blockStates * layout.words)
   let unfinished = [...counters.values()]
-  for (let first = 0; first < size && unfinished.length > 0; first += blockStates) {
+  const blocks = Math.ceil(size / blockStates)
+  for (let turn = 0; turn < blocks && unfinished.length > 0; turn++) {
+    // Some values occur only in early states and others only in late ones, so most counters finish sooner if both ends take turns.
+    const first = blockStates * (turn % 2 === 0 ? turn / 2 : blocks - (turn + 1) / 2)
     const block = buffer.subarray(0, Math.min(blockStates, size - first) * layout.words)
     copyPackedStates(table, first, block)
     for (const counter of unfinished) counter.scan(block)
