@@ -173,6 +173,13 @@ describe('formatDifference', () => {
       ],
       ['a = 1; effect m sent 1 time with [ 1 ]', 'a = 2; effect m sent 1 time', 'a = 1; effect m sent 1 time with [ 2 ]'],
     ],
+    [
+      'an object that has a further member',
+      [{ k: { o: { n: 1, m: 1 }, ...padding } }, { k: { o: { n: 1 }, ...padding } }],
+      ['k = { o: { m: 1 } }', 'k = { o: { n: 1 } }'],
+    ],
+    ['all rows of a table that was a number', [{ t: numbers(6) }, { t: 1 }], ['t = [ 0, 1, 2, 3, 4, 5 ]', 't = 1']],
+    ['all rows of a table that has become a number', [{ t: 1 }, { t: numbers(6) }], ['t = 1', 't = [ 0, 1, 2, 3, 4, 5 ]']],
   ])('shows %s', (_, [actual = {}, ...serial], expected) => {
     expect(format(actual, ...serial)).toEqual(expected)
   })

@@ -81,6 +81,11 @@ describe('isComputedFromId', () => {
     expect(isComputed(values)).toBe(expected)
   })
 
+  it('expects the same number in a run that has not used the generator', () => {
+    const samples = [createSample([1002], { orders: [1, 2, 2, 3] }), createSample([1010], { orders: [3, 4, 10, 11] })]
+    expect([1010, 1011].map((value) => ask(isComputedFromId, [...samples, createSample([value])]))).toEqual([true, false])
+  })
+
   it('requires a generator that has skipped IDs and moved', () => {
     expect(
       isComputed(
@@ -128,6 +133,12 @@ describe('isCachedId', () => {
   ])('judges %s', (_, ids, ranges, expected) => {
     const samples = ids.map((id, run) => createSample([id, 5], { unused: [0, 0, 0, 0], orders: ranges[run] as Range }))
     expect(ask(isCachedId, samples)).toBe(expected)
+  })
+
+  it('takes its own range for that of a run that has not used the generator', () => {
+    expect(
+      ask(isCachedId, [createSample([1]), createSample([2], { orders: [3, 3, 3, 3] }), createSample([3], { orders: [3, 3, 3, 5] })]),
+    ).toBe(true)
   })
 
   it('is false without ranges', () => {

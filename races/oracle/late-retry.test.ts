@@ -77,3 +77,21 @@ describe('a lease that a crash leaves behind', () => {
     expect((await search(again)).exhausted).toBe(true)
   })
 })
+
+describe('a lease that a crash leaves behind before the work is done', () => {
+  function search(leaseMinutes: number) {
+    const pay = async (bill: { lockedUntil: number; isPaid: boolean }) => {
+      if (bill.isPaid || bill.lockedUntil > Date.now()) return { status: 409 }
+      bill.lockedUntil = Date.now() + leaseMinutes * 60_000
+      await controlled(() => (bill.isPaid = true), 'charge')()
+      return { status: 200 }
+    }
+    const setup = () => ({ lockedUntil: 0, isPaid: false })
+    return checkRaces({ setup, calls: { pay }, observe: ({ isPaid }) => isPaid, faults: ['crash'] })
+  }
+
+  it('gets a last retry even if the refusal may be final, which is reported if it fails too', async () => {
+    expect((await search(10)).exhausted).toBe(true)
+    expect((await raceOf(search(90))).message).toMatch(/observed = false.*still fails after 59 minutes/s)
+  })
+})

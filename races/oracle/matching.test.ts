@@ -41,7 +41,7 @@ it('decides nested conditions as brute force does', () => {
 const createPigeonholes = (count: number): MatchConditions['choices'] =>
   Array.from({ length: count }, (_, id) => Array.from({ length: count - 1 }, (_, other) => ({ pairs: [[id, other, other]], choices: [] })))
 
-it('gives up if there are too many ways to pair the rows', () => {
+it('gives up if there are too many ways to pair the rows', { tags: 'slow' }, () => {
   expect([5, 12].map((count) => isSatisfiable({ pairs: [], choices: createPigeonholes(count) }))).toEqual([false, undefined])
 })
 

@@ -150,6 +150,19 @@ describe('serial runs that differ', () => {
   })
 })
 
+it('passes with a note if too many rows are alike to follow their references', { tags: 'slow' }, async () => {
+  /** Each row refers to itself in a serial run, and to the next row otherwise. */
+  const link = async () => {
+    await pause()
+    const ids = Array.from({ length: 14 }, () => randomUUID())
+    const step = currentRun().settings.isSerial ? 0 : 1
+    return [new Set(ids), new Set(ids.map((id, i) => [id, ids[(i + step) % ids.length]]))]
+  }
+  expect((await checkRaces({ setup, calls: { link }, replay: 'aaa' })).notes).toContainEqual(
+    expect.stringContaining('Too many rows are alike'),
+  )
+})
+
 describe('a key that can expire between the calls', () => {
   const createKeys =
     (...ttls: number[]) =>
@@ -178,7 +191,7 @@ describe('a key that can expire between the calls', () => {
     expect(warnings).toContainEqual(expect.stringContaining('1,000 ms or more never expired early, because a call does not finish if one'))
   })
 
-  it('lives on under check if the ways to expire are too many to try', async () => {
+  it('lives on under check if the ways to expire are too many to try', { tags: 'slow' }, async () => {
     const search = (count: number) =>
       checkRaces({ ...options, setup: createKeys(...Array(count).fill(1000)), check: () => true, replay: 'a' })
     expect((await search(6)).warnings).toContainEqual(expect.stringContaining('because they can expire between calls in too many ways.'))
@@ -286,6 +299,19 @@ describe('SerialOracle', () => {
   it('repeats an order with IDs that avoid the numbers of its outcome', async () => {
     const options = { calls: { a: increment }, observe: () => 'seat 42' }
     expect(await withOracle(options, (_, runs) => runs)).toEqual([undefined, [1, 42]])
+  })
+
+  it('repeats an order a third time if it has used a sequence, which shows the numbers that are computed from IDs', async () => {
+    let next = 1
+    const createInvoice = async () => {
+      await pause()
+      const id = 2 * next
+      currentRun().setIdRange('invoices', { setupStart: next, setupEnd: next, callStart: id, callEnd: id + 1 })
+      next = id + 1
+      return { number: 500 + id }
+    }
+    const [notes, runs] = await withOracle({ calls: { createInvoice } }, (oracle, avoided) => [oracle.notes, avoided])
+    expect([notes, runs]).toEqual([[expect.stringContaining('generated: createInvoice.number')], [undefined, [502], undefined]])
   })
 
   it('repeats an order under check only if a call throws', async () => {
