@@ -52,7 +52,7 @@ export const areas: Readonly<Record<string, MutationArea>> = {
   'cluster-programs': describeFolder('cluster/programs'),
   'cluster-files': describeFolder('cluster/files'),
   systems: describeFolder('traces/systems'),
-  'race-oracle': describeFolder('races/oracle', listTests('races', 'attempts report')),
+  'race-oracle': describeFolder('races/oracle', listTests('races', 'attempts scheduler/jobs')),
   sessions: {
     sampleSize: 20,
     sources: listSources('properties/levels', 'session-guarantees session-threads'),
