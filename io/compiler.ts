@@ -1,24 +1,12 @@
-/** Access to esbuild, which tsx installs. */
+/** Loads esbuild on demand, so that commands which compile nothing start sooner. */
 import { createRequire } from 'node:module'
+import type * as esbuild from 'esbuild'
 
-/** An error that esbuild reports. `line` counts from 1, and `column` counts bytes from 0. */
-export interface CompilerMessage {
-  readonly text: string
-  readonly location: { readonly line: number; readonly column: number } | null
-}
-
-export interface CompilerOutput {
-  readonly code: string
-  readonly map: string
-}
-
-/** The functions of esbuild that we use. Their exceptions have a list `errors` of messages. */
-interface Compiler {
-  transform(source: string, options: object): Promise<CompilerOutput>
-  transformSync(source: string, options: object): CompilerOutput
-}
-
-/** Returns the copy of esbuild that tsx uses. */
-export function loadCompiler(createLoader: typeof createRequire = createRequire): Compiler {
-  return createLoader(createLoader(import.meta.url).resolve('tsx/package.json'))('esbuild') as Compiler
+/**
+ * Returns esbuild. Keep its version range in package.json the same as that of tsx: npm then installs one copy, and a model compiles to
+ * the same code with and without the module hooks.
+ * @param createLoader replaces `createRequire`, which under Jest leads to the loader of Jest
+ */
+export function loadCompiler(createLoader: typeof createRequire = createRequire): typeof esbuild {
+  return createLoader(import.meta.url)('esbuild') as typeof esbuild
 }

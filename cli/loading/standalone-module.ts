@@ -15,7 +15,7 @@ const importPattern = /^(import\s[\w\s{},*$]+\sfrom\s*)['"](counterpoint(?:\/\w+
 const dependencyPattern = /\b(?:import|await|require|getBuiltinModule)\b|\bfrom\s*['"]/
 
 /** The options of tsx, so that functions have the same names and text in every command and thread. */
-const compilerOptions = { format: 'esm', target: `node${process.versions.node}`, minifyWhitespace: true, keepNames: true }
+const compilerOptions = { format: 'esm', target: `node${process.versions.node}`, minifyWhitespace: true, keepNames: true } as const
 
 /** Whether the CommonJS loader can run an ES module. Its first versions print a warning when they do. */
 const canRequireModules = Reflect.get(process.features, 'require_module') === true && !/^(22\.12|23\.[0-4])\./.test(process.versions.node)

@@ -6,9 +6,10 @@
 import type { SourceMapPayload } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { initSync, parse } from 'es-module-lexer'
+import type { Message, TransformResult } from 'esbuild'
 import type { TsConfigJson } from 'get-tsconfig'
 import { badOption } from '../../core/errors.ts'
-import { type CompilerMessage, type CompilerOutput, loadCompiler } from '../../io/compiler.ts'
+import { loadCompiler } from '../../io/compiler.ts'
 import { isDeclaredModule, isTypeScript, readText, realModule } from './resolve.ts'
 
 type CompilerOptions = TsConfigJson.CompilerOptions
@@ -58,7 +59,11 @@ export function awaitImports(code: string): string {
   return code.replace(staticImportPattern, '$1await $2')
 }
 
-function compile(file: string, source: string, compilerOptions: CompilerOptions): CompilerOutput & { hasTopLevelAwait: boolean } {
+function compile(
+  file: string,
+  source: string,
+  compilerOptions: CompilerOptions,
+): Pick<TransformResult, 'code' | 'map'> & { hasTopLevelAwait: boolean } {
   try {
     const output = loadCompiler(realModule.createRequire).transformSync(source, {
       loader: `${isTypeScript(file) ? 'ts' : 'js'}${file.endsWith('x') ? 'x' : ''}`,
@@ -72,12 +77,12 @@ function compile(file: string, source: string, compilerOptions: CompilerOptions)
     })
     return { ...output, hasTopLevelAwait: false }
   } catch (error) {
-    const { errors } = error as { errors?: CompilerMessage[] }
+    const { errors } = error as { errors?: Message[] }
     if (errors === undefined) throw error
-    const isAwait = ({ text }: CompilerMessage): boolean => text.startsWith('Top-level await')
+    const isAwait = ({ text }: Message): boolean => text.startsWith('Top-level await')
     const disguised = disguiseAwaits(source, errors.filter(isAwait))
     if (disguised === source) {
-      const { text, location } = errors[0] as CompilerMessage
+      const { text, location } = errors[0] as Message
       throw badOption(`checkCluster: ${file}${location ? `:${location.line}:${location.column + 1}` : ''} cannot be compiled: ${text}`)
     }
     const { code, map } = compile(file, disguised, compilerOptions)
@@ -85,7 +90,7 @@ function compile(file: string, source: string, compilerOptions: CompilerOptions)
   }
 }
 
-function disguiseAwaits(source: string, errors: readonly CompilerMessage[]): string {
+function disguiseAwaits(source: string, errors: readonly Message[]): string {
   const lines = source.split('\n')
   for (const { line, column } of errors.flatMap(({ location }) => location ?? [])) {
     const text = lines[line - 1] ?? ''
