@@ -13,6 +13,7 @@ import { runCli } from '../cli/testing/io.ts'
 import { models } from '../models/index.ts'
 import { racePrograms } from '../races/programs/testing/programs.ts'
 import { ProgramServers } from '../races/programs/testing/servers.ts'
+import { removeSharedInputs } from './inputs.ts'
 import { failingPrograms } from './programs.ts'
 import {
   type CommandRun,
@@ -248,6 +249,8 @@ const surface: Surface = {
   replays,
 }
 writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, null, 1)}\n`)
+// This comes last, because the commands above need all inputs.
+removeSharedInputs(folder, earlier.at(-1)?.inputs ?? new Map())
 
 async function recordRuns(commands: readonly string[]): Promise<CommandRun[]> {
   const runs: CommandRun[] = []

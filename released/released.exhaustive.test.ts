@@ -6,6 +6,7 @@ import { afterAll, assert, beforeAll, describe, expect, it } from 'vitest'
 import { type CliResult, runCli } from '../cli/testing/io.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { lockService } from '../traces/drivers/chubby/testing/known-bugs.ts'
+import { copyRelease } from './inputs.ts'
 import { failingPrograms } from './programs.ts'
 import { type CommandRun, collectFieldTypes, findBrokenFields, listModelNames, listOptions, readReleases, splitCommand } from './surface.ts'
 
@@ -18,12 +19,12 @@ const correctedStatuses: Readonly<Record<string, number>> = {
   "replay driver-raft.json --driver 'node inputs/drivers/raft/election-driver.mjs' --json": 0,
 }
 
-describe.each(readReleases())('compatibility with $version', ({ folder: released, surface }) => {
+describe.each(readReleases())('compatibility with $version', ({ folder: released, inputs, surface }) => {
   let cwd = ''
   beforeAll(() => {
     // Work on a copy, because some commands write next to their inputs.
     cwd = mkdtempSync(join(tmpdir(), 'counterpoint-released-'))
-    cpSync(released, cwd, { recursive: true })
+    copyRelease({ folder: released, inputs }, cwd)
   })
   afterAll(() => rmSync(cwd, { recursive: true }))
 
@@ -46,7 +47,7 @@ describe.each(readReleases())('compatibility with $version', ({ folder: released
       if (command.includes('python3') && missingPython !== null) skip(missingPython)
       const out = /(?:--out|^translate) (\S+)/.exec(command)?.[1]
       // Later commands must read the file that the release wrote.
-      if (out !== undefined) onTestFinished(() => cpSync(join(released, out), join(cwd, out)))
+      if (out !== undefined) onTestFinished(() => cpSync(inputs.get(out) ?? join(released, out), join(cwd, out)))
       const run = (): Promise<CliResult> => runCli(splitCommand(command), { cwd })
       const ran = await (/\.[a-z]/.test(command) ? run() : getOrMake(sharedResults, command, run))
       expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([correctedStatuses[command] ?? status, status === 2])

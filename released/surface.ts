@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseAst } from 'vitest/node'
+import { type InputFiles, overlayInputs } from './inputs.ts'
 
 export interface Surface {
   /** The options of each command. */
@@ -26,13 +27,34 @@ export interface CommandRun {
   readonly fields: Readonly<Record<string, string>>
 }
 
-/** Returns the recorded releases. */
-export function readReleases(): { readonly version: string; readonly folder: string; readonly surface: Surface }[] {
-  return readdirSync(import.meta.dirname).flatMap((version) => {
+export interface Release {
+  readonly version: string
+  /** Holds the recorded results, but only some of the inputs. Commands must run in a copy that `copyRelease` has made. */
+  readonly folder: string
+  readonly inputs: InputFiles
+  readonly surface: Surface
+}
+
+/** The releases from before there were version numbers, oldest first. They are named after their commits. */
+const unnumberedReleases: readonly string[] = ['4ef28b0', '17b6742', '319a15b']
+
+/** Returns the recorded releases, oldest first. */
+export function readReleases(): Release[] {
+  const versions = readdirSync(import.meta.dirname).filter((name) => existsSync(join(import.meta.dirname, name, 'surface.json')))
+  const releases: Release[] = []
+  for (const version of versions.sort(compareReleases)) {
     const folder = join(import.meta.dirname, version)
-    const file = join(folder, 'surface.json')
-    return existsSync(file) ? [{ version, folder, surface: JSON.parse(readFileSync(file, 'utf8')) as Surface }] : []
-  })
+    const inputs = overlayInputs(folder, releases.at(-1)?.inputs ?? new Map())
+    releases.push({ version, folder, inputs, surface: JSON.parse(readFileSync(join(folder, 'surface.json'), 'utf8')) as Surface })
+  }
+  return releases
+}
+
+/** Orders the names of releases from the oldest to the newest. */
+export function compareReleases(a: string, b: string): number {
+  const rankOf = (name: string): number =>
+    unnumberedReleases.includes(name) ? unnumberedReleases.indexOf(name) : unnumberedReleases.length
+  return rankOf(a) - rankOf(b) || a.localeCompare(b, 'en', { numeric: true })
 }
 
 /** Splits a recorded command at its spaces, except those in single quotes. */
