@@ -1,1 +1,0 @@
-"""A small lock service with leased sessions, after Burrows, OSDI 2006."""
