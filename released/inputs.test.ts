@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { copyRelease, type InputFiles, overlayInputs, removeSharedInputs } from './inputs.ts'
-import { compareReleases } from './surface.ts'
+import { compareReleases, readReleases } from './surface.ts'
 
 type Files = Record<string, string>
 
@@ -58,4 +58,16 @@ it('a release without a folder of inputs has those of the previous one', () => {
 it('orders the releases that are named after commits first, and then the versions by number', () => {
   const inOrder = ['4ef28b0', '17b6742', '319a15b', '0.2.0', '0.10.0', '1.0.0']
   expect(inOrder.toReversed().sort(compareReleases)).toEqual(inOrder)
+})
+
+it('no release stores an input that it shares with the previous one', () => {
+  const releases = readReleases()
+  const copies = releases.flatMap(({ inputs }, i) =>
+    [...inputs].flatMap(([name, file]) => {
+      const earlier = releases[i - 1]?.inputs.get(name)
+      const isCopy = earlier !== undefined && earlier !== file && readFileSync(earlier).equals(readFileSync(file))
+      return isCopy && statSync(earlier).mode === statSync(file).mode ? [file] : []
+    }),
+  )
+  expect(copies).toEqual([])
 })
