@@ -39,7 +39,7 @@ export interface ComparedExecution extends Omit<RaceExecution, 'run' | 'replay'>
 }
 
 /** The way in which a run departs from the serial orders. */
-export type Violation = {
+export type SerialViolation = {
   /** Whether only results differ, while the data is right. */
   readonly isMinor?: boolean
 } & (
@@ -52,7 +52,7 @@ export type Violation = {
 /** The verdict on a run, and the facts that a report notes about it. */
 export interface Comparison {
   /** It is `null` if the run is acceptable. */
-  readonly violation: Violation | null
+  readonly violation: SerialViolation | null
   /** The calls that an acceptable run refuses in other words than the serial orders do. */
   readonly reworded: readonly string[]
   /** The patterns that the run was assumed to match, because there were too many ways to pair their rows. */
@@ -66,7 +66,7 @@ export interface Comparison {
 export function compareExecution(execution: ComparedExecution, serial: readonly SerialReference[], rules: ComparisonRules): Comparison {
   const { run, outcome, stuck, checkFailure, inspected } = execution
   const assumed: RaceOutcomePattern[] = []
-  const reject = (violation: Violation): Comparison => ({ violation, reworded: [], assumed })
+  const reject = (violation: SerialViolation): Comparison => ({ violation, reworded: [], assumed })
   if (stuck.length > 0) return reject({ kind: 'stuck', calls: stuck })
 
   const omittable = listOmittable(execution, rules)

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { Json } from '../../core/json.ts'
 import type { RaceExecution } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
-import type { Violation } from './comparison.ts'
+import type { SerialViolation } from './comparison.ts'
 import { diagnose } from './diagnosis.ts'
 import type { RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
@@ -11,7 +11,7 @@ import { RaceOutcomePattern } from './outcome-pattern.ts'
 interface Case {
   readonly results: Record<string, Json>
   /** By default, only results differ. */
-  readonly violation?: Violation
+  readonly violation?: SerialViolation
   readonly conflicts?: string[]
   readonly hasCheck?: boolean
   readonly retries?: boolean
@@ -23,8 +23,8 @@ interface Case {
 
 const taken = { error: 'taken' }
 const busy = { error: 'busy' }
-const major: Violation = { kind: 'outcome', isMinor: false }
-const threw: Violation = { kind: 'threw', call: 'b', cause: busy, isMinor: true }
+const major: SerialViolation = { kind: 'outcome', isMinor: false }
+const threw: SerialViolation = { kind: 'threw', call: 'b', cause: busy, isMinor: true }
 const [ignore, markA, markB] = ['ignore: true', 'result of a means', 'result of b means']
 const [noWinner, changes] = ['one must win a conflict', 'b is refused as a conflict and so must change nothing']
 

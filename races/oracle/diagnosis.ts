@@ -2,7 +2,7 @@
 import type { RaceExecution } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { leasesOf } from '../scheduler/leases.ts'
-import { type ComparisonRules, listOmittable, type Violation } from './comparison.ts'
+import { type ComparisonRules, listOmittable, type SerialViolation } from './comparison.ts'
 import { describeLateUnlock } from './late-unlock.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 import { hasStatus, isDefect, isRejection } from './refusal.ts'
@@ -27,7 +27,7 @@ export interface DiagnosisContext {
   readonly passesWithConflicts: (names: readonly string[]) => Promise<boolean>
 }
 
-export async function diagnose(execution: RaceExecution, violation: Violation, context: DiagnosisContext): Promise<Diagnosis> {
+export async function diagnose(execution: RaceExecution, violation: SerialViolation, context: DiagnosisContext): Promise<Diagnosis> {
   const { run, conflicts, outcome } = execution
   const { options, rules, patterns } = context
   const isNew = (name: string): boolean => !patterns.some((pattern) => pattern.hasResult(outcome.results[name] ?? null, outcome.clock))

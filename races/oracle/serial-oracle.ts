@@ -24,8 +24,8 @@ import {
   hasState,
   listOmittable,
   type SerialReference,
+  type SerialViolation,
   selectPatterns,
-  type Violation,
 } from './comparison.ts'
 import { type Diagnosis, diagnose } from './diagnosis.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
@@ -69,7 +69,7 @@ interface SerialVariant {
 }
 
 /** The reason why a schedule is a race. */
-export type RaceProblem = Violation &
+export type RaceProblem = SerialViolation &
   Diagnosis & {
     /** The run to report, if the problem shows in a follow-up of the schedule. It has the schedule's replay string. */
     readonly followUp?: RaceExecution
@@ -250,7 +250,7 @@ export class SerialOracle {
     return this.#repeatable.get(name) === true
   }
 
-  #diagnose(execution: RaceExecution, violation: Violation): Promise<Diagnosis> {
+  #diagnose(execution: RaceExecution, violation: SerialViolation): Promise<Diagnosis> {
     return diagnose(execution, violation, {
       options: this.#options,
       rules: this.#rules,
@@ -265,7 +265,7 @@ export class SerialOracle {
    * Returns why a run is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
    * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
    */
-  async #confirmProblem(execution: RaceExecution, ignoresMinor: boolean): Promise<Violation | null> {
+  async #confirmProblem(execution: RaceExecution, ignoresMinor: boolean): Promise<SerialViolation | null> {
     const problem = await this.#compareWithOmissions(execution)
     if (problem === null && execution.conflicts.length > 0 && this.#compare({ ...execution, conflicts: [] }) !== null)
       for (const name of execution.conflicts) this.#findings.aborted.add(name)
@@ -301,7 +301,7 @@ export class SerialOracle {
   }
 
   /** Like `#compare`, but first runs as many of the orders without the omittable calls as it takes to explain the outcome. */
-  async #compareWithOmissions(execution: RaceExecution, settings: ExecutionSettings = {}): Promise<Violation | null> {
+  async #compareWithOmissions(execution: RaceExecution, settings: ExecutionSettings = {}): Promise<SerialViolation | null> {
     let problem = this.#compare(execution)
     if (this.#rules.hasCheck || problem?.kind === 'stuck') return problem
     for (const omitted of listSubsets(listOmittable(execution, this.#rules))) {
@@ -320,7 +320,7 @@ export class SerialOracle {
   }
 
   /** Compares a run with the serial runs so far, and keeps the notes of the comparison. */
-  #compare(execution: RaceExecution, rules: ComparisonRules = this.#rules): Violation | null {
+  #compare(execution: RaceExecution, rules: ComparisonRules = this.#rules): SerialViolation | null {
     const restricted = { ...execution, outcome: this.restrict(execution.outcome) }
     const { violation, reworded, assumed } = compareExecution(restricted, [...this.#samples.values()], rules)
     for (const name of reworded) this.#findings.reworded.add(name)
