@@ -98,15 +98,15 @@ export interface TableAudit {
 
 /**
  * Small workloads are searched exhaustively. For the others, a bounded search and random walks can find a violation but not rule one out.
- * Each seed tries another sample of the workloads.
+ * @param triesAll whether to try all workloads, not a sample that depends on the seed
  */
-export function auditTable(model: Model, table: string): TableAudit {
+export function auditTable(model: Model, table: string, triesAll = false): TableAudit {
   const { ranges, sample = Number.POSITIVE_INFINITY } = lookUp(workloads, model.name, 'workloads')
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 2026))
   // A table claims nothing about other values of its parameters.
   const varied = Object.entries(ranges).filter(([name]) => !model.tables[table]?.parameters?.includes(name))
   const attempts = listAttempts(model, table, combine(model, Object.fromEntries(varied)))
-  const tried = sortBy(attempts, () => random(2 ** 30)).slice(0, effort(sample))
+  const tried = triesAll ? attempts : sortBy(attempts, () => random(2 ** 30)).slice(0, effort(sample))
   const budget = { maxStates: 5000, walks: 150 }
   const broken = tried.filter((attempt) => isViolated(model, attempt, budget))
   return { tried: tried.length, broken: broken.map(({ cell, constants }) => `${cell}: ${JSON.stringify(constants)}`) }
