@@ -146,7 +146,7 @@ export class SystemCheck {
     const own = await this.#runAnomaly(anomaly, { claims: [anomaly.violates, ...this.claims] })
     const result = own.verdict === 'reproduced' ? own : (this.#incidental.get(anomaly.name) ?? own)
     const run = result.run ?? this.#toRun(anomaly.name, 'not-run', result.reason, null)
-    return { ...result, verdict: result.verdict === 'skipped' ? 'not-run' : result.verdict, run }
+    return { ...result, run }
   }
 
   #forbids(claims: readonly string[], guarantee: string): boolean {
