@@ -235,6 +235,7 @@ describe('a violation', () => {
   it.each([
     ['A: rx1 wy1 | B: ry1 wx1', 'process A read 1 from x', 'A:rx1! B:ry1 A:wy1 B:wx1'],
     ['A: rz1 | B: . rx1 wz1 wy1 | C: . ry1 wx1', 'process B read 1 from x', 'B:rx1! C:ry1 C:wx1 B:wy1'],
+    ['A: ry1 | B: . rx1 wy1 | C: . ry1 wx1', 'process B read 1 from x', 'B:rx1! C:ry1 B:wy1 C:wx1'],
   ])('in "%s" names a read whose write depends on it', (text, read, conflict) => {
     expect(explain('read-your-writes', text, { versions: 'sequential' })).toEqual([
       `causal cycle: ${read}, whose write depends on that read`,
@@ -260,7 +261,9 @@ describe('a history that holds', () => {
       // Every reader starts with a stale value, so its dependencies must be searched, but only back to that write.
       const writer = Array.from({ length: sessions }, (_, i) => `rx${i} wx${i + 1}`).join(' ')
       const readers = Array.from({ length: sessions }, (_, i) => `P${i}: ${'. '.repeat(2 * i + 4)}rx${i} rx${i + 1} rx${i + 1}`)
-      const problem = problemOf(parseColumns([`A: ${writer}`, ...readers].join('\n')))
+      // This one lags from the start, and must still visit each dependency only once.
+      const laggard = `B: ${'. '.repeat(2 * sessions)}${Array.from({ length: sessions }, (_, i) => `rx${i}`).join(' ')}`
+      const problem = problemOf(parseColumns([`A: ${writer}`, ...readers, laggard].join('\n')))
       let steps = 0
       problem.budget.spend = (count = 1) => {
         steps += count

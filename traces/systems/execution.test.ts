@@ -21,6 +21,8 @@ const createProfile = (changes: Partial<SystemProfile> = {}): SystemProfile => (
   isRemote: false,
   ...changes,
 })
+/** A reference that patching cannot replace, as a library would keep it. */
+const realSetTimeout = setTimeout
 const never = (): Promise<never> => new Promise(() => {})
 const createError = (code: string): Error => Object.assign(new Error('failed'), { code })
 
@@ -339,6 +341,15 @@ describe('time in an execution', () => {
       })
       await execution.waitBriefly(() => execution.isIdle())
       expect([execution.isIdle(), execution.isRealTime]).toEqual([true, false])
+    }))
+
+  it('does not wait for a long real timer, which is taken for a timeout', () =>
+    execute({}, async (execution) => {
+      let timer: NodeJS.Timeout | undefined
+      submit(execution, 'A', () => new Promise((resolve) => (timer = realSetTimeout(resolve, 3_600_000, null))))
+      await execution.waitBriefly(() => execution.isIdle())
+      clearTimeout(timer)
+      expect(execution.pendingCalls).toHaveLength(1)
     }))
 
   it('counts a call that polls with immediates as blocked', () =>

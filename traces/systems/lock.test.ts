@@ -117,6 +117,11 @@ describe('a schedule on a lock', () => {
     expect(listEvents(run)).toBe('A acquire, A release, C acquire')
   })
 
+  it('ignores a grant that stopping the lock causes', async () => {
+    const stop = (state: { owner: number | null }) => sleep(1000, Object.assign(state, { owner: null }))
+    expect(listEvents(await runSchedule({ ...polling, stop }, 'A acquire, B acquire'))).toBe('A acquire')
+  })
+
   it('ends the lease of the first waiter', async () => {
     const expired: string[] = []
     const spec = { ...polling, expireWaiter: (_: unknown, client: string) => expired.push(client) }

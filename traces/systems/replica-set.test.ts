@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import type { ReplicaSession } from './contract.ts'
@@ -181,6 +182,15 @@ describe('a schedule on a replica set', () => {
       const run = await runSchedule(connect(repairs), 'A write x 1')
       expect([run.failure, run.calls.length, run.findViolation('convergence') === null]).toEqual([null, 7, repairs])
     }
+  })
+
+  it('repeats the final reads more often on real time, because a node may be slow', async () => {
+    const read = async (state: { reads: number }, node: number) => {
+      await stat(import.meta.dirname)
+      return node < 2 || ++state.reads > 3 ? 1 : null
+    }
+    const run = await runSchedule({ model: 'dynamo', start: () => ({ reads: 0 }), write: () => {}, read }, 'A write x 1')
+    expect([run.calls.length, run.findViolation('convergence')]).toEqual([1 + 4 * 3, null])
   })
 
   it('accepts final reads that only one node answers, but fails if none does', async () => {

@@ -134,6 +134,12 @@ describe('the verdict of an anomaly', () => {
     expect(result.run?.history).toContainEqual(expect.objectContaining({ process: 'T1', type: 'info' }))
   })
 
+  it('does not blame the adapter of a replica set that refuses to read a missing key', async () => {
+    const base = connectQuorum()
+    const read: typeof base.read = (...args) => base.read(...args) ?? Promise.reject(new Error('not found'))
+    expect(await checkOne({ ...base, read }, 'replication-lag', { schedules: 1 })).toMatchObject({ verdict: 'prevented' })
+  })
+
   it('depends only on the hooks that its schedules use, while random schedules need them all', async () => {
     const { anomalies } = await check({ ...lock, renew: () => false }, { only: ['double-grant', 'late-renewal', random] })
     expect(anomalies.map(({ verdict }) => verdict)).toEqual(['prevented', 'not-run', 'not-run'])
