@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { locateExport, root, runSequentially, shell, start } from './testing/process.ts'
+import { locateExport, runSequentially, shell, start } from './testing/process.ts'
 import { lockModel } from './testing/user-model.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-user-'))

@@ -15,7 +15,7 @@ export const binary: string = fileURLToPath(new URL('../../dist/cli/main.js', im
 export function locateExport(file: string, name: string): string {
   // A bundle stays in the top-level folder of its sources.
   const folder = join(root, 'dist', file.replace(/\/.*/, ''))
-  const declaration = new RegExp(`^(?:const|var|(?:async )?function) ${name}\b[^]*^export \{.* ${name}[, ]`, 'm')
+  const declaration = new RegExp(String.raw`^(?:const|var|(?:async )?function) ${name}\b[^]*^export \{.* ${name}[, ]`, 'm')
   const bundles = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((bundle) => bundle.endsWith('.js'))
   const [found, ...others] = bundles.filter((bundle) => declaration.test(readFileSync(join(folder, bundle), 'utf8')))
   if (found === undefined || others.length > 0) throw new Error(`expected exactly one bundle in ${folder} to export ${name} of ${file}`)
