@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 
 /** The code that decides verdicts, and the tests nearest to it. */
 export interface MutationArea {
@@ -20,7 +20,13 @@ function findFiles(folder: string, pattern: RegExp): string[] {
 
 /** Returns an area with all sources of a folder, and those of its tests that the gate runs. */
 function describeFolder(folder: string, otherTests: readonly string[] = []): MutationArea {
-  return { sampleSize: 20, sources: findFiles(folder, /^[\w-]+\.ts$/), tests: [...findFiles(folder, /^[\w-]+\.test\.ts$/), ...otherTests] }
+  const tests = [...findFiles(folder, /^[\w-]+\.test\.ts$/), ...otherTests]
+  const isSlow = (file: string): boolean => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8').includes('@module-tag slow')
+  return {
+    sampleSize: 20,
+    sources: findFiles(folder, /^[\w-]+\.ts$/),
+    tests: [...tests.filter((file) => !isSlow(file)), ...tests.filter(isSlow)],
+  }
 }
 
 export const areas: Readonly<Record<string, MutationArea>> = {
