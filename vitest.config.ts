@@ -55,16 +55,8 @@ const every = [`{${folders.join(',')}}/**/*.test.ts`]
 const slow = ['reference', 'exhaustive', 'servers', 'browser'] as const
 /** The example projects cannot use our tags, so their tests run with the exhaustive ones. */
 const examples = 'examples/**/+([a-z0-9-]).test.ts'
-/**
- * These files get a process of their own: they reload modules, load nock, or import Vite, which is slow under the CLI's module hooks.
- * outlook.test.ts takes several times as long in a process that has run many other tests.
- */
-const isolated = [
-  'checker/fake-timers.test.ts',
-  'models/outlook.test.ts',
-  'races/adapters/http/mock-socket.test.ts',
-  'build/repository.test.ts',
-]
+/** These files get a process of their own: they reload modules, load nock, or import Vite, which is slow under the CLI's module hooks. */
+const isolated = ['checker/fake-timers.test.ts', 'races/adapters/http/mock-socket.test.ts', 'build/repository.test.ts']
 
 /** Run half of each generated test's cases by default, since the fixed seed repeats the same cases in every run. `.ci/run all` raises it. */
 const effort = process.env['EFFORT'] ?? '0.5'

@@ -1,6 +1,4 @@
 /** Compares a running search's estimate of the total number of states with the declared sizes of the models. */
-// @module-tag slow
-
 import { expect, it } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
 import { withSettings } from '../checker/settings.ts'
@@ -18,8 +16,8 @@ const sizedInstances = models.flatMap((model) =>
 
 /** Returns the first progress report with at least `states` states. */
 function progressAt(states: number, model: Model, variant: CheckOptions): Progress | null {
-  // A fast clock makes the search report progress as often as possible.
-  const options = withSettings({ clock: createSteppingClock(1000) }, { ...variant, checkPurity: false })
+  // With this clock, the search reports its progress every few hundred states. Each report computes an estimate, which takes time.
+  const options = withSettings({ clock: createSteppingClock(10) }, { ...variant, checkPurity: false })
   for (const progress of explore(model, options)) if (progress.distinct >= states) return progress
   return null
 }
