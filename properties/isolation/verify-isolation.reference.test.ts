@@ -7,6 +7,7 @@ import { collectLevelEvidence } from './evidence/level-evidence.ts'
 import type { InferOptions } from './inference/inference.ts'
 import { isolationLevels, meaningOf, strongest, weakest } from './lattice.ts'
 import type { IsolationLevel } from './level.ts'
+import type { LevelResult } from './result.ts'
 import { tableOf } from './table/table-builder.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from './table/transaction.ts'
 import { unconstrainedHistories } from './testing/arbitrary-reads.ts'
@@ -50,32 +51,90 @@ function expectAgreement(transactions: readonly Transaction[], versions?: NonNul
   return new Set(checked.map(({ level, verdict }) => `${level} ${verdict}`))
 }
 
-/** Adds a synthetic writer for each value that was read but never written or, in a register, written only later. */
-function withMissingWrites(transactions: readonly Transaction[]): Transaction[] {
-  const writers = new Map(
-    transactions.flatMap((writer) =>
-      writer.steps.flatMap(({ f, key, value }) => (f === 'read' ? [] : [[`${key} ${value}`, writer] as const])),
-    ),
-  )
-  const missing = new Map<string, TransactionOperation>()
-  const readers = transactions.map((reader) => {
-    const steps = reader.steps.map((step): TransactionOperation => {
-      const { f, key, value } = step
-      if (f !== 'read' || value === null || value === undefined || reader.status === 'aborted') return step
-      const isList = Array.isArray(value)
-      const isLater = !isList && (writers.get(`${key} ${value}`)?.began ?? 0) > (reader.ended ?? Number.POSITIVE_INFINITY)
-      const seen = isLater ? `${value} earlier` : value
-      for (const one of isList ? (value as Value[]) : [seen])
-        if (!writers.has(`${key} ${one}`)) missing.set(`${key} ${one}`, { f: isList ? 'append' : 'write', key, value: one })
-      return { ...step, value: seen }
-    })
-    return { ...reader, steps }
+/** A step, with the transaction that it belongs to. */
+type OwnedStep = TransactionOperation & { readonly owner: Transaction }
+
+/**
+ * Returns the written values that a register may also have held before the history, given its steps with known values. A value did exist
+ * before if it was read before its write began. If no value proves that the register existed, but no transaction created it either, it
+ * may have held any value that was read before its first write committed.
+ */
+function listRewrittenValues(steps: readonly OwnedStep[]): (Value | undefined)[] {
+  const writes = steps.filter(({ f }) => f === 'write')
+  const reads = steps.filter(({ f, owner }) => f === 'read' && owner.began !== null)
+  const writeOf = (read: OwnedStep): OwnedStep | undefined => writes.find(({ value }) => value === read.value)
+  const unexplained = reads.filter((read) => {
+    const write = writeOf(read)
+    return write === undefined ? read.value !== null : endsBefore(read.owner, write.owner)
   })
+  const isCreated =
+    reads.some(({ value }) => value === null) || writes.some((write) => steps.find(({ owner }) => owner === write.owner) === write)
+  const isEarly = (read: OwnedStep): boolean => !writes.some(({ owner }) => owner.status === 'committed' && endsBefore(owner, read.owner))
+  const witnesses = unexplained.length > 0 || isCreated ? unexplained : reads.filter(isEarly)
+  return witnesses.filter(writeOf).map(({ value }) => value)
+}
+
+function endsBefore({ ended }: Transaction, { began }: Transaction): boolean {
+  return ended !== null && began !== null && ended < began
+}
+
+/**
+ * Lists the completions of a partial history with unique writes. If a value existed before the history and was written again, a read that
+ * did not end before that write began may have observed either version, and there is a completion for each choice.
+ */
+function listCompletions(transactions: readonly Transaction[]): Transaction[][] {
+  const known = transactions.flatMap((owner) => owner.steps.flatMap((step) => (step.value === undefined ? [] : [{ ...step, owner }])))
+  const listSources = (reader: Transaction, step: TransactionOperation): TransactionOperation[] => {
+    const ofKey = known.filter(({ key }) => key === step.key)
+    const write = ofKey.find(({ f, value }) => f === 'write' && value === step.value)
+    if (step.f !== 'read' || write === undefined || !listRewrittenValues(ofKey).includes(step.value)) return [step]
+    const earlier = { ...step, value: `${step.value} earlier` }
+    return endsBefore(reader, write.owner) ? [earlier] : [earlier, step]
+  }
+  const readings = transactions.map((reader) =>
+    listCombinations(reader.steps.map((step) => listSources(reader, step))).map((steps) => ({ ...reader, steps })),
+  )
+  // The number of completions is exponential in the number of ambiguous reads.
+  fc.pre(readings.reduce((count, { length }) => count * length, 1) <= 1024)
+  return listCombinations(readings).map(withMissingWrites)
+}
+
+/** Lists every way to take one item from each list. */
+function listCombinations<T>(lists: readonly (readonly T[])[]): T[][] {
+  return lists.reduce<T[][]>((prefixes, list) => prefixes.flatMap((prefix) => list.map((item) => [...prefix, item])), [[]])
+}
+
+/** Adds a synthetic writer for each value that was read but never written. */
+function withMissingWrites(transactions: readonly Transaction[]): Transaction[] {
+  const steps = transactions.flatMap((one) => one.steps)
+  const written = new Set(steps.flatMap(({ f, key, value }) => (f === 'read' ? [] : [`${key} ${value}`])))
+  const missing = new Map<string, TransactionOperation>()
+  for (const { f, key, value } of steps) {
+    if (f !== 'read' || value === null || value === undefined) continue
+    const isList = Array.isArray(value)
+    for (const one of isList ? (value as Value[]) : [value])
+      if (!written.has(`${key} ${one}`)) missing.set(`${key} ${one}`, { f: isList ? 'append' : 'write', key, value: one })
+  }
   const isTimed = transactions.every(({ began }) => began !== null)
   const hidden = [...missing.values()].map(
     (step): Transaction => ({ process: null, status: 'unknown', steps: [step], began: isTimed ? 0 : null, ended: null }),
   )
-  return [...readers, ...hidden]
+  return [...transactions, ...hidden]
+}
+
+/**
+ * Asserts that a level holds on a partial history exactly if it holds on one of its completions. Returns whether any write was missing.
+ */
+function expectVerdictsOfCompletions(transactions: readonly Transaction[]): boolean {
+  const check = (some: readonly Transaction[], neverWritten: 'violation' | 'ignored'): readonly LevelResult[] =>
+    verifyIsolation(tableOf(some), { levels: isolationLevels, neverWritten }).levels
+  const format = ({ level, verdict }: LevelResult): string => `${level} ${verdict}`
+  const completions = listCompletions(transactions)
+  const expected = completions
+    .map((whole) => check(whole, 'violation'))
+    .reduce((best, next) => next.map((one, i) => (best[i]?.verdict === 'holds' ? best[i] : one)))
+  expect(check(transactions, 'ignored').map(format)).toEqual(expected.map(format))
+  return completions.some(({ length }) => length > transactions.length)
 }
 
 describe('isolation levels', () => {
@@ -148,17 +207,24 @@ describe('isolation levels', () => {
       fc.property(parts, (drawn) => {
         const transactions = drawn.map((one) => ({ ...one, began: one.began && one.began + 1, ended: one.ended && one.ended + 1 }))
         fc.pre(transactions.some(({ status, steps }) => status === 'committed' && steps.some(({ f }) => f !== 'read')))
-        const verdicts = (some: readonly Transaction[], neverWritten: 'violation' | 'ignored'): string[] =>
-          verifyIsolation(tableOf(some), { levels: isolationLevels, neverWritten }).levels.map(
-            ({ level, verdict }) => `${level} ${verdict}`,
-          )
-        const whole = withMissingWrites(transactions)
-        expect(verdicts(transactions, 'ignored')).toEqual(verdicts(whole, 'violation'))
-        if (whole.length > transactions.length) ignored++
+        if (expectVerdictsOfCompletions(transactions)) ignored++
       }),
       { numRuns: 2 * runs },
     )
     expect(ignored).toBeGreaterThan(runs / 20)
+  })
+
+  it.each([
+    [
+      'a read overlaps the write of a value that existed before',
+      's2 1-3: r x 2\n s1 2-6: r x 2\n s1 7-8: w x 1\n s2 4-9: r x 1, r x 2\n s0 5-10: w x 2',
+    ],
+    ['no transaction created the register', 's1 1-3: r x 1, w x 2\n s2 2-4: r x 2, w x 1'],
+  ])('hold on a partial history if they hold with some synthetic writers, when %s', (_, text) => {
+    const transactions = parseTransactions(text)
+    expectVerdictsOfCompletions(transactions)
+    const { levels } = verifyIsolation(tableOf(transactions), { levels: ['strong-monotonic-atomic-view'], neverWritten: 'ignored' })
+    expect(levels[0]?.verdict).toBe('holds')
   })
 
   it('reject reads of two different unwritten values, except for the three weakest levels', () => {
