@@ -401,6 +401,30 @@ describe('operations that touch', () => {
   })
 })
 
+describe('a streamed violation that precedes an invalid event', () => {
+  const options = { format: 'jepsen-json', spec: keyValue, reading: { nil: 'value' } } as const
+  const call = { process: 9, type: 'invoke', f: 'put', key: 'x', value: 'b' }
+  const readAfterDelete = (value: string): string =>
+    events(['put', 'a', {}, { key: 'x' }], ['delete', null, {}, { key: 'x' }], ['get', null, { value }, { key: 'x' }])
+  const damages = [
+    ['an ok that reports a timeout', jsonLines(call, { ...call, type: 'ok', status: 'timeout' })],
+    ['a truncated line', '{"process":9,"ty'],
+    ['an unknown operation', jsonLines({ ...call, f: 'frobnicate' })],
+    ['a second call of a busy process', jsonLines(call, call)],
+    ['a completion without a call', jsonLines({ ...call, type: 'ok' })],
+    ['a put without a value', jsonLines({ ...call, value: undefined }, { ...call, type: 'ok', value: undefined })],
+  ]
+
+  it.each(damages)('is not reported if it rests on a guess, and the event is %s', (_, damage) => {
+    const path = save(readAfterDelete('') + damage)
+    for (const stream of [false, true]) expect(() => verifyFile(path, { ...options, file: 'h', stream })).toThrow(/^h:([78]| event 6):/)
+  })
+
+  it.each(damages.slice(0, 3))('is reported if it rests on no guess, and the event is %s', (_, damage) => {
+    expect(verifyFile(save(readAfterDelete('a') + damage), { ...options, stream: true }).results).toMatchObject([{ verdict: 'violated' }])
+  })
+})
+
 it('a streamed violation is not reported if a later line has an earlier time', () => {
   const text = events(
     ['read', null, { value: 1, time: 11 }, { time: 10 }],

@@ -17,6 +17,7 @@ export interface AmbiguityReview {
  * @param notes of the pass that gave `verdicts`, one for each level
  * @param recheck reads and checks the history again with other notes
  * @param observesFailures whether the reading treats any failure as observed
+ * @param requireValid throws if the history is invalid under its first meaning too. It is needed if that pass stopped early.
  * @throws HistoryError `history-events` if a verdict depends on the meaning of a field
  */
 export function reviewAmbiguities(
@@ -24,6 +25,7 @@ export function reviewAmbiguities(
   verdicts: readonly LevelVerdict[],
   recheck: (notes: ReadNotes) => readonly LevelVerdict[],
   observesFailures = false,
+  requireValid: () => void = () => {},
 ): AmbiguityReview {
   const ambiguities = notes.ambiguities.filter(({ isAboutObservedFailure }) => observesFailures || !isAboutObservedFailure)
   const doubts: (string | null)[] = verdicts.map(() => null)
@@ -38,6 +40,7 @@ export function reviewAmbiguities(
     const isAtStake = (verdict: LevelVerdict): boolean => first.threatens === 'both' || first.threatens === verdict
     if (!verdicts.some(isAtStake)) continue
     const others = tryAlternatives(notes, group, recheck)
+    if (others === null) requireValid()
     if (others === null && group.length > 1) groups.push(...group.map((one) => [one]))
     const overturned = verdicts.flatMap((verdict, i) => (others !== null && isAtStake(verdict) && others[i] !== verdict ? [i] : []))
     if (overturned.length === 0) continue

@@ -2,12 +2,13 @@
 import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { pickOptions, withTimeLeft } from '../../core/history-options.ts'
+import { type HistoryEvent, operations as pairs } from '../../properties/history.ts'
 import { HistorySurvey } from '../../properties/history-survey.ts'
-import { isWithoutEffect } from '../../properties/operation.ts'
+import { isWithoutEffect, operationOf } from '../../properties/operation.ts'
 import { describeMissingPartition } from '../../properties/partition.ts'
 import { suggestTransferMapping } from '../formats/argument-members.ts'
 import { formats } from '../formats/formats.ts'
-import type { ReadNotes } from '../formats/read-notes.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
 import { withErrorLocation } from '../reading/error-location.ts'
 import {
   describeUnusedOptions,
@@ -128,6 +129,38 @@ export function checkFile(path: string, options: VerifyFileOptions, streams: boo
     ],
     ...found,
   }
+}
+
+/**
+ * Validates the whole file in bounded memory, if `found` comes from a stream that stopped at a violation. An error under another
+ * interpretation rules that one out only if this one has none: the other pass may have explained the violation and reached damage behind it.
+ * @param notes of the pass that gave `found`
+ * @throws HistoryError for an invalid event, as a check in memory would
+ */
+export function requireValidRest(path: string, options: VerifyFileOptions, found: CheckedFile, notes: ReadNotes): void {
+  const { file, spec, reading, operations, results } = found
+  if (operations !== null || !results.some(({ verdict }) => verdict === 'violated')) return
+  const reopen = (): HistoryFiles => openHistoryFiles(path, pickOptions(options, readOptionNames), true, new ReadNotes(notes.context))
+  const validate = (): void => {
+    const open = reopen()
+    const survey = new HistorySurvey(spec)
+    /** The events of each process's pending or indeterminate operation. */
+    const pending = new Map<number | string, readonly HistoryEvent[]>()
+    const validateOperation = (events: readonly HistoryEvent[]): void => {
+      for (const { invocation, completion } of pairs(events)) operationOf(0, invocation, completion, spec, reading)
+    }
+    for (const event of open.events) {
+      survey.add(event)
+      const events = [...(pending.get(event.process) ?? []), event]
+      if (event.type !== 'invoke' || events.length > 1) validateOperation(events)
+      if (event.type === 'invoke' || event.type === 'info') pending.set(event.process, events)
+      else pending.delete(event.process)
+    }
+    for (const events of pending.values()) validateOperation(events)
+    open.requireFor(spec, reading, true)
+    survey.updateResults.requireNoFailure()
+  }
+  withErrorLocation(file, validate, (event) => lineOf(reopen(), event))
 }
 
 function lineOf(open: OpenHistory, event: number): number | undefined {

@@ -17,7 +17,7 @@ import { uncheckedTagsId } from '../formats/row-versions.ts'
 import { OrderError } from '../reading/event-order.ts'
 import { openHistoryFiles, sizeOfFile } from '../reading/history-files.ts'
 import { limitRecheck, reviewAmbiguities } from './ambiguities.ts'
-import { checkFile } from './check-file.ts'
+import { checkFile, requireValidRest } from './check-file.ts'
 import { streamingThresholdBytes, whyNotStreamable } from './check-streamed.ts'
 import { type CheckedFile, type FileVerdict, type VerifyFileOptions, verifyFileOptionNames } from './file-verdict.ts'
 import { versionedSpecs } from './infer-spec.ts'
@@ -66,7 +66,12 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
       checksTags && verdict === 'inapplicable' ? (verdicts[i] ?? verdict) : verdict,
     )
   }
-  const { doubts, warnings } = reviewAmbiguities(notes, verdicts, recheck, observesFailures)
+  let isValid = false
+  const requireValid = (): void => {
+    if (!isValid) requireValidRest(path, options, found, notes)
+    isValid = true
+  }
+  const { doubts, warnings } = reviewAmbiguities(notes, verdicts, recheck, observesFailures, requireValid)
   return linkDeprecatedMembers('FileVerdict', {
     ...found,
     results: found.results.map((result, i) => (doubts[i] ? withAmbiguity(result, doubts[i]) : result)),
@@ -128,6 +133,7 @@ function checkWithEitherValues(
   if (wrapping !== undefined && (!passes || notes.hasUnnamedWrapper)) {
     const otherNotes = new ReadNotes({ ...context, unwrapsValues: true })
     const other = attempt(otherNotes)
+    if (other instanceof HistoryError && !(found instanceof HistoryError)) requireValidRest(path, options, found, notes)
     if (
       !(other instanceof HistoryError) &&
       (passes ? measureProgress(other) < measureProgress(found) : measureProgress(other) > measureProgress(found))
