@@ -1,4 +1,4 @@
-import { equal, type Value } from '../core/value.ts'
+import { equal, isList, type Value } from '../core/value.ts'
 import { appendsWithEmptyAsMissingMonitor } from './linearizability/procedures/appends.ts'
 import { isDone } from './signature.ts'
 import type { Operation, Outcome, Spec } from './spec.ts'
@@ -25,6 +25,12 @@ export const keyValueWithEmptyAsMissing: Spec<Value> = {
     const { reads, writes } = keyValue.access?.(operation) ?? {}
     return { ...(reads !== undefined && { reads: reads ?? '' }), ...(writes !== undefined && { writes: writes ?? '' }) }
   },
+}
+
+/** Whether a call of `key-value` with this argument would store `""`. */
+export function storesEmptyText(f: string, input: Value): boolean {
+  const written = f === 'cas' && isList(input) ? input[1] : input
+  return written === '' && f !== 'delete' && !keyValue.observers.has(f)
 }
 
 /** A read that accepts either `""` or null as its result when the stored value is `""`. */

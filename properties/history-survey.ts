@@ -4,11 +4,11 @@
  */
 import type { Reading } from '../core/history-options.ts'
 import { plural } from '../core/text/quantities.ts'
-import { isList, type Value } from '../core/value.ts'
+import type { Value } from '../core/value.ts'
 import { ConflictStatuses } from './conflict-statuses.ts'
 import type { ConsistencyResult } from './decision.ts'
 import { withDeletedAsInitial } from './deleted-as-initial.ts'
-import { keyValueWithEmptyAsMissing } from './empty-as-missing.ts'
+import { keyValueWithEmptyAsMissing, storesEmptyText } from './empty-as-missing.ts'
 import type { HistoryEvent } from './history.ts'
 import { isWithoutEffect, returnsValue } from './operation.ts'
 import { classifyResult } from './result-convention.ts'
@@ -55,8 +55,7 @@ export class HistorySurvey {
       const count = this.#calls.get(f)
       if (count === undefined) this.#calls.set(f, { invoked: 1, succeeded: 0 })
       else count.invoked++
-      const written = f === 'cas' && isList(value as Value) ? (value as readonly Value[])[1] : value
-      if (written === '' && f !== 'delete' && !this.#spec.observers.has(f)) this.#storesEmptyText = true
+      if (storesEmptyText(f, value as Value)) this.#storesEmptyText = true
       return
     }
     const invocation = this.#open.get(process)

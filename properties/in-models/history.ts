@@ -7,11 +7,13 @@ import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
 import { keyOf, showValue, type Value } from '../../core/value.ts'
+import { keyValueWithEmptyAsMissing, storesEmptyText } from '../empty-as-missing.ts'
 import { explainWithoutCore } from '../linearizability/explain.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
 import { requireOperation } from '../operation.ts'
 import { operationName } from '../operation-text.ts'
 import type { Spec } from '../spec.ts'
+import { keyValue } from '../specs/key-value.ts'
 import { ConfigurationSpace, isLinearized, type MonitorConfiguration } from './configurations.ts'
 import { type CallOutcome, EffectEvaluator, type MonitoredCall, operationOf } from './effects.ts'
 import {
@@ -80,7 +82,26 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
   if (spec.timed) throw new HistoryError('specification', `${spec.name} uses the timestamps of operations, which models do not have`)
   if (spec.partition)
     throw new HistoryError('specification', `${spec.name} has a partition, but a monitor checks one object; remove it for the model`)
-  const space = new ConfigurationSpace(new EffectEvaluator(untypedSpec, fail === 'observed'))
+  const start = initial ?? plainOf(spec.initial)
+  const exact = createTransitions(untypedSpec, start, fail)
+  const isEmptyMissing = untypedSpec === keyValue && initial === ''
+  const definition: Omit<HistoryMonitor, 'questions'> = {
+    name: `history of ${spec.name}`,
+    valueSemantics: true,
+    ...describeUncheckedCode(spec),
+    ...(isEmptyMissing ? withEmptyAsMissing(createTransitions(keyValueWithEmptyAsMissing, start, fail), exact) : exact),
+    queries: {
+      linearizable: (value) => ('violated' in value ? value.violated : true),
+      isQuiet: (value) => 'violated' in value || value.open.length === 0,
+    },
+  }
+  return linkDeprecatedMembers('Monitor', definition)
+}
+
+type Transitions = Pick<HistoryMonitor, 'initial' | 'events'>
+
+function createTransitions(spec: Spec, initial: Plain, fail: NonNullable<HistoryOptions['fail']>): Transitions {
+  const space = new ConfigurationSpace(new EffectEvaluator(spec, fail === 'observed'))
 
   const end = (value: HistoryValue, process: Process, ending: CallOutcome, eventType: string): HistoryValue => {
     if ('violated' in value) return value
@@ -98,7 +119,7 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
     if (possible.length > 0) return { open, possible: space.minimize(possible, open) }
     return {
       violated: explainViolation(
-        untypedSpec,
+        spec,
         call,
         ending,
         space.reachable(before, open).flatMap((one) => space.statesOf(one)),
@@ -106,14 +127,11 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
     }
   }
 
-  const definition: Omit<HistoryMonitor, 'questions'> = {
-    name: `history of ${spec.name}`,
-    valueSemantics: true,
-    ...describeUncheckedCode(spec),
-    initial: { open: [], possible: [{ state: initial ?? plainOf(spec.initial), placed: [], crashed: [], steps: [] }] },
+  return {
+    initial: { open: [], possible: [{ state: initial, placed: [], crashed: [], steps: [] }] },
     events: {
       invoke: (value, process, f, input = null) => {
-        requireOperation(f, untypedSpec)
+        requireOperation(f, spec)
         if ('violated' in value) return value
         const pending = findByProcess(value.open, process)
         if (pending) throwMalformed(process, `invokes ${f} while its ${pending.f} is still pending`)
@@ -130,12 +148,51 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
         return { open, possible: space.minimize(possible, open) }
       },
     },
-    queries: {
-      linearizable: (value) => ('violated' in value ? value.violated : true),
-      isQuiet: (value) => 'violated' in value || value.open.length === 0,
+  }
+}
+
+/** What the monitor of a map that starts as `""` remembers until the events show that `""` and null are different values. */
+interface EmptyTextEvidence {
+  /** The state in which the monitor would be if they were different. */
+  readonly exact: HistoryValue
+  readonly storesEmptyText: boolean
+  readonly readsNull: boolean
+}
+
+/**
+ * Follows the rule of `HistorySurvey.resolveStart` for a map that starts as `""`: null and `""` are one value, unless the history both
+ * stores `""` and reads null. Both meanings are tracked until then, and only the exact one afterwards.
+ */
+function withEmptyAsMissing(merged: Transitions, exact: Transitions): Transitions {
+  const withEvidence = (value: HistoryValue, evidence: EmptyTextEvidence): HistoryValue & { readonly evidence?: EmptyTextEvidence } => {
+    if (evidence.storesEmptyText && evidence.readsNull) return evidence.exact
+    return 'violated' in value ? value : { ...value, evidence }
+  }
+  const advance = (
+    { evidence, ...value }: HistoryValue & { readonly evidence?: EmptyTextEvidence },
+    apply: (events: Transitions['events'], value: HistoryValue) => HistoryValue,
+    seen: Partial<EmptyTextEvidence> = {},
+  ): HistoryValue =>
+    evidence === undefined
+      ? apply(exact.events, value)
+      : withEvidence(apply(merged.events, value), { ...evidence, ...seen, exact: apply(exact.events, evidence.exact) })
+  const isReading = (value: HistoryValue, process: Process): boolean =>
+    'open' in value && keyValue.observers.has(findByProcess(value.open, process)?.f ?? '')
+  return {
+    initial: withEvidence(merged.initial, { exact: exact.initial, storesEmptyText: false, readsNull: false }),
+    events: {
+      invoke: (value, process, f, input = null) =>
+        advance(value, (events, one) => events.invoke(one, process, f, input), storesEmptyText(f, input) ? { storesEmptyText: true } : {}),
+      ok: (value, process, output = null) =>
+        advance(
+          value,
+          (events, one) => events.ok(one, process, output),
+          output === null && isReading(value, process) ? { readsNull: true } : {},
+        ),
+      fail: (value, process) => advance(value, (events, one) => events.fail(one, process)),
+      info: (value, process) => advance(value, (events, one) => events.info(one, process)),
     },
   }
-  return linkDeprecatedMembers('Monitor', definition)
 }
 
 /** Explains why `call` cannot have this outcome in any of the states in `before`. */
