@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { keyOf, type Value } from '../../core/value.ts'
 import type { HistoryEvent } from '../history.ts'
-import type { Spec } from '../spec.ts'
-import { fencedLock, lease, register } from '../specs/index.ts'
+import type { Operation, Spec } from '../spec.ts'
+import { fencedLock, keyValue, lease, register } from '../specs/index.ts'
 import { histories } from '../testing/histories.ts'
 import { untimed } from '../testing/workloads.ts'
 import { verify } from '../verify.ts'
@@ -14,8 +14,9 @@ import { plainOf } from './monitor.ts'
 import { applyEvent, eventsWithCrashes } from './testing/feed.ts'
 
 const numRuns = effort(60)
-// Use a fixed default seed, so that the assertions on verdict counts are deterministic.
-const parameters = { numRuns, seed: Number(process.env['FUZZ_SEED'] ?? 2026) }
+/** The most histories that are added to `numRuns` in order to see both verdicts often enough. */
+const maxExtraRuns = 2000
+const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
 
 const named = untimed.map((object) => [object.name, object] as const)
 
@@ -24,25 +25,24 @@ describe.each(named)('the history monitor for a %s', (_, { spec, initial = spec.
     const verdicts = { holds: 0, violated: 0 }
     const monitor = history(spec, { fail, initial: plainOf(initial) })
     const shape = { processes: 3, ticks: 22, changes: 2 }
-    fc.assert(
-      fc.property(histories({ spec, initial, ...object }, shape), (operations) => {
-        const events = eventsWithCrashes(operations)
-        let value = monitor.initial
-        const first = events.findIndex((event) => {
-          value = applyEvent(monitor.events, value, event)
-          return monitor.queries.linearizable(value) !== true
-        })
-        const expected = events.findIndex(
-          ({ type }, i) => type !== 'invoke' && type !== 'info' && !isLinearizable(events.slice(0, i + 1), spec, initial, fail),
-        )
-        expect(first).toBe(expected)
-        verdicts[first === -1 ? 'holds' : 'violated']++
-      }),
-      parameters,
-    )
-    expect(verdicts.holds).toBeGreaterThan(numRuns / 20)
-    // Multi-register histories are rarely violated, because many of their transactions only write.
-    expect(verdicts.violated).toBeGreaterThan(spec.name === 'multi-register' ? -1 : numRuns / 100)
+    const property = fc.property(histories({ spec, initial, ...object }, shape), (operations) => {
+      const events = eventsWithCrashes(spec === keyValue ? operations.map(withoutDeleteResult) : operations)
+      let value = monitor.initial
+      const first = events.findIndex((event) => {
+        value = applyEvent(monitor.events, value, event)
+        return monitor.queries.linearizable(value) !== true
+      })
+      const expected = events.findIndex(
+        ({ type }, i) => type !== 'invoke' && type !== 'info' && !isLinearizable(events.slice(0, i + 1), spec, initial, fail),
+      )
+      expect(first).toBe(expected)
+      verdicts[first === -1 ? 'holds' : 'violated']++
+    })
+    const hasBothVerdicts = (): boolean => verdicts.holds > numRuns / 20 && verdicts.violated > numRuns / 100
+    // Only about one semaphore history in fifty is violated, so a batch may have too few violations by chance.
+    for (let runs = 0; runs < numRuns + maxExtraRuns && !hasBothVerdicts(); runs += numRuns)
+      fc.assert(property, { numRuns, seed: seed + runs })
+    expect(hasBothVerdicts(), JSON.stringify(verdicts)).toBe(true)
   })
 })
 
@@ -122,6 +122,11 @@ function valueAfter(text: string, { initial, events }: HistoryMonitor = history(
     if (word === 'ok') return events.ok(value, Number(process), JSON.parse(given))
     return events.invoke(value, Number(process), word, JSON.parse(given))
   }, initial)
+}
+
+/** `key-value` defines no result for `delete`. `verify` guesses what a recorded one means, and may reject the history as ambiguous. */
+function withoutDeleteResult(operation: Operation): Operation {
+  return operation.f === 'delete' && operation.completion === 'ok' ? { ...operation, output: null } : operation
 }
 
 function isLinearizable(events: readonly HistoryEvent[], spec: Spec, initial: Value, fail: 'observed' | 'did-not-happen'): boolean {
