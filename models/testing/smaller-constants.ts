@@ -36,6 +36,12 @@ export interface MinimalityReport {
 const workloads: ReadonlySet<string> = new Set(['clients', 'workload'])
 
 /**
+ * The bugs whose workload is not varied, because it shows the anomaly that their description names. Smaller workloads violate the same
+ * property with a lost update instead.
+ */
+const bugsWithFixedWorkload: ReadonlySet<string> = new Set(['timeout-aborts-statement-only', 'writers-do-not-wait'])
+
+/**
  * Tries every smaller variant of a bug's constants. Throws if the model does not hold at those constants without the bug.
  * @param limits applied to each search for the bug
  */
@@ -48,6 +54,7 @@ export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOp
   const found: ConstantChange[] = []
   const undecided: ConstantChange[] = []
   for (const change of changes(model, constants)) {
+    if (workloads.has(change.constant) && bugsWithFixedWorkload.has(bug)) continue
     const changed = { ...constants, [change.constant]: change.value }
     const corrected = checkIfAccepted(model, { constants: changed, maxStates: baseline.distinct + 1, checkPurity: false })
     if (corrected?.verdict !== 'holds' || !isSmaller(change, corrected, baseline, Object.hasOwn(named, change.constant))) continue
