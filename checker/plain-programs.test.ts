@@ -76,11 +76,11 @@ function observeAllPaths(effects: Any[][], path: Any[][] = []): string[] {
   return [observe(s), ...(path.length < depth ? effects.flatMap((next) => observeAllPaths(effects, [...path, next])) : [])]
 }
 
-function createModel(effects: Any[][], properties: (on: Any) => Any): Model {
+function createModel(effects: Any[][], properties: (on: Any) => Any, state = createState): Model {
   return defineModel({
     name: 'random',
     about: '',
-    state: createState,
+    state,
     actions: (on) => ({
       run: on.action({ each: effects.keys(), when: (s: Any) => s.steps < depth, then: (s, i) => run(s, effects[i] as Any) }),
     }),
@@ -89,10 +89,12 @@ function createModel(effects: Any[][], properties: (on: Any) => Any): Model {
 }
 
 it('takes every step in place, with the same result as on new objects', { tags: 'slow' }, () => {
+  // The evaluator leaves a step to the labelled functions if it meets a constant that no state has held yet, even in a discarded object.
+  const holdAllConstants = () => ({ ...createState(), constants: [...constants] })
   const property = fc.property(actions, (effects) => {
-    expect(compareInPlace(createModel(effects, () => ({}))).declined).toBe(0)
+    expect(compareInPlace(createModel(effects, () => ({}), holdAllConstants)).declined).toBe(0)
   })
-  fc.assert(property, { numRuns: effort(200), seed: 2 })
+  fc.assert(property, { numRuns: effort(200) })
 })
 
 it('reaches exactly the states that JavaScript does, each once', { tags: 'slow' }, () => {
@@ -117,5 +119,5 @@ it('reaches exactly the states that JavaScript does, each once', { tags: 'slow' 
     ]
     expect(initialStates().flatMap(follow)).toEqual(observeAllPaths(effects.slice(0, 2)))
   })
-  fc.assert(property, { numRuns: effort(200), seed: 1 })
+  fc.assert(property, { numRuns: effort(200) })
 })

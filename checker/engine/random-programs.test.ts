@@ -420,6 +420,8 @@ describe('a random writer has the same effect with and without memoization', () 
   it('on one cell', { tags: 'slow' }, () => {
     forRandomPrograms(programs(fc.oneof({ weight: 4, arbitrary: writes }, { weight: 1, arbitrary: alias })), (all, { run }) => {
       const holders = all.map((each) => ({ value: each }))
+      // Two aliases can form a cycle, which a cell rejects.
+      fc.pre(!holders.some((v) => holders.slice(0, 2).some((other) => createsCycle(run, v, other))))
       const model = defineModel({
         name: 'random',
         about: '',
@@ -467,6 +469,19 @@ describe('a random writer has the same effect with and without memoization', () 
     )
   })
 })
+
+/** Returns whether a writer makes an object contain itself, if it runs on copies of these values. */
+function createsCycle(run: Writer, v: Holder, other: Holder): boolean {
+  const copies = [structuredClone(v), structuredClone(other)] as const
+  try {
+    run(...copies)
+    JSON.stringify(copies)
+    return false
+  } catch (error) {
+    if (error instanceof TypeError && error.message.includes('circular')) return true
+    throw error
+  }
+}
 
 /** Asserts that each final state reports the result of calling `run` directly on its initial value. */
 function expectRightOutcomes(run: Reader, model: Model): void {
