@@ -238,7 +238,8 @@ describe('linearizable', () => {
     expect(String(counterexample?.[0])).toBe('client 0: dequeue')
     expect((errorInstance as Error).message).toContain('✗ an operation threw: RangeError: empty')
     expect((errorInstance as Error).cause).toBeInstanceOf(RangeError)
-    await fc.assert(linearizable(queue, { commands, system, errors: () => 'fail' }), { numRuns: effort(10) })
+    // After 20 programs without a successful dequeue, the property would report that it checks nothing.
+    await fc.assert(linearizable(queue, { commands, system, errors: () => 'fail' }), { numRuns: 10 })
   })
 
   it('warns if a failing interleaving is not reproducible', async () => {
