@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { CheckResult } from '../../checker/index.ts'
 import { defaultSettings } from '../../checker/settings.ts'
 import { seeded } from '../../core/random.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
 import { binary, createClockFlag, locateExport, runSequentially, shell, start } from '../testing/process.ts'
 
 /** Saves a checkpoint after every level, because the interval between checkpoints has passed whenever it reads the clock. */
@@ -74,7 +75,7 @@ it.each([
 it('a search that fills the disk reports it, and can be resumed', async () => {
   const argv = ['check', 'two-phase-commit', '--set', 'resourceManagers=7', '--json']
   // The states take more than 3 MB. A file size limit makes a write fail halfway, as a full disk does.
-  const full = shell(`ulimit -f 1000; "${process.execPath}" ${[...eagerProgram, ...argv].join(' ')} --disk full`, folder)
+  const full = shell(`ulimit -f 1000; ${[process.execPath, ...eagerProgram, ...argv].map(shellQuote).join(' ')} --disk full`, folder)
   expect(full.status).toBe(2)
   expect(full.stderr).toMatch(/^error: --disk full: cannot write \(.*\); free some space, and continue with --resume\n$/)
   const [whole, resumed] = await Promise.all([start(argv, folder), start([...argv, '--resume', 'full'], folder)])

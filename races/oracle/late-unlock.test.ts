@@ -97,7 +97,7 @@ describe('LateUnlockProbe', () => {
     async (steps, expected) => {
       const logs = await withProbe('ab', steps, (run) => listLogs(run()))
       const stepsBeforePause = logs.map(
-        (log) => /^a:starts a:lock((?: a:work)*) a:pauses b:starts b:lock/.exec(log)?.[1]?.match(/work/g)?.length ?? 0,
+        (log) => /^a:starts a:lock((?: a:work)*) a:pauses b:starts b:lock/.exec(log)?.[1]?.match(/:work/g)?.length ?? 0,
       )
       expect(logs).toEqual(expected.map(() => expect.stringContaining('a:pauses b:starts b:lock')))
       expect(stepsBeforePause).toEqual(expected)
