@@ -151,7 +151,7 @@ function createTransitions(spec: Spec, initial: Plain, fail: NonNullable<History
   }
 }
 
-/** What the monitor of a map that starts as `""` remembers until the events show that `""` and null are different values. */
+/** The extra state of the monitor of a map that starts as `""`. It is dropped once the events show that `""` and null differ. */
 interface EmptyTextEvidence {
   /** The state in which the monitor would be if they were different. */
   readonly exact: HistoryValue

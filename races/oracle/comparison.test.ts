@@ -11,7 +11,7 @@ type Ending = readonly [results: Readonly<Record<string, Json | Error>>, data: J
 /** A run of the calls `a` and `b`, and its circumstances. A fault strikes `a`. */
 interface Case extends Partial<ComparisonRules>, Partial<Omit<ComparedExecution, 'run' | 'outcome'>> {
   readonly run: Ending
-  /** By default, the calls increment a counter and return it. */
+  /** The outcomes of the serial orders. By default, the calls increment a counter and return it. */
   readonly serial?: readonly Ending[]
   /** The serial runs in which a key expires. */
   readonly expiring?: readonly Ending[]

@@ -10,7 +10,7 @@ import { RaceOutcomePattern } from './outcome-pattern.ts'
 /** A failed run of the calls `a` and `b`. In the serial orders, each returns `'done'` or is refused with `taken`. */
 interface Case {
   readonly results: Record<string, Json>
-  /** By default, only results differ. */
+  /** The violation to diagnose. By default, only the results of the calls differ. */
   readonly violation?: SerialViolation
   readonly conflicts?: string[]
   readonly hasCheck?: boolean

@@ -15,7 +15,7 @@ export interface Diagnosis {
   readonly remedies?: readonly string[]
 }
 
-/** What a diagnosis needs to know about the search, and the further comparisons that it may ask for. */
+/** The inputs of a diagnosis: the options and serial outcomes of the search, and callbacks that repeat the comparison. */
 export interface DiagnosisContext {
   readonly options: AnyRaceOptions
   readonly rules: ComparisonRules

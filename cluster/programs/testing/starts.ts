@@ -17,7 +17,7 @@ interface StartOptions {
 }
 
 export interface Observations {
-  /** By start and then by node ID, the result of `observe`, or the error that it threw. */
+  /** The results of `observe`, or the errors that it threw, ordered by start and then by node ID. */
   readonly results: Untyped[]
   /** The texts of the logged events. */
   readonly events: string[]
