@@ -186,12 +186,11 @@ describe('virtual time', () => {
     let ticks = 0
     const setup = () => {
       const counter = createCounter()
-      setInterval(() => Object.assign(counter.store, { count: 0 }) && ticks++, 5)
+      setInterval(() => ++ticks && counter.store.count++, 5)
       return counter
     }
-    const { message } = await raceOf(checkRaces({ ...twice(({ atomic }) => atomic()), setup }))
+    const { message } = await raceOf(checkRaces({ ...twice(async ({ get }) => (await get()) === (await get())), setup }))
     expect(message).toMatch(/background +timer of 5 ms fires/)
-    expect(message).toContain('A background timer fires here')
     const seen = ticks
     await sleep(30)
     expect([ticks, ...globals()]).toEqual([seen, ...before])

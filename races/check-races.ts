@@ -2,33 +2,27 @@
 import { join } from 'node:path'
 import { badOption, thrownText } from '../core/errors.ts'
 import { withPrintedProgress } from '../core/progress.ts'
-import { formatCount, plural } from '../core/text/quantities.ts'
+import { plural } from '../core/text/quantities.ts'
 import { elapsedMs } from '../runtime/real-time.ts'
 import { SearchCoverage } from './coverage.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from './executor.ts'
 import { type AnyRaceOptions, type GivenRaceOptions, type RaceSearchResult, resolveRaceOptions } from './options.ts'
-import { chooseSerially, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
+import { chooseSerially, ElapsedTimeError, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
 import { RaceError, type RaceReport } from './report.ts'
 import { rawContext } from './scheduler/context.ts'
-import type { SchedulingStrategy } from './scheduler/types.ts'
+import type { SchedulingStrategy, StepChoice } from './scheduler/types.ts'
+import { describeRemainder, runSearchParts } from './search/plan.ts'
 import { createRandomStrategy } from './search/random-strategy.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
 import { CostMeter, scheduleCosts, searchSchedules } from './search/search.ts'
-import { searchServerOrders } from './search/server-orders.ts'
-import { SearchSizeEstimate } from './search/size-estimate.ts'
 import { withExecutor } from './search-queue.ts'
 
 /** The budget for finding a schedule with fewer preemptions than the first failing one. */
-const maxSimplifyingSchedules = 100
+const maxSimplifyingSchedules = 20
 /** The budget for random schedules, if runs do not repeat. */
 const maxRandomSchedules = 100
 /** The budget for finding damaged data, once a schedule has shown a wrong result. */
-const maxSchedulesAfterMinor = 200
-/**
- * The default budget after the orders at the servers. Every single preemption and every single late reply is tried regardless, and further
- * schedules only while the search may still finish within it.
- */
-const lateReplySchedules = 200
+const maxSchedulesAfterMinor = 20
 
 /**
  * @param callerFiles the files of the calling frames, from which the project's packages are resolved
@@ -46,7 +40,16 @@ export async function searchForRaces(
   const origins = [...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')]
   const coverage = new SearchCoverage(options)
   const watched = { ...options, calls: coverage.watchCalls() }
-  const found = await withExecutor(watched, origins, (executor) => new RaceSearch(options, executor, coverage).run())
+  const found = await withExecutor(watched, origins, (executor) =>
+    new RaceSearch(options, executor, coverage).run().catch((error: unknown) => {
+      if (!(error instanceof ElapsedTimeError)) throw error
+      executor.movingTime.forbid()
+      coverage.untested.add(
+        'Time stood still between steps, because the serial outcomes differ if it moves; give check or observe to let it move.',
+      )
+      return new RaceSearch(options, executor, coverage).run()
+    }),
+  )
   if (!('problem' in found)) return found
   if (options.html === undefined) throw new RaceError(found)
   // A file that cannot be written must not hide the race.
@@ -95,51 +98,40 @@ class RaceSearch {
     if (replay !== undefined) return this.#runReplay(replay)
     this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? 1000 * seconds)
 
-    // Functions of this process are so quick that one complete search is affordable.
-    const usesServers = (first.reached.has('server') || first.reached.has('handler')) && !separate
-    const maxOrders = usesServers ? this.#maxSchedules - Math.min(lateReplySchedules, Math.ceil(this.#maxSchedules / 2)) : 0
-    const isBrief = usesServers && budget === undefined && !requireExhaustive
-    const size = new SearchSizeEstimate(lateReplySchedules)
-    const attempt = async (strategy: SchedulingStrategy): Promise<null> => {
-      await this.#try(strategy)
-      if (isBrief && this.#last !== undefined) size.add(this.#last.run.trace)
-      return null
-    }
-    const settings = { isReduced: true, maxSchedules: maxOrders, shouldStop: () => this.#isOver() }
-    const ordered = maxOrders > 0 ? await searchServerOrders(attempt, settings) : undefined
-    let hasTriedSingleDelays = false
-    const shouldStop = (count: number, cost: number): boolean => {
-      // Schedules run in the order of their cost.
-      const hasSeveralDelays = cost > scheduleCosts.lateReply
-      hasTriedSingleDelays ||= hasSeveralDelays
-      return this.#isOver() || (isBrief && hasSeveralDelays && Math.max(count + 1, size.schedules) > lateReplySchedules)
-    }
-    const all = this.#isOver() ? undefined : await searchSchedules(attempt, { ...settings, maxSchedules: this.#maxSchedules, shouldStop })
-    const diverged = (ordered?.diverged ?? 0) + (all?.diverged ?? 0)
+    const parts = await runSearchParts({
+      attempt: async (strategy) => {
+        await this.#try(strategy)
+        const { trace, callClock } = (this.#last as RaceExecution).run
+        return { trace, ticks: callClock.ticks }
+      },
+      isOver: () => this.#isOver(),
+      maxSchedules: this.#maxSchedules,
+      isBounded: budget === undefined && !requireExhaustive,
+      usesServers: first.reached.has('server') || first.reached.has('handler'),
+      areCallsSeparate: separate === true,
+    })
+    const { ordered, all, singleSwitches } = parts
+    const diverged = (ordered?.diverged ?? 0) + (all?.diverged ?? 0) + (singleSwitches?.diverged ?? 0)
     // A run that does not repeat its prefix loses all schedules below it, which can end the search after a few runs.
     for (let seed = 0; diverged > 0 && seed < maxRandomSchedules && !this.#isOver(); seed++) await this.#try(createRandomStrategy(seed))
     const schedules = this.#schedules
     // Calls that start in one tick, as with `Promise.all`, also interleave at plain awaits.
     if (!separate && this.#found === undefined) await this.#try(new ReplayStrategy(''), { startsTogether: true })
+    // Calls that advance in lockstep read the same dates, from which they may derive the same name or ID.
+    if (!separate && this.#found === undefined && first.callClock.ticks > 1)
+      await this.#try({ choose: chooseOldest }, { startsTogether: true })
     if (this.#found !== undefined) return this.#explain(await this.#simplify(this.#found), this.#found.schedules)
 
-    const { untested, assumptions } = this.#coverage
     const isExhausted = all?.isExhausted === true
     if (diverged > 0)
-      assumptions.add(
+      this.#coverage.assumptions.add(
         `${plural(diverged, 'schedule')} did not repeat, so something is not reset by setup or is nondeterministic, such as a random delay or a timer that started before setup.`,
       )
     else if (!isExhausted) {
       const timeOption = this.#options.seconds === undefined ? 'timeMs' : 'seconds'
       const limit = elapsedMs() > this.#deadlineMs && schedules < this.#maxSchedules ? timeOption : 'schedules'
-      // A search of servers normally ends before it has combined all delays, which is no reason to warn.
-      const hasEndedNormally = ordered?.isExhausted && hasTriedSingleDelays && limit === 'schedules'
-      const caveats = hasEndedNormally ? untested : assumptions
-      caveats.add(
-        ordered?.isExhausted
-          ? `Some late replies remain; if the calls share memory, raise ${limit} to cover the rest. The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more.`
-          : `The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`,
-      )
+      const { sentence, isNormal } = describeRemainder(parts, schedules, limit)
+      this.#coverage[isNormal ? 'untested' : 'assumptions'].add(sentence)
     }
     const serverOrders = ordered && { schedules: ordered.schedules, exhausted: ordered.isExhausted || isExhausted }
     return this.#coverage.conclude({ schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }, this.#oracle)
@@ -201,12 +193,16 @@ class RaceSearch {
       ...(hasEarlyExpiry
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),
-      ...(problem.kind === 'outcome' && !run.hasStartedJob && run.trace.some(({ kind, call }) => kind === 'timer' && call < 0)
-        ? ['A background timer fires here, and the serial orders may lack its effect. If it is unrelated to the calls, stop it in setup.']
-        : []),
+      ...(outcome.clock.mayShareDates ? ['The calls start together here, and may read the same time from the clock.'] : []),
       ...this.#oracle.notes,
     ]
     const serial = this.#oracle.serialOutcomes
     return { problem, fault: run.fault?.kind, log: run.log, outcome: this.#oracle.restrict(outcome), serial, replay, schedules, notes }
   }
+}
+
+/** Chooses the step that has waited longest, and a timer only if nothing else can run. */
+function chooseOldest(steps: readonly StepChoice[]): number {
+  const ages = steps.map(({ kind, causes: [creator = -1] }) => (kind === 'timer' ? Number.POSITIVE_INFINITY : creator))
+  return ages.indexOf(Math.min(...ages))
 }

@@ -8,6 +8,7 @@ import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isJsonObject } from './oracle/outcome.ts'
 import { isRejection } from './oracle/refusal.ts'
 import type { SerialOracle } from './oracle/serial-oracle.ts'
+import { maxLeadMs } from './scheduler/clock.ts'
 import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
 import type { ManagedRun, OperationTarget } from './scheduler/run.ts'
 
@@ -55,6 +56,11 @@ export class SearchCoverage {
   add(run: ManagedRun): void {
     const { check, observe } = this.#options
     for (const note of run.notes) this.notes.add(note)
+    for (const sentence of run.untested) this.untested.add(sentence)
+    if (run.callClock.hasOutrunDatabase)
+      this.untested.add(
+        `After timers of over ${maxLeadMs} ms, the application's dates were ahead of the database's, so the two were not in order.`,
+      )
     for (const assumption of run.assumptions) this.assumptions.add(assumption)
     for (const io of run.uncontrolled) this.#uncontrolled.add(io)
     // The user's own functions do not depend on snapshots.

@@ -12,12 +12,15 @@ import { captureOutcome, type RaceOutcome } from './oracle/outcome.ts'
 import { isConflict } from './oracle/refusal.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
 import { SearchCancellation, settlesWithin } from './scheduler/cancellation.ts'
+import type { ClockMotion } from './scheduler/clock.ts'
 import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
 import type { ManagedRun, RunCall } from './scheduler/run.ts'
 import { createRun } from './scheduler/run-loop.ts'
 import { executeRun } from './scheduler/runtime.ts'
+import { SearchClock } from './scheduler/search-clock.ts'
+import { wakeBackground } from './scheduler/timers.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
-import { ExtendedStepMark, recordChoices } from './search/replay-string.ts'
+import { ReplayMark, ReplayStrategy, recordChoices } from './search/replay-string.ts'
 
 export interface ExecutionSettings {
   readonly startsTogether?: boolean
@@ -29,6 +32,8 @@ export interface ExecutionSettings {
   readonly limitsObserve?: boolean
   /** See `IdTracking`. */
   readonly avoidedIds?: readonly number[] | undefined
+  /** See `ClockMotion`; 1 by default. */
+  readonly tickMs?: number
   /** Whether to record source locations, which is slow. */
   readonly locates?: boolean
   /** Keys with this time to live or more never expire early. */
@@ -70,12 +75,20 @@ export class RaceExecutor {
   tracksIds: boolean
   /** Set by `close` if the user's code has outlived an abort. It resolves when that code has ended. */
   straggler: Promise<unknown> | undefined
+  /** Whether time may move between steps, and whether any run has noticed. */
+  readonly movingTime: ReplayMark
   readonly #options: AnyRaceOptions
   readonly #patches: Patches = new Patches()
   readonly #modules: ProjectModules
   readonly #sessions: AdapterSession[] = []
   readonly #cancellation: SearchCancellation
-  readonly #extendedSteps: ExtendedStepMark
+  readonly #extendedSteps: ReplayMark
+  readonly #backgroundRounds: ReplayMark
+  readonly #clock: SearchClock
+  /** Whether the first run has shown a poller that works for the calls; see `RunSettings.pollsEarly`. */
+  #hasPollingWorker: boolean | undefined
+  /** The real time for which `teardown` runs before it is assumed to wait for a poller. */
+  #teardownWaitMs: number = idleTimeoutMs
   readonly #knownWaits: Set<string> = new Set()
   /** The errors of `restart`, which must fail the search, and not the call that is retried. */
   readonly #restartErrors: unknown[] = []
@@ -90,7 +103,10 @@ export class RaceExecutor {
   constructor(options: AnyRaceOptions, origins: readonly string[]) {
     this.#options = options
     this.tracksIds = options.check === undefined
-    this.#extendedSteps = new ExtendedStepMark(options.replay)
+    this.#extendedSteps = new ReplayMark('^', options.replay)
+    this.movingTime = new ReplayMark('@', options.replay)
+    this.#backgroundRounds = new ReplayMark('*', options.replay)
+    this.#clock = new SearchClock(this.movingTime)
     this.#modules = new ProjectModules(origins)
     this.#cancellation = new SearchCancellation(options.signal)
   }
@@ -132,9 +148,21 @@ export class RaceExecutor {
    * soon as it is aborted
    */
   async execute(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<RaceExecution> {
+    const execution = await this.#executeUntilAborted(strategy, settings)
+    this.#hasPollingWorker ??= execution.run.hasPollingWorker && this.#backgroundRounds.isSet
+    const hasCrossedSecond = await this.#clock.endRun(execution.run.callClock)
+    // A strategy that acts on its run does more than a replay string records.
+    if (!hasCrossedSecond || settings.onRun !== undefined) return execution
+    const repeated = await this.#executeUntilAborted(new ReplayStrategy(execution.replay), settings)
+    await this.#clock.endRun(repeated.run.callClock)
+    return repeated
+  }
+
+  async #executeUntilAborted(strategy: SchedulingStrategy, settings: ExecutionSettings): Promise<RaceExecution> {
     const { signal } = this.#cancellation
     await this.#modules.ready
     await this.#forEachSession((session) => session.restore?.())
+    const clockMotion = await this.#clock.beginRun(settings.tickMs ?? 1)
     signal.throwIfAborted()
     return new Promise((resolve, reject) => {
       const runs: ManagedRun[] = []
@@ -149,7 +177,7 @@ export class RaceExecutor {
         reject(signal.reason)
       }
       signal.addEventListener('abort', fence)
-      const execution = this.#execute(strategy, settings, runs).finally(() => signal.removeEventListener('abort', fence))
+      const execution = this.#execute(strategy, settings, clockMotion, runs).finally(() => signal.removeEventListener('abort', fence))
       this.#userCode = [execution.then(resolve, reject)]
     })
   }
@@ -158,7 +186,12 @@ export class RaceExecutor {
    * Runs one schedule from `setup` to `teardown`.
    * @param runs receives the runs in whose contexts the user's code executes
    */
-  async #execute(strategy: SchedulingStrategy, settings: ExecutionSettings, runs: ManagedRun[]): Promise<RaceExecution> {
+  async #execute(
+    strategy: SchedulingStrategy,
+    settings: ExecutionSettings,
+    clockMotion: ClockMotion,
+    runs: ManagedRun[],
+  ): Promise<RaceExecution> {
     const { signal } = this.#cancellation
     const { setup, teardown, faults, latency = raceDefaults.latency, separate = false } = this.#options
     const { isSerial = false, startsTogether = false, avoidedIds, locates = false, expiryLimitMs = Number.POSITIVE_INFINITY } = settings
@@ -170,6 +203,9 @@ export class RaceExecutor {
       knownWaits: this.#knownWaits,
       faults: isSerial ? undefined : faults,
       extendedSteps: this.#extendedSteps,
+      clockMotion,
+      backgroundRounds: this.#backgroundRounds,
+      pollsEarly: this.#hasPollingWorker === true,
       maxSteps,
       idleTimeoutMs,
       ...(locator && { locate: () => locator.locate() }),
@@ -185,7 +221,7 @@ export class RaceExecutor {
     const recording = recordChoices(strategy, tokens)
     const limited: SchedulingStrategy = {
       ...recording,
-      decide: (question) => (question.kind === 'fault' || question.ttlMs < expiryLimitMs) && recording.decide?.(question) === true,
+      decide: (question) => (!('ttlMs' in question) || question.ttlMs < expiryLimitMs) && recording.decide?.(question) === true,
     }
     const firstMs = realDateNow()
     try {
@@ -208,14 +244,27 @@ export class RaceExecutor {
         if (this.#restartErrors.length > 0) throw this.#restartErrors[0]
         const evaluation = runAfterCalls(() => this.#evaluate(run, app, firstMs))
         if (settings.limitsObserve && !(await settlesWithin(evaluation, idleTimeoutMs))) throw new Error('observe waits for the calls')
-        return { run, replay: tokens.join('') + (run.hasLowLevelSteps ? '~' : '') + this.#extendedSteps.suffix, ...(await evaluation) }
+        const marks = [this.#extendedSteps, this.movingTime, this.#backgroundRounds].map(({ suffix }) => suffix)
+        return { run, replay: [...tokens, run.hasLowLevelSteps ? '~' : '', ...marks].join(''), ...(await evaluation) }
       } finally {
-        await runAfterCalls(async () => teardown?.(app))
+        await this.#awaitTeardown(
+          run,
+          runAfterCalls(async () => teardown?.(app)),
+        )
       }
     } finally {
       run.end()
       locator?.close()
     }
+  }
+
+  /** Waits for `teardown`, which may itself wait for a poller that sleeps on a timer of the run. */
+  async #awaitTeardown(run: ManagedRun, teardown: Promise<unknown>): Promise<void> {
+    if (!(await settlesWithin(teardown, this.#teardownWaitMs))) {
+      this.#teardownWaitMs = 1
+      wakeBackground(run)
+    }
+    await teardown
   }
 
   /** Returns the bodies of the calls, and gives the run `recover` as its final call. */

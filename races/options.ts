@@ -59,8 +59,8 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
   /** Runs only the schedule that this string, the `replay` of a `RaceError`, describes. The other options must be unchanged. */
   readonly replay?: string
   /**
-   * The maximum number of schedules; 1,000 by default. Without this option, a search that has tried the orders at the servers and every
-   * single preemption and late reply goes on only while it can finish within 200.
+   * The maximum number of schedules. Without this option, a search runs at most 1,000, and a large one ends sooner, leaving out schedules
+   * with several context switches within calls. The result's `untested` then says so.
    */
   readonly schedules?: number
   /** An alias of `timeMs`, in seconds. */

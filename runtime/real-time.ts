@@ -25,3 +25,10 @@ export function startTimer(delayMs: number, callback: () => void): () => void {
   const timer = realTimers.setTimeout(callback, delayMs)
   return () => realTimers.clearTimeout(timer)
 }
+
+/** Resolves once the real date has reached `dateMs`. */
+export async function waitUntilDate(dateMs: number): Promise<void> {
+  // A timer can fire a millisecond early. Counting the attempts ends the wait even if the system's clock is set back.
+  for (let attempt = 0; attempt < 4 && realDateNow() < dateMs; attempt++)
+    await new Promise<void>((resolve) => startTimer(dateMs - realDateNow(), resolve))
+}

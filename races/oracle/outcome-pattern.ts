@@ -29,6 +29,10 @@ export interface OutcomeDifference {
 const measuredField = /^(elapsed|took|latency|waited|duration_?ms|response_?time|retry_?after|ms_?before_?next)/i
 /** Fields that hold a duration if they differ between serial runs. */
 const durationField = /duration|time|ttl|(_m|M)s$|^ms$/i
+/** Fields that hold the time until a deadline. If that is rounded to seconds, a millisecond can change it by 1. */
+const countdownField = /^ttl|expires_?in|resets?_?(in|after)|(seconds|time)_?(left|remaining)|remaining_?(sec|time)/i
+/** Matches a decimal fraction that is too small to be a time since 1970. */
+const fraction = /^-?\d{1,9}\.\d+(e-\d+)?$/
 /** Shorter IDs often coincide, so they count as references only within their field, unless their generator is known. */
 const minUniqueIdLength = 6
 
@@ -36,6 +40,8 @@ export class RaceOutcomePattern {
   readonly outcome: RaceOutcome
   /** The paths of the fields that have holes. */
   readonly generated: Set<string> = new Set()
+  /** Whether a fraction other than a duration differs between the runs, as the level of a token bucket does if time moves. */
+  hasVaryingFraction = false
   readonly #ids: ReadonlySet<string>
   readonly #results: Map<string, ValuePattern>
   readonly #state: readonly { readonly name: string; readonly key: ValuePattern; readonly entry: ValuePattern; readonly place: Place }[]
@@ -162,14 +168,19 @@ export class RaceOutcomePattern {
     const { clock } = this.outcome
     const parts = place.samples().split(value, clock, this.#ids)
     const isMeasured = measuredField.test(place.field)
+    const isDuration = isMeasured || durationField.test(place.field)
+    const isVarying = !place.samples().stable.has(String(value))
+    this.hasVaryingFraction ||= isVarying && !isDuration && fraction.test(String(value))
     if (typeof value === 'number' && parts.every((part) => typeof part === 'string' || part.kind === 'id')) {
-      if (!place.samples().stable.has(String(value)) && (isMeasured || durationField.test(place.field))) {
+      if (isVarying && isDuration) {
         this.generated.add(place.path)
         return { match: (other) => typeof other === 'number' }
       }
-      if (isMeasured)
+      const maxDifference = isMeasured ? Number.POSITIVE_INFINITY : Number(countdownField.test(place.field))
+      if (maxDifference > 0)
         return {
-          match: (other, { virtualMs }) => typeof other === 'number' && Math.abs(other - value) <= Math.max(virtualMs, clock.virtualMs),
+          match: (other, { virtualMs }) =>
+            typeof other === 'number' && Math.abs(other - value) <= Math.min(maxDifference, Math.max(virtualMs, clock.virtualMs)),
         }
     }
     const pattern = this.#compileParts(value, parts, place)
@@ -197,7 +208,9 @@ export class RaceOutcomePattern {
             return !stable.has(actual) || generators.some((name) => isIssued(Number(actual), clock.idRanges?.get(name)))
           }
           const isShort = text.length < minUniqueIdLength
-          pairs.push([isShort ? qualify(text) : text, actual, isShort || /^\d+$/.test(actual) ? qualify(actual) : actual])
+          const expected = isShort ? qualify(text) : text
+          const claim = isShort || /^\d+$/.test(actual) ? qualify(actual) : actual
+          pairs.push([expected, actual, clock.mayShareDates ? expected : claim])
           return !stable.has(actual)
         })
       },

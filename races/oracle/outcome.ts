@@ -19,8 +19,10 @@ export interface RaceOutcome {
 export interface RunClock {
   readonly firstMs: number
   readonly lastMs: number
-  /** The virtual time that the calls took. */
+  /** The time that the calls took by their own clock. */
   readonly virtualMs: number
+  /** Whether different calls may have read the same date, and so generated equal values from it. */
+  readonly mayShareDates?: boolean
   /** The positions of the ID generators, which act as logical clocks. */
   readonly idRanges?: Run['idRanges']
 }
@@ -46,7 +48,14 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
   ])
   const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
   await Promise.all(copier.bodyReads)
-  const clock = { firstMs, lastMs: run.clock?.dateMs ?? realDateNow(), virtualMs: run.nowMs, idRanges: run.idRanges }
+  const { driftMs, ticks } = run.callClock
+  const clock = {
+    firstMs,
+    lastMs: run.clock?.dateMs ?? realDateNow(),
+    virtualMs: run.nowMs + driftMs,
+    mayShareDates: run.startsTogether && ticks > 0,
+    idRanges: run.idRanges,
+  }
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }
 }
 
@@ -73,6 +82,11 @@ export function elementsOf(value: Json | undefined): readonly Json[] | undefined
 function describeError(thrown: unknown): string {
   const isPlain = typeof thrown === 'object' && thrown !== null && !(thrown instanceof Error)
   return isPlain ? JSON.stringify(copyValue(thrown)) : thrownText(thrown)
+}
+
+/** Replaces each JSON Web Token in a text with its claims. Whether two tokens are equal depends on the seconds in which they were signed. */
+function decodeTokens(text: string): string {
+  return text.replace(/\beyJ[\w-]+\.(eyJ[\w-]+)\.[\w-]*/g, (_, claims: string) => `<JWT ${Buffer.from(claims, 'base64url')}>`)
 }
 
 /** Returns the values of the getters of an object's class, except for those that throw. */
@@ -110,7 +124,7 @@ class ValueCopier {
 
   /** Parses JSON text, so that its fields are compared one by one. A number of 16 digits could lose precision. */
   #copyText(text: string): Json {
-    if (!/^[[{]/.test(text) || /[:,[]\s*-?\d{16}/.test(text)) return text
+    if (!/^[[{]/.test(text) || /[:,[]\s*-?\d{16}/.test(text)) return decodeTokens(text)
     try {
       return this.copy(JSON.parse(text))
     } catch {

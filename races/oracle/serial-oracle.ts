@@ -5,13 +5,15 @@
  * A key that can expire may do so between two calls without any race, so those serial runs count for a schedule in which a key
  * expires. If `check` rejects one of them, the test evidently assumes that the key lives on, and the search does not let it expire.
  *
+ * A background poller may also run between two calls. Those serial runs are tried only to explain a schedule in which it polls early.
+ *
  * A call that is refused as a conflict is like an aborted transaction: the orders without it count too. They run only when needed.
  */
 import { sortBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { formatCount } from '../../core/text/quantities.ts'
-import { realDateNow, realTimers } from '../../runtime/real-time.ts'
+import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
 import { isUnsuccessful } from '../attempts.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
@@ -55,18 +57,26 @@ interface SerialSamples extends SerialReference {
 
 interface SerialRun {
   readonly execution: RaceExecution
-  /** The times to live of the keys that could have expired between calls, and 0 for each job that could have started later. */
+  /**
+   * The times to live of the keys that could have expired between calls, 0 for each job that could have started later, and `pollTtl` for
+   * each point at which the background could have polled.
+   */
   readonly ttls: readonly number[]
 }
 
-/** A serial order in which keys expire between the calls, or jobs are postponed. */
+/** A serial order in which keys expire between the calls, jobs are postponed, or the background polls. */
 interface SerialVariant {
   readonly order: readonly string[]
   /** See `#runInOrder`. The last is true. */
   readonly answers: readonly boolean[]
   /** The element of `SerialRun.ttls` to which the last answer refers. */
   readonly ttlMs: number
+  /** The number of answers that let the background poll. */
+  readonly polls: number
 }
+
+/** Ends a search whose outcomes depend on how much time has passed, so that they can be compared only if it stands still. */
+export class ElapsedTimeError extends Error {}
 
 /** The reason why a schedule is a race. */
 export type RaceProblem = SerialViolation &
@@ -82,6 +92,10 @@ const maxRepetitions = 3
 /** Variants can be exponentially many. Further ones run only to explain an outcome, up to `maxDeferredVariants` in a search. */
 const maxVariantsPerOrder = 32
 const maxDeferredVariants = 256
+/** The element of `SerialRun.ttls` that stands for a poll. */
+const pollTtl = -1
+/** The time between the steps of every other repetition of a serial run. It reveals the values that are computed from elapsed time. */
+const slowTickMs = 5
 
 export class SerialOracle {
   readonly #options: AnyRaceOptions
@@ -271,7 +285,7 @@ export class SerialOracle {
       for (const name of execution.conflicts) this.#findings.aborted.add(name)
     if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
-    const mayBeVariant = execution.run.hasExpiredKey || execution.run.hasStartedJob
+    const mayBeVariant = execution.run.hasExpiredKey || execution.run.hasStartedJob || execution.run.earlyPolls > 0
     if (mayBeVariant && (await this.#explainByVariant(execution))) return null
     const { results, state, clock } = execution.outcome
     if (!this.#hasWaitedForSecond && clock.virtualMs > 0 && containsWholeSeconds(JSON.stringify([results, state]))) {
@@ -280,7 +294,8 @@ export class SerialOracle {
     }
     await this.runSerialOrders()
     const confirmed = await this.#compareWithOmissions(execution)
-    if (confirmed !== null && mayBeVariant && this.#deferred.size > 0) this.#findings.hasUntriedVariants = true
+    const hasUntriedVariants = [...this.#deferred.values()].some(({ polls }) => polls <= execution.run.earlyPolls)
+    if (confirmed !== null && mayBeVariant && hasUntriedVariants) this.#findings.hasUntriedVariants = true
     return confirmed?.isMinor && ignoresMinor ? null : confirmed
   }
 
@@ -292,6 +307,7 @@ export class SerialOracle {
   /** Runs deferred variants until one explains a schedule, and returns whether one does. */
   async #explainByVariant(execution: RaceExecution): Promise<boolean> {
     for (const [key, variant] of this.#deferred) {
+      if (variant.polls > execution.run.earlyPolls) continue
       if (this.#deferredBudget-- <= 0) break
       this.#deferred.delete(key)
       for (const next of await this.#runVariant(variant)) this.#defer(next)
@@ -342,7 +358,7 @@ export class SerialOracle {
 
   /**
    * Repeats a serial run to find its generated values, and rebuilds the patterns of its order from all runs so far.
-   * @throws Error if the runs differ in anything else
+   * @throws ElapsedTimeError if the runs differ in anything else while time moves, and UserError if they do while it stands still
    */
   async #learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, hasExpiry = false): Promise<void> {
     const create = (): SerialSamples => ({ order, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
@@ -366,14 +382,18 @@ export class SerialOracle {
     for (let repetition = 1, previous = outcome; ; repetition++) {
       await waitForNext(1)
       const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
-      const repeated = (await this.#runInOrder(order, answers, { avoidedIds })).execution.outcome
+      const tickMs = !hasCheck && repetition % 2 === 1 ? slowTickMs : 1
+      const repeated = (await this.#runInOrder(order, answers, { avoidedIds, tickMs })).execution.outcome
       samples.varied.push(repeated)
       const pattern = addSample(repeated)
+      const hasTimeMoved = this.#executor.movingTime.isSet
+      if (!hasCheck && hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
       if (hasCheck || this.#matches(pattern, previous, ignoresResults)) return
       // A run that skips no IDs shows which numbers are computed from them.
       if (repeated.clock.idRanges?.size && this.#matches(addSample((await this.#runInOrder(order, answers)).execution.outcome), previous))
         return
       if (repetition === maxRepetitions) {
+        if (hasTimeMoved) throw new ElapsedTimeError()
         const { expectedState, actualState } = pattern.compare(previous)
         const differing = [...expectedState, ...actualState]
         const candidates = differing.length > 0 ? differing : Object.keys(previous.state)
@@ -392,8 +412,9 @@ export class SerialOracle {
   /** Runs an order once for each way in which keys can expire between its calls, and jobs can be postponed. `ttls` are those of the plain run. */
   async #runVariants(order: readonly string[], ttls: readonly number[]): Promise<void> {
     const queue = extendVariant(order, [], ttls)
-    for (const [i, variant] of queue.entries()) {
-      if (i < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
+    let count = 0
+    for (const variant of queue) {
+      if (variant.polls === 0 && count++ < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
       // A failure of `check` is never compared with further variants, so an expiry that it may reject must not happen.
       else if (this.#rules.hasCheck && variant.ttlMs > 0)
         this.#limitExpiries(variant.ttlMs, 'they can expire between calls in too many ways')
@@ -410,7 +431,7 @@ export class SerialOracle {
       this.#limitExpiries(ttlMs, `${failure} if one expires between calls; fix that if it is a bug, or else make the test allow it`)
       return []
     }
-    const hasExpiry = answers.some((answer, at) => answer && ttls[at] !== 0)
+    const hasExpiry = answers.some((answer, at) => answer && (ttls[at] ?? 1) > 0)
     await this.#learn(order, answers, execution.outcome, hasExpiry)
     return extendVariant(order, answers, ttls)
   }
@@ -426,7 +447,8 @@ export class SerialOracle {
 
   /**
    * Runs the calls one after another.
-   * @param answers whether each key expires that could have expired since the previous call, or each job is postponed; no by default
+   * @param answers whether each key expires that could have expired since the previous call, each job is postponed, or the
+   * background polls; no by default
    */
   async #runInOrder(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
     const ttls: number[] = []
@@ -444,7 +466,8 @@ export class SerialOracle {
         if (steps[index]?.kind === 'start') startedCall = steps[index].call
         return index
       },
-      decide: (question) => question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
+      decide: (question) =>
+        question.kind === 'poll' ? ask(pollTtl) : question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
     }
     const omitted = this.#listOmitted(order)
     const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
@@ -463,8 +486,18 @@ export class SerialOracle {
 
 /** Returns the variants that have these answers and say yes to one later opportunity among `ttls`. */
 function extendVariant(order: readonly string[], answers: readonly boolean[], ttls: readonly number[]): SerialVariant[] {
+  const polls = answers.filter((answer, at) => answer && ttls[at] === pollTtl).length
   return ttls.flatMap((ttlMs, at) =>
-    at < answers.length ? [] : [{ order, answers: [...answers, ...Array(at - answers.length).fill(false), true], ttlMs }],
+    at < answers.length
+      ? []
+      : [
+          {
+            order,
+            answers: [...answers, ...Array(at - answers.length).fill(false), true],
+            ttlMs,
+            polls: polls + Number(ttlMs === pollTtl),
+          },
+        ],
   )
 }
 
@@ -501,9 +534,8 @@ function requireComparableResults(outcomes: readonly RaceOutcome[], hidden: read
 }
 
 /** Waits until the real clock, rounded down to a multiple of `unitMs`, has changed. */
-async function waitForNext(unitMs: number): Promise<void> {
-  const untilMs = (Math.floor(realDateNow() / unitMs) + 1) * unitMs
-  while (realDateNow() < untilMs) await new Promise((resolve) => realTimers.setTimeout(resolve, untilMs - realDateNow()))
+function waitForNext(unitMs: number): Promise<void> {
+  return waitUntilDate((Math.floor(realDateNow() / unitMs) + 1) * unitMs)
 }
 
 /** Lists all subsets, from the whole set to the empty one. */

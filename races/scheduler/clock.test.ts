@@ -1,6 +1,11 @@
+import { createHmac, randomUUID } from 'node:crypto'
 import timers from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { checkRaces, controlled, RaceError } from '../../api/races.ts'
+import { elapsedMs } from '../../runtime/real-time.ts'
+import { raceOf } from '../testing/outcomes.ts'
+
+const step = controlled(async () => {}, 'step')
 
 describe.each([
   ['Date.now', () => Date.now()],
@@ -56,4 +61,119 @@ it('passes calls that use process.hrtime for unique names and return their durat
   const scenario = { setup: () => new Set<bigint>(), calls: { a: save, b: save } }
   expect(await checkRaces({ ...scenario, check: ({ size }) => size === 2 })).toMatchObject({ exhausted: true })
   expect(await checkRaces({ ...scenario, observe: ({ size }) => size })).toMatchObject({ exhausted: true })
+})
+
+describe('time between steps', () => {
+  const twice = <App>(setup: () => App, call: (app: App) => unknown) => ({ setup, calls: { a: call, b: call } })
+  const createCounter = () => ({ count: 0 })
+
+  function createDigest(isFixed: boolean) {
+    const setup = () => ({ notices: [Date.now()], cursorMs: 0, mailed: 0 })
+    type App = ReturnType<typeof setup>
+    const readNotices = controlled(async (app: App) => app.notices.filter((ms) => ms > app.cursorMs))
+    async function digest(app: App) {
+      const notices = await readNotices(app)
+      app.mailed += notices.length
+      app.cursorMs = isFixed ? Math.max(app.cursorMs, ...notices) : Date.now()
+    }
+    const notify = controlled(async (app: App) => void app.notices.push(Date.now()))
+    return { setup, calls: { digest, notify }, recover: digest, observe: (app: App) => app.mailed }
+  }
+
+  it.each([
+    ['Date.now', () => Date.now()],
+    ['performance.now', () => performance.now()],
+  ])('advances %s in each step, but not within one', async (_, now) => {
+    async function compare() {
+      const [first, second] = [now(), now()]
+      await step()
+      return first === second && second < now()
+    }
+    const result = await checkRaces({ ...twice(createCounter, compare), check: (_app, { a, b }) => a && b })
+    expect(result.exhausted).toBe(true)
+  })
+
+  it('tells a cursor that skips a notice from its fix', async () => {
+    const { replay } = await raceOf(checkRaces(createDigest(false)))
+    expect((await raceOf(checkRaces({ ...createDigest(false), replay }))).replay).toBe(replay)
+    expect(await checkRaces(createDigest(true))).toMatchObject({ exhausted: true, warnings: [], untested: [] })
+  })
+
+  it('stands still under a replay string without its mark', async () => {
+    const read = async (dates: Set<number>) => step().then(() => dates.add(Date.now()))
+    const options = twice(() => new Set<number>(), read)
+    expect((await checkRaces({ ...options, replay: 'aaabbb', check: ({ size }) => size === 1 })).warnings).toEqual([])
+    expect((await checkRaces({ ...options, replay: 'aaabbb@', check: ({ size }) => size === 2 })).warnings).toEqual([])
+  })
+
+  it('never goes back from one schedule to the next', async () => {
+    const dates: number[] = []
+    async function read() {
+      for (let i = 0; i < 2; i++) await step().then(() => dates.push(Date.now()))
+    }
+    await checkRaces({ ...twice(() => dates.push(Date.now()), read), check: () => true, replay: 'aaaaabbbbb@' })
+    expect(dates).toEqual(dates.toSorted((a, b) => a - b))
+  })
+
+  it('finds names that collide within a millisecond, and passes those with a random part', async () => {
+    const search = (createName: () => string) =>
+      checkRaces({
+        ...twice(
+          () => new Set<string>(),
+          (names) => step().then(() => void names.add(createName())),
+        ),
+        observe: (names) => names,
+      })
+    expect((await raceOf(search(() => `order-${Date.now()}`))).message).toContain('may read the same time')
+    expect((await search(() => `${Date.now().toString(36)}-${randomUUID()}`)).exhausted).toBe(true)
+  })
+
+  it('stands still, and says so, if outcomes depend on the elapsed time', async () => {
+    const search = (isAtomic: boolean) => {
+      async function take(bucket: { tokens: number; filledMs?: number }) {
+        const before = bucket.tokens
+        await step()
+        bucket.tokens = (isAtomic ? bucket.tokens : before) + (Date.now() - (bucket.filledMs ?? Date.now())) / 6000 - 1
+        bucket.filledMs = Date.now()
+      }
+      return checkRaces({ ...twice(() => ({ tokens: 10 }), take), observe: ({ tokens }) => tokens })
+    }
+    expect((await raceOf(search(false))).message).toContain('observed = 9')
+    expect(await search(true)).toMatchObject({ exhausted: true, warnings: [], untested: [expect.stringContaining('Time stood still')] })
+  })
+
+  it('passes measured durations and countdowns', async () => {
+    async function login(app: { count: number; expiresMs?: number }) {
+      const [startMs, startUptimeMs] = [Date.now(), performance.now()]
+      await step()
+      app.expiresMs ??= startMs + 60_000
+      const expiresIn = Math.floor((app.expiresMs - startMs) / 1000)
+      return { count: ++app.count, expiresIn, tookMs: Date.now() - startMs, elapsed: performance.now() - startUptimeMs }
+    }
+    expect(await checkRaces(twice(createCounter, login))).toMatchObject({ exhausted: true, warnings: [], untested: [] })
+  })
+
+  it('compares JSON Web Tokens by their claims', { tags: 'slow' }, async () => {
+    const encode = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url')
+    const search = (isAtomic: boolean) =>
+      checkRaces(
+        twice(createCounter, async (app) => {
+          const before = app.count
+          await timers.setTimeout(500)
+          app.count = (isAtomic ? app.count : before) + 1
+          const body = `${encode({ alg: 'HS256' })}.${encode({ version: app.count, iat: Math.floor(Date.now() / 1000) })}`
+          return `Bearer ${body}.${createHmac('sha256', 'key').update(body).digest('base64url')}`
+        }),
+      )
+    expect((await raceOf(search(false))).message).toContain('"version":2')
+    expect(await search(true)).toMatchObject({ exhausted: true, warnings: [], untested: [] })
+  })
+
+  it('keeps the readings of a schedule within one second', { tags: 'slow' }, async () => {
+    async function read(seconds: Set<number>) {
+      for (let i = 0; i < 20; i++) await step().then(() => seconds.add(Math.floor(Date.now() / 1000)))
+    }
+    const options = { setup: () => new Set<number>(), calls: { read }, check: ({ size }: Set<number>) => size === 1 }
+    for (const untilMs = elapsedMs() + 2100; elapsedMs() < untilMs; ) expect((await checkRaces(options)).exhausted).toBe(true)
+  })
 })

@@ -1,6 +1,32 @@
-/** The clocks of a run. They continue from the real ones, which `setup` reads, so no clock goes back within a run. */
+/**
+ * The clocks of a run. They continue from the real ones, which `setup` reads, so no clock goes back within a run.
+ *
+ * Timers advance the date, and so does the first reading in each step, so that a later step reads a later time. A database has a real
+ * clock, whose readings must fall in order with those of the application. The date therefore catches up with the real time after a
+ * statement, and the next statement waits until the real time has passed the date. Without a database, the machine's speed has no effect.
+ */
 import type { VirtualClock } from '../../runtime/clocks.ts'
-import { realDateNow } from '../../runtime/real-time.ts'
+import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
+import type { ReplayFeature } from './types.ts'
+
+/** The way in which time moves between the steps of a run. */
+export interface ClockMotion {
+  /** Whether time moves at all. If it does not, only timers advance the clocks. */
+  readonly feature: ReplayFeature
+  /** The least difference between the dates that two steps read. Its excess over 1 ms is also added to the time of timers and databases. */
+  readonly tickMs: number
+  /** Whether an earlier run of the search has used a database with a real clock. */
+  readonly hasDatabase: boolean
+  /** Returns whether the code that is reading the date only times its own work. Such readings follow the timers alone. */
+  readonly isStopwatchReading: () => boolean
+}
+
+/** The most time that timers can have skipped if a run still waits for the real clock to reach its date. */
+export const maxLeadMs = 100
+/** The margin by which a reading follows the real time. A database may round its own reading up to the next millisecond. */
+const roundingMs = 2
+/** The advance of `performance.now()` in each step: about a nanosecond, which orders the readings but changes no rounded duration. */
+const uptimeStepMs = 2 ** -20
 
 /** The distances of the real monotonic clocks from `Date.now()`, in whole milliseconds so that durations have no rounding errors. */
 const offsetsMs = { uptime: 0, hrtime: 0 }
@@ -19,19 +45,69 @@ export function measureClockOffsets(): void {
 
 /** The clocks that a run's code reads, all derived from the run's virtual time. */
 export class RaceClock implements VirtualClock {
-  #readDateMs: () => number
+  /** The real date at the start of the calls. */
+  startMs = 0
+  /** The time that readings have added to the date. */
+  driftMs = 0
+  /** The number of steps that have read the date. */
+  ticks = 0
+  /** Whether a statement has reached a database with a real clock. */
+  hasDatabase = false
+  /** Whether a statement has followed a reading that was too far in the future to wait for. */
+  hasOutrunDatabase = false
+  readonly #readVirtualMs: () => number
+  readonly #motion: ClockMotion | undefined
+  /** The spans of virtual time that the date has left out; see `omitWait`. */
+  #omitted: { readonly fromMs: number; readonly toMs: number }[] = []
+  /** The latest reading of the date, and the part of it that is due to timers. */
+  #latest: { readonly dateMs: number; readonly timersMs: number } = { dateMs: 0, timersMs: 0 }
+  #steps = 0
+  #isReadInStep = false
+  /** Whether `setup` or a database may have read the real clock since the latest reading. */
+  #mayLagRealTime = true
+  /** The distances of the clocks from the real date, once they run at the real rate again. */
+  #finalLeadsMs: { readonly date: number; readonly monotonic: number } | undefined
   #hrtimeDriftNs = 0
 
-  constructor(readDateMs: () => number) {
-    this.#readDateMs = readDateMs
+  /** @param readVirtualMs returns the time that timers have skipped since the start of the calls */
+  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined) {
+    this.#readVirtualMs = readVirtualMs
+    this.#motion = motion?.feature.isAllowed ? motion : undefined
   }
 
   get dateMs(): number {
-    return this.#readDateMs()
+    if (this.#finalLeadsMs !== undefined) return realDateNow() + this.#finalLeadsMs.date
+    return this.#motion === undefined || this.#motion.isStopwatchReading() ? this.#monotonicMs : this.readDate()
   }
 
   get uptimeMs(): number {
-    return this.dateMs + offsetsMs.uptime
+    const steps = this.#motion?.feature.admit() ? this.#steps * this.#motion.tickMs : 0
+    return this.#monotonicMs + offsetsMs.uptime + steps * uptimeStepMs
+  }
+
+  /** Returns the date without advancing it. */
+  peekDate(): number {
+    return this.startMs + this.driftMs + this.#timersMs
+  }
+
+  /** Returns a date that is later than those of all earlier steps. */
+  readDate(): number {
+    if (!this.#isReadInStep && this.#finalLeadsMs === undefined && this.#motion?.feature.admit()) {
+      const earliestMs = Math.max(this.#latest.dateMs + 1, this.#mayLagRealTime ? realDateNow() + roundingMs : 0)
+      this.driftMs += Math.max(0, earliestMs - this.peekDate()) + this.#motion.tickMs - 1
+      this.ticks++
+      this.#latest = { dateMs: this.peekDate(), timersMs: this.#timersMs }
+      this.#isReadInStep = true
+      this.#mayLagRealTime = false
+    }
+    return this.peekDate()
+  }
+
+  /** Returns the start of the millisecond in which a file changes now. The readings of later steps follow that millisecond. */
+  dateChange(): number {
+    if (this.#motion === undefined) return this.peekDate() - 1
+    this.#latest = { ...this.#latest, dateMs: this.peekDate() }
+    return this.peekDate()
   }
 
   /**
@@ -40,12 +116,52 @@ export class RaceClock implements VirtualClock {
    */
   readHrtime(): bigint {
     this.#hrtimeDriftNs += 1 + (hrtimeReadings++ % maxHrtimeStepNs)
-    return BigInt(this.dateMs + offsetsMs.hrtime) * 1_000_000n + BigInt(this.#hrtimeDriftNs)
+    return BigInt(this.#monotonicMs + offsetsMs.hrtime) * 1_000_000n + BigInt(this.#hrtimeDriftNs)
   }
 
-  /** Lets the clock go on at the real rate, for the code that follows the calls and has real timers. */
+  /** Makes the next reading later than the previous one. */
+  beginStep(): void {
+    this.#steps++
+    this.#isReadInStep = false
+  }
+
+  /** Waits until a database would read a later time than the application has, unless timers have taken the date too far ahead. */
+  async awaitDatabase(): Promise<void> {
+    this.hasDatabase = true
+    if (this.#latest.timersMs > maxLeadMs) this.hasOutrunDatabase = true
+    else if (this.ticks > 0) await waitUntilDate(this.#latest.dateMs + 1)
+  }
+
+  /** Makes the next reading later than those of the statement that a database has just executed. */
+  followDatabase(): void {
+    this.#mayLagRealTime = true
+  }
+
+  /**
+   * Leaves a poller's wait out of the date if there is a database. Otherwise a job that the application schedules for the present would
+   * lie in the database's future.
+   */
+  omitWait(fromMs: number, toMs: number): void {
+    if (this.#motion?.hasDatabase) this.#omitted.push({ fromMs, toMs })
+  }
+
+  /** Adds the waits since a virtual time to the date after all, because other code has slept through them. */
+  restoreWaits(sinceMs: number): void {
+    this.#omitted = this.#omitted.filter(({ fromMs }) => fromMs < sinceMs)
+  }
+
+  /** Lets the clocks go on at the real rate, for the code that follows the calls and has real timers. */
   resumeRealTime(): void {
-    const leadMs = Math.max(0, this.dateMs - realDateNow())
-    this.#readDateMs = () => realDateNow() + leadMs
+    const measureLead = (ms: number): number => Math.max(0, ms - realDateNow())
+    this.#finalLeadsMs ??= { date: measureLead(this.peekDate()), monotonic: measureLead(this.#monotonicMs) }
+  }
+
+  get #timersMs(): number {
+    return this.#omitted.reduce((ms, { fromMs, toMs }) => ms - (toMs - fromMs), this.#readVirtualMs())
+  }
+
+  /** The date as timers alone have advanced it. */
+  get #monotonicMs(): number {
+    return this.#finalLeadsMs === undefined ? this.startMs + this.#readVirtualMs() : realDateNow() + this.#finalLeadsMs.monotonic
   }
 }

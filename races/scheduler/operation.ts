@@ -25,6 +25,8 @@ export interface OperationSpec<T> {
    * continues without it unless it starts real I/O.
    */
   readonly isInProcess?: boolean
+  /** Whether the server reads the real clock, as SQL's `now()` does. */
+  readonly readsRealClock?: boolean
   /** Whether the request has already been made, so that only its reply is a step. */
   readonly isSent?: boolean
   /** See `StepChoice.label`. Both steps have it. */
@@ -48,10 +50,17 @@ export interface OperationControl {
  */
 export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Promise<T> {
   const { run } = call
-  const { connection, locks, label, isInProcess = false } = spec
+  const { connection, locks, label, readsRealClock, isInProcess = false } = spec
   const location = run.settings.locate?.()
   return new Promise((resolve, reject) => {
-    const step = run.addStep(call, { kind: 'send', connection, label, footprint: spec.footprint, fire: () => void perform() })
+    const step = run.addStep(call, {
+      kind: 'send',
+      connection,
+      label,
+      readsRealClock,
+      footprint: spec.footprint,
+      fire: () => void perform(),
+    })
     const { id } = step
     // The call must unwind, or it would keep the application's mutexes from later tests.
     run.on('end', () => run.isFenced && reject(createEndedError()))
@@ -85,7 +94,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
             run.setInFlight(operation, true)
             proceed()
           }
-          run.addStep(call, { id: `${id}.${++pauses}`, kind: 'send', connection, isContinuation: true, footprint, fire })
+          run.addStep(call, { id: `${id}.${++pauses}`, kind: 'send', connection, isContinuation: true, readsRealClock, footprint, fire })
         })
       const send = async (): Promise<T> => {
         if (!call.hasCrashed || spec.isRelease) return spec.send({ operation, pause })

@@ -7,6 +7,7 @@
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'
+import { BackgroundRounds, backgroundLimits, isPoll } from './background.ts'
 import { RaceClock } from './clock.ts'
 import type { RaceFaultKind } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
@@ -44,6 +45,7 @@ class RunLoop implements ManagedRun {
   readonly log: RaceLogEntry[] = []
   readonly notes: Set<string> = new Set()
   readonly assumptions: Set<string> = new Set()
+  readonly untested: Set<string> = new Set()
   readonly uncontrolled: Set<string> = new Set()
   readonly unseen: Set<string> = new Set()
   readonly effects: Set<OutgoingEffect> = new Set()
@@ -57,18 +59,23 @@ class RunLoop implements ManagedRun {
   /** The connections that an operation occupies. */
   readonly #busyConnections: Set<object> = new Set()
   nowMs = 0
-  epochMs = 0
+  pollingSinceMs: number | undefined
+  readonly callClock: RaceClock
   clock: RaceClock | undefined
   /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
   #mayAwaitUnknownIo = false
   hasSkippedTimer = false
+  earlyPolls = 0
+  hasPollingWorker = false
+  startsTogether = false
   hasExpiredKey = false
   #mayStartLate = false
   hasLowLevelSteps = false
   runningCall: RunCall = this.background
   /** The argument of `setFinalCall`, until that call starts. */
   #finalCall: CallBody | undefined
-  readonly #clock: RaceClock = new RaceClock(() => this.epochMs + this.nowMs)
+  /** The rounds of the background that are under way, after the calls or between those of a serial run. */
+  #rounds: BackgroundRounds | undefined
   #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
@@ -87,6 +94,7 @@ class RunLoop implements ManagedRun {
 
   constructor(settings: RunSettings) {
     this.settings = settings
+    this.callClock = new RaceClock(() => this.nowMs, settings.clockMotion)
   }
 
   on(event: RunEvent, listener: () => void): void {
@@ -96,6 +104,8 @@ class RunLoop implements ManagedRun {
   addStep(call: RunCall, spec: StepSpec): PendingStep {
     const id = spec.id ?? `${call.index}.${call.stepCount++}`
     const step = { ...spec, id, call, sinceMs: this.nowMs, cause: this.trace.length - 1 }
+    if (this.settings.pollsEarly && call === this.background && this.nowMs === 0 && this.#isPollInReach(step))
+      step.dueMs = Math.min(step.dueMs as number, this.settings.latencyMs)
     this.#pending.push(step)
     this.#isOutOfSteps = false
     this.wake()
@@ -120,6 +130,10 @@ class RunLoop implements ManagedRun {
 
   get hasStartedJob(): boolean {
     return this.#jobs.length > 0
+  }
+
+  get hasUnfinishedJob(): boolean {
+    return this.#jobs.some((hasFinished) => !hasFinished())
   }
 
   get isIdle(): boolean {
@@ -289,8 +303,9 @@ class RunLoop implements ManagedRun {
   async execute(bodies: readonly CallBody[], strategy: DelegatingStrategy, startsTogether = false): Promise<void> {
     this.#faultFreeIndex = bodies.length
     this.#strategy = strategy
-    this.epochMs = realDateNow()
-    this.clock = this.#clock
+    this.startsTogether = startsTogether
+    this.callClock.startMs = realDateNow()
+    this.clock = this.callClock
     this.phase = 'running'
     for (const listener of this.#listeners.start) listener()
     for (const body of bodies) this.#addCall(body, startsTogether)
@@ -311,8 +326,8 @@ class RunLoop implements ManagedRun {
   }
 
   async continueClock<T>(epilogue: this, body: () => Promise<T>): Promise<T> {
-    this.#clock.resumeRealTime()
-    this.clock = epilogue.clock = this.#clock
+    this.callClock.resumeRealTime()
+    this.clock = epilogue.clock = this.callClock
     try {
       return await body()
     } finally {
@@ -353,30 +368,24 @@ class RunLoop implements ManagedRun {
     for (;;) {
       await this.#settle()
       if (this.#isOver()) return
+      if (this.#executed.at(-1)?.readsRealClock) this.callClock.followDatabase()
       const [reply] = areCallsSeparate ? sortSteps(this.#pending.filter(({ kind }) => kind === 'reply')) : []
       if (reply !== undefined) {
         this.removeStep(reply)
+        this.callClock.beginStep()
         this.runningCall = reply.call
         reply.fire()
         continue
       }
-      if (this.calls.every(({ outcome }) => outcome !== undefined) && !this.#isJobUnderWay(0)) {
-        // Work that the calls left behind still runs, except for timers that are optional or far away, such as uncancelled timeouts.
-        this.#finishedAtMs ??= this.nowMs
-        const horizonMs = this.#finishedAtMs + latencyMs
-        if (this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))) {
-          if (this.#finalCall !== undefined) {
-            this.#addCall(this.#finalCall, true)
-            this.#finalCall = this.#finishedAtMs = undefined
-            continue
-          }
-          this.hasSkippedTimer = this.#pending.some(({ isOptional }) => !isOptional?.())
-          if (this.hasSkippedTimer)
-            this.notes.add(`A timer that was due over ${latencyMs} ms after the calls had returned never fired; raise latency to run it.`)
-          return
-        }
+      if (this.#isWorkDone() && !this.#beginRound()) {
+        if (this.#finalCall === undefined) return this.#recordSkippedTimers()
+        this.callClock.beginStep()
+        this.#addCall(this.#finalCall, true)
+        this.#finalCall = this.#finishedAtMs = this.pollingSinceMs = undefined
+        continue
       }
-      const enabled = this.#listEnabled()
+      const poll = this.#pollBetweenCalls()
+      const enabled = poll === undefined ? this.#listEnabled() : [poll]
       const overlap = this.#findOverlap(enabled)
       if (overlap !== undefined || (enabled.length === 0 && !strategy.hasOwnTasks?.())) {
         if (!this.#isOutOfSteps) for (const listener of this.#listeners.idle) listener()
@@ -402,13 +411,101 @@ class RunLoop implements ManagedRun {
       const index = typeof choice === 'number' ? choice : await choice
       if (index === -1) continue
       const step = enabled[index] as PendingStep
+      if (step.readsRealClock) await this.callClock.awaitDatabase()
+      if (this.phase !== 'running') return
+      this.#advanceTime(step, enabled.length > 1)
       this.trace.push(choices[index] as StepChoice)
       this.#executed.push(step)
       this.removeStep(step)
-      this.nowMs = Math.max(this.nowMs, step.dueMs ?? 0)
       this.runningCall = step.call
       step.fire()
     }
+  }
+
+  /** @param hasAlternative whether another step could have run instead, so that nothing depends on the passing of this time */
+  #advanceTime(step: PendingStep, hasAlternative: boolean): void {
+    const previous = this.#executed.at(-1)
+    const isSimultaneous = this.startsTogether && step.kind === 'reply' && previous?.kind === 'reply' && previous.call !== step.call
+    if (!isSimultaneous) this.callClock.beginStep()
+    if (step.dueMs === undefined) return
+    const dueMs = Math.max(this.nowMs, step.dueMs)
+    if (!isPoll(step)) this.callClock.restoreWaits(step.sinceMs)
+    else if (this.#rounds !== undefined || (hasAlternative && !this.settings.isSerial)) this.callClock.omitWait(this.nowMs, dueMs)
+    if (isPoll(step) && this.#rounds === undefined) this.earlyPolls++
+    this.nowMs = dueMs
+  }
+
+  /**
+   * Returns whether the calls and jobs have finished, and so has the work that they left behind. That excludes timers that are optional or
+   * far away, such as uncancelled timeouts.
+   */
+  #isWorkDone(): boolean {
+    if (this.calls.some(({ outcome }) => outcome === undefined) || this.#isJobUnderWay(0)) return false
+    this.#finishedAtMs ??= this.nowMs
+    const horizonMs = this.#finishedAtMs + this.settings.latencyMs
+    return this.#pending.every(({ dueMs, isOptional }) => dueMs !== undefined && (dueMs > horizonMs || isOptional?.()))
+  }
+
+  /** Prepares the next round of the background after the calls, and returns whether there is one. */
+  #beginRound(): boolean {
+    if (this.#rounds === undefined) {
+      if (!this.#pending.some((step) => this.#isPollInReach(step))) return false
+      // Unmarked replay strings have steps for the timers that follow a job.
+      if (!this.settings.backgroundRounds?.admit() && !this.hasStartedJob) return false
+      this.#rounds = new BackgroundRounds(this.log, this.#pending, this.#maxPollWaitMs)
+      this.pollingSinceMs = this.nowMs
+    }
+    if (this.#rounds.selectTimer(this.#pending, this.nowMs) !== undefined) return true
+    this.hasPollingWorker ||= this.#rounds.hasFoundWork
+    if (this.#rounds.isCutShort)
+      this.addAssumption(
+        `The background still found work after ${backgroundLimits.rounds} rounds of its timers, and was stopped; give it less to do, or do not start it in setup.`,
+      )
+    this.#rounds = undefined
+    return false
+  }
+
+  /** Returns the background timer that fires before the next call of a serial run, if the strategy asks for a poll there. */
+  #pollBetweenCalls(): PendingStep | undefined {
+    const { isSerial, backgroundRounds, latencyMs } = this.settings
+    if (!isSerial || !backgroundRounds?.isAllowed || this.#listCallsUnderWay().length > 0 || this.#isJobUnderWay(0)) return undefined
+    const others = this.#pending.filter(({ kind, startsJob }) => kind !== 'timer' && !startsJob)
+    if (others.length === 0 || others.some(({ kind }) => kind !== 'start')) return undefined
+    const timers = this.#listTimers()
+    const next = this.#rounds?.selectTimer(timers, this.nowMs)
+    if (next !== undefined) return next
+    const poll = timers.find((timer) => isPoll(timer) && (timer.dueMs as number) - this.nowMs <= latencyMs)
+    const isWanted = poll !== undefined && backgroundRounds.admit() && this.decide({ kind: 'poll' })
+    this.#rounds = isWanted ? new BackgroundRounds(this.log, timers, this.#maxPollWaitMs, poll) : undefined
+    return this.#rounds?.selectTimer(timers, this.nowMs)
+  }
+
+  get #maxPollWaitMs(): number {
+    return Math.max(backgroundLimits.waitMs, this.settings.latencyMs)
+  }
+
+  #isPollInReach(step: PendingStep): boolean {
+    return isPoll(step) && (step.periodMs as number) <= this.#maxPollWaitMs
+  }
+
+  #recordSkippedTimers(): void {
+    this.hasSkippedTimer = this.#pending.some(({ isOptional }) => !isOptional?.())
+    if (this.hasSkippedTimer)
+      this.notes.add(
+        `A timer that was due over ${this.settings.latencyMs} ms after the calls had returned never fired; raise latency to run it.`,
+      )
+    if (this.#pending.some((step) => isPoll(step) && !this.#isPollInReach(step)))
+      this.untested.add(
+        `Background timers of over ${this.#maxPollWaitMs / 1000} s did not fire after the calls; shorten any that does work for them.`,
+      )
+  }
+
+  /** Lists the pending timers, the earliest first. */
+  #listTimers(): PendingStep[] {
+    return sortBy(
+      this.#pending.filter(({ kind }) => kind === 'timer'),
+      ({ dueMs }) => dueMs,
+    )
   }
 
   /** Returns the schedule so far if a serial run could only continue by starting a call while another waits for something unknown. */
@@ -434,10 +531,7 @@ class RunLoop implements ManagedRun {
         !(step.kind === 'send' && this.#busyConnections.has(step.connection)))
     const last = this.trace.at(-1)?.call
     const ready = sortBy(sortSteps(steps.filter(isReady)), ({ call }) => call.index !== last)
-    const timers = sortBy(
-      this.#pending.filter(({ kind }) => kind === 'timer'),
-      ({ dueMs }) => dueMs,
-    )
+    const timers = this.#listTimers()
     const [timer] = timers
     const { latencyMs, isSerial, areCallsSeparate } = this.settings
     if (isSerial) return this.#listEnabledSerially(ready, timer)
@@ -479,7 +573,7 @@ class RunLoop implements ManagedRun {
    * @param marginMs how far away a timer may be that a finished job has left behind; 0 to ignore such work
    */
   #isJobUnderWay(marginMs: number): boolean {
-    const isUnfinished = this.#jobs.some((hasFinished) => !hasFinished())
+    const isUnfinished = this.hasUnfinishedJob
     if (!isUnfinished && (marginMs === 0 || !this.hasStartedJob)) return false
     const isWork = ({ call, startsJob, isOptional, dueMs = this.nowMs }: PendingStep): boolean =>
       call === this.background && !startsJob && !isOptional?.() && (isUnfinished || dueMs - this.nowMs <= marginMs)

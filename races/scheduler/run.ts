@@ -2,10 +2,19 @@
  * The interfaces of a run, which is one execution of concurrent calls. Adapters get a `Run`, and its creator gets a `ManagedRun`.
  * run-loop.ts implements both.
  */
-import type { RaceClock } from './clock.ts'
+import type { ClockMotion, RaceClock } from './clock.ts'
 import type { RaceFaultKind, RaceFaults } from './faults.ts'
 import type { Footprint } from './footprint.ts'
-import type { DelegatingStrategy, IdRange, OutgoingEffect, RaceLogEntry, RaceStepKind, RunQuestion, StepChoice } from './types.ts'
+import type {
+  DelegatingStrategy,
+  IdRange,
+  OutgoingEffect,
+  RaceLogEntry,
+  RaceStepKind,
+  ReplayFeature,
+  RunQuestion,
+  StepChoice,
+} from './types.ts'
 
 export interface RunSettings {
   /** The virtual milliseconds by which a step may be late, and so the furthest that a timer can overtake it. */
@@ -24,7 +33,13 @@ export interface RunSettings {
   readonly knownWaits?: Set<string>
   readonly faults?: RaceFaults | undefined
   /** Implements `Run.admitExtendedStep`. Without it, the run takes no extended steps. */
-  readonly extendedSteps?: { admit(): boolean }
+  readonly extendedSteps?: ReplayFeature
+  /** How time moves between steps. Without it, only timers advance the clocks. */
+  readonly clockMotion?: ClockMotion
+  /** Whether background timers fire after the calls; see background.ts. Without it, they do not. */
+  readonly backgroundRounds?: ReplayFeature
+  /** Whether the first poll of the background is due within `latencyMs`, as if the calls arrived late in its period. */
+  readonly pollsEarly?: boolean
   readonly maxSteps: number
   /** The real time for which unfinished calls may have no step before they count as stuck, if no real I/O is known to be pending. */
   readonly idleTimeoutMs: number
@@ -64,6 +79,10 @@ export interface StepSpec {
   readonly dueMs?: number
   /** Returns whether the run may end while this timer is pending. */
   readonly isOptional?: () => boolean
+  /** The delay of a timer of background work, which may be a poller's. Other timers have none. */
+  readonly periodMs?: number | undefined
+  /** Whether the step runs at a database that reads the real clock. */
+  readonly readsRealClock?: boolean | undefined
   /** Whether the step gives a job to a background consumer. */
   readonly startsJob?: boolean
   /** Returns whether a step other than a timer can be chosen yet. */
@@ -134,10 +153,14 @@ interface RunState {
   readonly idRanges: ReadonlyMap<string, IdRange>
   /** The virtual time since the start of the calls. */
   readonly nowMs: number
-  /** The real `Date.now()` at the start of the calls. */
-  readonly epochMs: number
+  /** The virtual time at which only background pollers were left, if the run has got that far. */
+  readonly pollingSinceMs: number | undefined
+  /** The clock of the calls. */
+  readonly callClock: RaceClock
   /** The clock of the run's code, or `undefined` while that code reads the real time. */
   readonly clock: RaceClock | undefined
+  /** Whether a job has started and not finished. */
+  readonly hasUnfinishedJob: boolean
   /** Whether a step of `addJob` has run. */
   readonly hasStartedJob: boolean
   /** Whether the run has no step to take and no I/O to wait for, so that only an outside event, such as a real timer, lets it continue. */
@@ -249,6 +272,14 @@ interface RunFindings {
   readonly offeredFaults: ReadonlySet<RaceFaultKind>
   /** Whether the run ended before a timeout of a call had fired, so that deferred work may not have run. */
   readonly hasSkippedTimer: boolean
+  /** The number of background timers that fired before the calls had finished. */
+  readonly earlyPolls: number
+  /** Whether the background found work when it polled after the calls. */
+  readonly hasPollingWorker: boolean
+  /** Sentences about the background work that the run left out. */
+  readonly untested: ReadonlySet<string>
+  /** Whether the calls started in one tick. */
+  readonly startsTogether: boolean
 }
 
 /** A run as its creator sees it, which also starts it and reads its findings. */
@@ -259,7 +290,8 @@ export interface ManagedRun extends Run, RunFindings {
   allowLateStarts(): void
   /**
    * Runs the calls until all have finished or none can continue. Use `executeRun`, which gives each body its context.
-   * @param startsTogether whether all calls start in the same tick, as with `Promise.all`, instead of in steps of their own
+   * @param startsTogether whether all calls start in the same tick, as with `Promise.all`, instead of in steps of their own. Replies to
+   * different calls that follow each other directly then also arrive in the same millisecond.
    * @throws Error if the calls exceed `maxSteps`, or real I/O does not finish
    */
   execute(bodies: readonly CallBody[], strategy: DelegatingStrategy, startsTogether?: boolean): Promise<void>

@@ -1,22 +1,36 @@
 /** Turns the application's timers into steps of its run. Those of database clients and pools stay real; see adapters/client-timers.ts. */
 import { AsyncResource } from 'node:async_hooks'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { listCallerFiles } from '../../runtime/caller-files.ts'
 import type { AnyFunction } from '../../runtime/patches.ts'
 import type { TimerResource } from '../../runtime/real-io.ts'
 import { startTimer } from '../../runtime/real-time.ts'
 import { type TimerRequest, type TimerStarter, VirtualTimer } from '../../runtime/timers.ts'
 import { isInfrastructure, isRetryBackoff } from './call-sites.ts'
-import { rawContext, runOutside } from './context.ts'
+import { rawContext, runInContext, runOutside } from './context.ts'
 import { everything } from './footprint.ts'
 import type { Run, RunCall } from './run.ts'
 
 /** The files in which the pools of Knex and Sequelize limit the wait for a connection. */
 const poolTimeoutFiles = /node_modules[\\/](tarn[\\/]\w+[\\/]PendingOperation|sequelize-pool[\\/]lib[\\/]Deferred)\.js$/
 
+/** The callbacks of the background's timeouts that were pending at the end of each run. */
+const finalSleeps = new WeakMap<Run, (() => void)[]>()
+/** The runs whose background has been woken. Their new timers never fire, so a poller that was not stopped cannot outlive its run. */
+const wokenRuns = new WeakSet<Run>()
+
+/** Ends the sleeps in which a finished run has left its pollers, so that they notice that `teardown` has stopped them. */
+export function wakeBackground(run: Run): void {
+  for (const callback of finalSleeps.get(run)?.splice(0) ?? []) {
+    wokenRuns.add(run)
+    runInContext({ call: run.background }, callback)
+  }
+}
+
 /** Returns the function that starts a timer for the caller of `setter`, or `undefined` if the timer should be an ordinary real one. */
 export function findTimerStarter(setter: AnyFunction): TimerStarter | undefined {
   const call = rawContext()?.call
-  if (call === undefined || call.run.phase === 'finished') return undefined
+  if (call === undefined || (call.run.phase === 'finished' && !wokenRuns.has(call.run))) return undefined
   // A wrapper such as `util.promisify` is a frame of Node, so look past those, but not past its `fetch`.
   const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:') || file.includes('undici')) ?? ''
   if (!isInfrastructure(caller)) return (request) => new RaceTimer(call, request)
@@ -27,22 +41,28 @@ export function findTimerStarter(setter: AnyFunction): TimerStarter | undefined 
 
 /**
  * A timer of the application. During `setup` it runs in real time, so that `setup` can wait for it. If it is still pending when the calls
- * start, it becomes a step of the background. It never fires after its run.
+ * start, it becomes a step of the background. After its run, it fires only through `wakeBackground`.
  */
 class RaceTimer extends VirtualTimer {
   readonly #call: RunCall
   /** Whether the run may end before this timer fires. `unref` does not imply that, because a server's process stays alive. */
   readonly #isOptional: boolean
+  /** Whether the timer belongs to no call or job, or is an interval, and so may be a poller's. */
+  readonly #isBackground: boolean
   readonly #location: string | undefined
 
   constructor(call: RunCall, request: TimerRequest) {
     super(request)
     const { run } = call
     this.#call = call
-    this.#isOptional = request.isLingering === true || (call === run.background && !run.hasStartedJob)
+    this.#isBackground = request.repeats === true || (call === run.background && !run.hasUnfinishedJob)
+    this.#isOptional = this.#isBackground || request.isLingering === true
     this.#location = run.settings.locate?.()
     if (run.phase === 'setup') run.on('start', () => this.isPending && this.refresh())
-    run.on('end', () => this.close())
+    run.on('end', () => {
+      if (this.isPending && this.#isBackground && !request.repeats) getOrMake(finalSleeps, run, () => []).push(request.callback.bind(this))
+      this.close()
+    })
     this.refresh()
   }
 
@@ -55,6 +75,7 @@ class RaceTimer extends VirtualTimer {
       kind: 'timer',
       dueMs: run.nowMs + delayMs,
       isOptional: () => this.#isOptional,
+      periodMs: this.#isBackground ? delayMs : undefined,
       footprint: () => everything,
       fire: () => {
         run.record(this.#call, `timer of ${delayMs} ms fires, at ${run.nowMs} ms`, this.#location)

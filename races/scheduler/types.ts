@@ -35,7 +35,20 @@ export interface FaultQuestion {
   readonly kind: 'fault'
 }
 
-export type RunQuestion = ExpiryQuestion | FaultQuestion
+/** Whether a background poller runs before the next call of a serial run. */
+export interface PollQuestion {
+  readonly kind: 'poll'
+}
+
+export type RunQuestion = ExpiryQuestion | FaultQuestion | PollQuestion
+
+/** A behaviour that the replay strings of earlier versions were recorded without; see search/replay-string.ts. */
+export interface ReplayFeature {
+  /** Whether runs may have the behaviour. */
+  readonly isAllowed: boolean
+  /** Returns `isAllowed`, and marks the search's replay strings if it is true. Call it only when the behaviour is about to show. */
+  admit(): boolean
+}
 
 /** Resolves the nondeterminism of one run. */
 export interface SchedulingStrategy {

@@ -5,34 +5,41 @@
  * A leading `+` starts all calls in one tick. A trailing `~` says that the run has steps for files, SQLite or protocols on the wire. Strings
  * of earlier versions have no letters for those steps, so without the mark that I/O is not scheduled.
  *
- * A final `^` does the same for extended steps: the steps and questions that version 0.2.0 lacks, such as the completion of a hash.
+ * Further marks do the same for later features. `^` admits extended steps: the steps and questions that version 0.2.0 lacks, such as the
+ * completion of a hash. With `@`, time moves between steps, and with `*`, background timers fire after the calls. Version 0.3.0 has neither.
  */
-import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import type { ReplayFeature, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
-export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?\^?$/
+export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?\^?@?\*?$/
 
 /**
- * The mark for extended steps. All runs of a search share it, because a replay must also repeat the serial orders, which may have such
- * steps even if the failing run has none.
+ * The mark of a feature. All runs of a search share it, because a replay must also repeat the serial orders, which may use the feature
+ * even if the failing run does not.
  */
-export class ExtendedStepMark {
-  readonly #isAllowed: boolean
-  #isSet: boolean
+export class ReplayMark implements ReplayFeature {
+  isAllowed: boolean
+  isSet: boolean
+  readonly #symbol: string
 
   /** @param replay the string that the search replays, if any */
-  constructor(replay: string | undefined) {
-    this.#isSet = replay?.endsWith('^') === true
-    this.#isAllowed = replay === undefined || this.#isSet
+  constructor(symbol: '^' | '@' | '*', replay: string | undefined) {
+    this.#symbol = symbol
+    this.isSet = replay?.includes(symbol) === true
+    this.isAllowed = replay === undefined || this.isSet
   }
 
-  /** Returns whether the search takes extended steps, and sets the mark if it does. */
   admit(): boolean {
-    this.#isSet = this.#isAllowed
-    return this.#isAllowed
+    this.isSet = this.isAllowed
+    return this.isAllowed
+  }
+
+  /** Turns the feature off for all further runs. */
+  forbid(): void {
+    this.isAllowed = this.isSet = false
   }
 
   get suffix(): string {
-    return this.#isSet ? '^' : ''
+    return this.isSet ? this.#symbol : ''
   }
 }
 

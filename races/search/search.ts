@@ -14,8 +14,11 @@ export interface ScheduleSearchSettings {
   readonly maxSchedules: number
   /** Skips schedules that cost more. It makes a reduced search incomplete. */
   readonly maxCost?: number
-  /** Returns whether to stop before the next schedule, which has this cost. */
-  readonly shouldStop?: (schedules: number, cost: number) => boolean
+  /**
+   * Returns whether to stop before the next schedule, which has this cost.
+   * @param known the number of schedules that have been run or queued, and so the least that a complete search needs
+   */
+  readonly shouldStop?: (cost: number, known: number) => boolean
 }
 
 export interface ScheduleSearchResult<Failure> {
@@ -57,10 +60,11 @@ export async function searchSchedules<Failure>(
   const { maxSchedules, maxCost = Number.POSITIVE_INFINITY, shouldStop } = options
   /** By cost, the prefixes that remain to be run, each as the path of an earlier run, a length, and a different last choice. */
   const queues: { readonly path: readonly ScheduleEdge[]; readonly depth: number; readonly last: ScheduleEdge }[][] = []
-  let [schedules, diverged] = [0, 0]
+  let [schedules, diverged, known] = [0, 0, 1]
   for (let prefix: ScheduleEdge[] = []; ; ) {
     const run = new ExploringStrategy(prefix, options.isReduced, (depth, last) => {
       if (last.cost > maxCost) return
+      known++
       queues[last.cost] ??= []
       queues[last.cost]?.push({ path: run.path, depth, last })
     })
@@ -70,7 +74,7 @@ export async function searchSchedules<Failure>(
     if (failure !== null) return { schedules, diverged, isExhausted: false, failure }
     run.queueReversals()
     const next = queues.find((queue) => queue?.length > 0)?.shift()
-    if (next === undefined || schedules >= maxSchedules || shouldStop?.(schedules, next.last.cost))
+    if (next === undefined || schedules >= maxSchedules || shouldStop?.(next.last.cost, known))
       return { schedules, diverged, isExhausted: next === undefined && diverged === 0, failure: null }
     prefix = [...next.path.slice(0, next.depth), next.last]
   }

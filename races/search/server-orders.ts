@@ -18,10 +18,10 @@ export async function searchServerOrders<Failure>(
   }
   const first = await searchSchedules((strategy) => attempt(withPromptReplies(strategy, onSharedConnection)), {
     ...settings,
-    shouldStop: (schedules, cost) => sharesConnection || settings.shouldStop?.(schedules, cost) === true,
+    shouldStop: (cost, known) => sharesConnection || settings.shouldStop?.(cost, known) === true,
   })
   if (!sharesConnection || first.failure !== null) return first
-  if (first.schedules >= settings.maxSchedules || settings.shouldStop?.(first.schedules, 0)) return { ...first, isExhausted: false }
+  if (first.schedules >= settings.maxSchedules || settings.shouldStop?.(0, first.schedules)) return { ...first, isExhausted: false }
   const second = await searchSchedules((strategy) => attempt(withPromptReplies(strategy)), {
     ...settings,
     maxSchedules: settings.maxSchedules - first.schedules,

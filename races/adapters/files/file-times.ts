@@ -35,7 +35,7 @@ export class FileTimes {
       const key = `${status.dev} ${status.ino}`
       const times = (isNew ? undefined : this.#times.get(key)) ?? new Map<number, number>()
       // A change lies in the past, and differs from earlier ones even if the virtual clock has not moved.
-      const nowMs = run.epochMs + run.nowMs - 1 + Math.min(++this.#changes / 1000, 0.499)
+      const nowMs = run.callClock.dateChange() + Math.min(++this.#changes / 1000, 0.499)
       times.set(field.ctime, nowMs)
       if (isNew) times.set(field.birthtime, nowMs)
       if (isNew || mtime === 'modified') times.set(field.mtime, nowMs)

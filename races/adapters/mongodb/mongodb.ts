@@ -161,6 +161,7 @@ class MongoProtocol implements WireProtocol {
     this.#checkForView(call.run, request)
     // A driver has one request per connection, so naming the connection would only order the calls that happen to reuse it.
     return scheduleOperation(call, {
+      readsRealClock: true,
       text: () => formatCommand(command),
       footprint,
       send,

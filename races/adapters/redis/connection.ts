@@ -141,10 +141,9 @@ export class ScheduledRedisConnection {
     keyspace: RunKeyspace,
     source: CommandSource,
   ): { sent: RedisRequest; readReply: (reply: unknown) => unknown } {
-    const { run } = keyspace
-    const { nowMs } = run
+    const { run, nowMs } = keyspace
     const database = this.findDatabase()
-    const wrapped = wrapInClock(request, () => keyspace.readClock(database, request.keys, source !== 'other'))
+    const wrapped = wrapInClock(request, () => keyspace.readClock(database, request, source !== 'other'))
     const canPark = /^(copy|rename(nx)?)$/.test(request.name) || (wrapped !== null && source !== 'other' && !isReadOnlyCommand(request))
     const confirm = canPark ? keyspace.expectParking(database, request.keys) : undefined
     // The application may follow EVAL with EVALSHA after the search, and the server has seen only the wrapped script.

@@ -10,7 +10,7 @@ import { expiredValue } from '../adapter.ts'
 import { isConditionalCreate, keyBytes, type RedisRequest } from './commands.ts'
 import type { RedisDatabase } from './database.ts'
 import { parseKeyContent } from './key-values.ts'
-import { type KeyAccess, type RedisClock, unparkScript } from './scripts.ts'
+import { type KeyAccess, type RedisClock, readsTime, unparkScript } from './scripts.ts'
 
 export interface TrackedKey {
   readonly database: RedisDatabase
@@ -77,15 +77,23 @@ export class RunKeyspace {
     return ttl !== undefined && this.#maxPauseMs > 0 && (ttl.isFromSetup || ttl.ms <= this.#maxPauseMs)
   }
 
-  /** Returns the clock for a command with these keys. */
-  readClock(database: RedisDatabase, names: readonly string[], parksKeys: boolean): RedisClock {
-    const { epochMs, nowMs } = this.run
-    const unconfirmedKeys = names.filter((name) => {
+  /** The virtual time by which keys age. The last rounds of a poller that does not use Redis must not expire the data of the calls. */
+  get nowMs(): number {
+    const { phase, nowMs, pollingSinceMs = nowMs } = this.run
+    return phase === 'running' ? nowMs : Math.max(pollingSinceMs, this.#sweptMs)
+  }
+
+  /** Returns the clock for a command. */
+  readClock(database: RedisDatabase, request: RedisRequest, parksKeys: boolean): RedisClock {
+    const { nowMs } = this
+    const { phase, callClock } = this.run
+    const dateMs = phase === 'running' && readsTime(request) ? callClock.readDate() : callClock.peekDate()
+    const unconfirmedKeys = request.keys.filter((name) => {
       const { parkingCommands = 0, hasRealTtl } = this.track(database, name)
       return parkingCommands > 0 && !hasRealTtl
     })
     return {
-      epochMs: epochMs || realDateNow(),
+      epochMs: callClock.startMs === 0 ? realDateNow() : dateMs - nowMs,
       nowMs,
       parksKeys,
       parkedEpochMs: this.#parkedEpochMs,
@@ -129,7 +137,7 @@ export class RunKeyspace {
 
   /** Deletes the keys whose virtual deadline has passed. It covers all keys, because a script or SCAN can see any of them. */
   async expireDueKeys(): Promise<void> {
-    const { nowMs } = this.run
+    const { nowMs } = this
     if (nowMs === this.#sweptMs) return
     this.#sweptMs = nowMs
     for (const key of this.#listKeys()) {
@@ -187,7 +195,7 @@ export class RunKeyspace {
 
   /** Calls `send` while the keys have real times to live. Then parks those that were parked before, or whose time to live has changed. */
   async withRealTtls<T>(keys: readonly TrackedKey[], send: () => Promise<T>): Promise<T> {
-    const { nowMs } = this.run
+    const { nowMs } = this
     const states = []
     for (const key of keys) {
       const { database, name } = key
@@ -233,7 +241,7 @@ export class RunKeyspace {
    * are then due. A leap beyond `maxPause` stands for the age of the keys from `setup`, so the keys of the calls keep their time to live.
    */
   async #advancePast(deadlineMs: number): Promise<void> {
-    const leapMs = deadlineMs + 1 - this.run.nowMs
+    const leapMs = deadlineMs + 1 - this.nowMs
     const youngKeys = leapMs > this.#maxPauseMs + 1 ? this.#listKeys().filter(({ ttl }) => ttl?.isFromSetup === false) : []
     for (const key of youngKeys) {
       const dueMs = await this.#readDeadline(key)
@@ -249,7 +257,7 @@ export class RunKeyspace {
   }
 
   async #unpark(database: RedisDatabase, keys: readonly TrackedKey[]): Promise<void> {
-    const clock = [this.#parkedEpochMs, this.run.nowMs, JSON.stringify([...this.#deadlines, ...this.#expectedDeadlines])].map(String)
+    const clock = [this.#parkedEpochMs, this.nowMs, JSON.stringify([...this.#deadlines, ...this.#expectedDeadlines])].map(String)
     if (keys.length > 0) await database.send('eval', unparkScript, String(keys.length), ...keys.map(({ name }) => keyBytes(name)), ...clock)
   }
 

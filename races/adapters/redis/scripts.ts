@@ -162,6 +162,11 @@ export function resolveScript(request: RedisRequest): RedisRequest {
   return source === undefined ? request : { ...request, name: name.replace('sha', ''), args: [source, ...args.slice(1)] }
 }
 
+/** Returns whether a command is `TIME`, or a script that may call it. */
+export function readsTime({ name, args }: RedisRequest): boolean {
+  return name === 'time' || (name.startsWith('eval') && /\(\s*['"]time['"]\s*\)/i.test(String(args[0])))
+}
+
 /** Returns a script that performs a command with the virtual clock, or `null` if it needs none. Pass its reply to `unwrapReply`. */
 export function wrapInClock(request: RedisRequest, readClock: () => RedisClock): RedisRequest | null {
   const { name, args, keys } = request

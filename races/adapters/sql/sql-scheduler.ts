@@ -366,6 +366,7 @@ export class SqlScheduler implements AdapterSession {
 
     connection.outstanding++
     const result = scheduleOperation(call, {
+      readsRealClock: true,
       text: formatText,
       describe: (value) => (isDescribed ? '' : request.describe(value)),
       locks: getOrMake(this.#lockMonitors, database, () => ({ areAllBlocked: (operations) => this.#areAllBlocked(database, operations) })),

@@ -46,6 +46,7 @@ export function scheduleEmbedded<T>(call: RunCall, statement: EmbeddedStatement<
   const text = sql.replace(/["`](\w+)["`]/g, '$1').replace(/\s+/g, ' ')
   call.run.markLowLevelStep()
   return scheduleOperation(call, {
+    readsRealClock: true,
     ...statement,
     text: () => [text.trim(), ...parameters.map(formatValue).filter((one) => !/^(undefined|\[\]|\{\})$/.test(one))].join(' '),
     footprint: () => (isRead ? readsSqlite : writesSqlite),

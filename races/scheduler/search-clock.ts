@@ -1,0 +1,61 @@
+/** Places the runs of one search in real time, and decides whether time moves between their steps. */
+import { listCallerFiles } from '../../runtime/caller-files.ts'
+import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
+import { findCreator } from './call-sites.ts'
+import { type ClockMotion, maxLeadMs, type RaceClock } from './clock.ts'
+import type { ReplayFeature } from './types.ts'
+
+/**
+ * The files of pools, loggers and ORMs that read the date only to time their own work. Their readings follow the timers alone, because
+ * each would otherwise delay the next statement, and make the intervals that they compute depend on the machine's speed.
+ */
+const stopwatchFiles =
+  /node_modules[\\/](tarn|knex|generic-pool|sequelize-pool|mysql2|mariadb|debug|pino|typeorm[\\/]driver|sequelize[\\/]lib[\\/]dialects|pg-boss[\\/]\w+[\\/]worker\.js)([\\/]|$)/
+
+/** The longest run that is kept within one second of the real clock. */
+const maxAlignedMs = 400
+
+/**
+ * Keeps the readings of each run within one second. Many values are derived from the time in whole seconds, such as signatures and the
+ * windows of a rate limiter, and a run that crossed into the next second would differ from the others by chance.
+ */
+export class SearchClock {
+  readonly #feature: ReplayFeature
+  #hasDatabase = false
+  /** The real date at which the current run began its `setup`. */
+  #beganMs = 0
+  /** The time from `setup` to the last reading in the previous run, or 0 if that run read no date. */
+  #spanMs = 0
+
+  constructor(feature: ReplayFeature) {
+    this.#feature = feature
+  }
+
+  /** Waits for the next second if the run would probably not fit into this one, and returns the settings of the run's clock. */
+  async beginRun(tickMs: number): Promise<ClockMotion> {
+    if (this.#spanMs < maxAlignedMs) await waitUntilDate(roundToSecond(realDateNow() + 2 * this.#spanMs))
+    this.#beganMs = realDateNow()
+    return { feature: this.#feature, tickMs, hasDatabase: this.#hasDatabase, isStopwatchReading }
+  }
+
+  /**
+   * Waits for the real clock to pass a run's readings, since generators of IDs may refuse a clock that goes back.
+   * @returns whether the run has crossed into another second, and would probably not do so again
+   */
+  async endRun({ startMs, driftMs, hasDatabase }: RaceClock): Promise<boolean> {
+    const lastMs = startMs + driftMs
+    this.#hasDatabase ||= hasDatabase
+    this.#spanMs = driftMs === 0 ? 0 : lastMs - this.#beganMs
+    if (driftMs > 0) await waitUntilDate(Math.min(lastMs, realDateNow() + maxLeadMs))
+    return driftMs < maxAlignedMs && roundToSecond(lastMs) > startMs
+  }
+}
+
+/** Rounds a date down to a whole second. */
+function roundToSecond(dateMs: number): number {
+  return dateMs - (dateMs % 1000)
+}
+
+function isStopwatchReading(): boolean {
+  return stopwatchFiles.test(findCreator(listCallerFiles(isStopwatchReading, 6)) ?? '')
+}

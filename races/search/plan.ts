@@ -1,0 +1,115 @@
+/**
+ * Divides the budget of a race search among its parts, and states what they have left out.
+ *
+ * The parts with partial-order reduction come first, because they reach different outcomes soonest and can be exhaustive. By default they
+ * stop once the search is evidently large. A reduced search that stops early has not covered any number of preemptions, since it may have
+ * replaced a schedule with a costlier equivalent. So a last part, without reduction, tries every schedule with a single preemption.
+ */
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import { type ScheduleSearchResult, scheduleCosts, searchSchedules } from './search.ts'
+import { searchServerOrders } from './server-orders.ts'
+import { SearchSizeEstimate } from './size-estimate.ts'
+
+/** The calls to search, and the limits of the search. */
+export interface SearchPlan {
+  /** Runs a schedule, and returns its steps and the number of them that have read the date. */
+  readonly attempt: (strategy: SchedulingStrategy) => Promise<{ readonly trace: readonly StepChoice[]; readonly ticks: number }>
+  /** Returns whether the search must end, because it has found a race or reached a limit. */
+  readonly isOver: () => boolean
+  readonly maxSchedules: number
+  /** Whether the search may leave out schedules with several preemptions before its budget is spent. */
+  readonly isBounded: boolean
+  readonly usesServers: boolean
+  readonly areCallsSeparate: boolean
+}
+
+/** The result of one part of a search. */
+interface SearchPart extends ScheduleSearchResult<null> {
+  /** Whether the part has run all of its schedules up to `singleSwitchCost`. */
+  readonly hasRunCheapest: boolean
+}
+
+/** The parts of a search that have run. */
+export interface SearchParts {
+  /** The orders at the servers, with prompt replies. */
+  ordered?: SearchPart
+  /** All schedules, with late replies. */
+  all?: SearchPart
+  /** The schedules with at most one preemption or late reply. */
+  singleSwitches?: SearchPart
+}
+
+/** The highest cost of one context switch within a call. A preemption together with an expiry or a fault costs the same. */
+const singleSwitchCost = scheduleCosts.lateReply
+/** The size of a small search. With servers, a bounded search goes beyond `singleSwitchCost` only while it may still be that small. */
+const smallSearchSchedules = 200
+/** The number of readings of the date, each a millisecond of real time, after which a search without servers is no longer cheap. */
+const maxCheapTicks = 2000
+
+/** Runs the parts of a search, each in the order of the costs of its schedules. */
+export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
+  const { isOver, maxSchedules, isBounded, usesServers, areCallsSeparate } = plan
+  const size = new SearchSizeEstimate(smallSearchSchedules)
+  const spent = { schedules: 0, ticks: 0 }
+
+  async function attempt(strategy: SchedulingStrategy): Promise<null> {
+    const { trace, ticks } = await plan.attempt(strategy)
+    if (isBounded && usesServers) size.add(trace)
+    spent.schedules++
+    spent.ticks += ticks
+    return null
+  }
+
+  async function runReduced(search: typeof searchSchedules, budget: number, isLarge: (known: number) => boolean): Promise<SearchPart> {
+    let hasRunCheapest = false
+    const shouldStop = (cost: number, known: number): boolean => {
+      hasRunCheapest ||= cost > singleSwitchCost
+      return isOver() || (isBounded && cost > singleSwitchCost && isLarge(known))
+    }
+    const result = await search(attempt, { isReduced: true, maxSchedules: budget, shouldStop })
+    return { ...result, hasRunCheapest }
+  }
+
+  function isTooLarge(known: number): boolean {
+    if (usesServers) return Math.max(known, size.schedules) > smallSearchSchedules
+    if (spent.ticks > maxCheapTicks) return spent.schedules >= smallSearchSchedules
+    // Functions of this process are so quick that most of the budget is affordable.
+    return known > maxSchedules && spent.schedules >= maxSchedules / 2
+  }
+
+  const parts: SearchParts = {}
+  const maxOrders = usesServers && !areCallsSeparate ? maxSchedules - Math.min(smallSearchSchedules, Math.ceil(maxSchedules / 2)) : 0
+  if (maxOrders > 0) parts.ordered = await runReduced(searchServerOrders, maxOrders, (known) => known > smallSearchSchedules)
+  const hasTooManyOrders = isBounded && parts.ordered?.isExhausted === false
+  if (!isOver() && !hasTooManyOrders) parts.all = await runReduced(searchSchedules, maxSchedules, isTooLarge)
+  if (isOver() || !isBounded || parts.ordered?.isExhausted || parts.all?.isExhausted) return parts
+
+  const settings = { isReduced: false, maxSchedules, maxCost: singleSwitchCost, shouldStop: isOver }
+  // Expiries and faults would multiply these schedules, and the reduced part has tried them.
+  const result = await searchSchedules((strategy) => attempt({ choose: strategy.choose.bind(strategy) }), settings)
+  return { ...parts, singleSwitches: { ...result, hasRunCheapest: result.isExhausted } }
+}
+
+/**
+ * Returns a sentence about the schedules that an incomplete search has left out, and whether a search normally leaves them out.
+ * @param limit the option that would let the search go on
+ */
+export function describeRemainder(
+  { ordered, all, singleSwitches }: SearchParts,
+  schedules: number,
+  limit: 'schedules' | 'timeMs' | 'seconds',
+): { readonly sentence: string; readonly isNormal: boolean } {
+  if (ordered?.isExhausted)
+    return {
+      sentence: `Some late replies remain; if the calls share memory, raise ${limit} to cover the rest. The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more.`,
+      isNormal: all?.hasRunCheapest === true && limit === 'schedules',
+    }
+  if (singleSwitches?.hasRunCheapest && (ordered ?? all)?.hasRunCheapest)
+    return {
+      sentence:
+        'Some schedules remain that combine a context switch within a call with a second one, an expiry or a fault; set schedules to search on.',
+      isNormal: true,
+    }
+  return { sentence: `The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`, isNormal: false }
+}
