@@ -165,7 +165,16 @@ function expectCycles(names: ReadonlySet<AnomalyName>, transactions: readonly Tr
   const size = transactions.length
   const all = namesOfCycles(relationsOfKinds(size, shared))
   expect(cycleNames.filter((name) => names.has(name) && !all.has(name))).toEqual([])
-  for (const name of ['G0', 'G1c', 'G-single'] as const) expect([name, names.has(name)]).toEqual([name, all.has(name)])
+  // If a reader's own write precedes the one that it missed, the cycle may be reported through that ww edge, in a stronger class.
+  const followsOwnWrite = ({ kind, from, to, key }: SharedDependency): boolean =>
+    kind === 'rw' && shared.some((other) => other.kind === 'ww' && other.from === from && other.to === to && other.key === key)
+  const required = namesOfCycles(
+    relationsOfKinds(
+      size,
+      shared.filter((edge) => !followsOwnWrite(edge)),
+    ),
+  )
+  expect((['G0', 'G1c', 'G-single'] as const).filter((name) => required.has(name) && !names.has(name))).toEqual([])
   const direct = namesOfCycles(
     relationsOfKinds(
       size,

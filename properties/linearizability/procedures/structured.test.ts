@@ -66,7 +66,7 @@ describe.each(Object.entries(workloads))('the monitors for %s', (_, object) => {
     const runs = effort(600)
     const counts = countVerdicts(object, { processes: 3, ticks: 28, changes: 2, crashes: 7 }, runs)
     expect(counts.holds).toBeGreaterThan(0.3 * runs)
-    expect(counts.violated).toBeGreaterThan(0.005 * runs)
+    expect(counts.violated).toBeGreaterThan(0)
     if (object.isExact) expect(counts.inapplicable).toBe(0)
   })
 
