@@ -9,7 +9,8 @@ import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefa
 import { type AnyRaceOptions, type GivenRaceOptions, type RaceSearchResult, resolveRaceOptions } from './options.ts'
 import { chooseSerially, ElapsedTimeError, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
 import { RaceError, type RaceReport } from './report.ts'
-import { rawContext } from './scheduler/context.ts'
+import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
+import type { Run } from './scheduler/run.ts'
 import type { SchedulingStrategy, StepChoice } from './scheduler/types.ts'
 import { describeRemainder, runSearchParts } from './search/plan.ts'
 import { createRandomStrategy } from './search/random-strategy.ts'
@@ -23,6 +24,8 @@ const maxSimplifyingSchedules = 20
 const maxRandomSchedules = 100
 /** The budget for finding damaged data, once a schedule has shown a wrong result. */
 const maxSchedulesAfterMinor = 20
+/** The number of times in a row that a schedule is repeated because operations from outside have entered it. */
+const maxDisturbances = 4
 
 /**
  * @param callerFiles the files of the calling frames, from which the project's packages are resolved
@@ -76,6 +79,8 @@ class RaceSearch {
   #schedules = 0
   #maxSchedules: number
   #deadlineMs: number = Number.POSITIVE_INFINITY
+  /** The number of consecutive runs with operations from outside; see `#isDisturbed`. */
+  #disturbances = 0
   /** The worst failure so far. */
   #found: (FailedExecution & { readonly schedules: number }) | undefined
   /** The latest execution of a concurrent schedule. */
@@ -100,9 +105,11 @@ class RaceSearch {
 
     const parts = await runSearchParts({
       attempt: async (strategy) => {
-        await this.#try(strategy)
-        const { trace, callClock } = (this.#last as RaceExecution).run
-        return { trace, ticks: callClock.ticks }
+        const failure = await this.#attempt(strategy, {}, this.#found !== undefined)
+        const { run } = this.#last as RaceExecution
+        if (this.#isDisturbed(run)) return null
+        this.#count(failure)
+        return { trace: run.trace, ticks: run.callClock.ticks }
       },
       isOver: () => this.#isOver(),
       maxSchedules: this.#maxSchedules,
@@ -149,9 +156,25 @@ class RaceSearch {
     return this.#schedules >= this.#maxSchedules || (this.#schedules > 0 && elapsedMs() > this.#deadlineMs)
   }
 
-  /** Runs a schedule of the search. A failure ends the search, but after a minor one it looks a little further for damaged data. */
+  /**
+   * Returns whether a run must be discarded because a real timer has sent operations into it, as the maintenance of a job queue does.
+   * Operations that recur in several runs in a row belong to the calls after all, and have only lost their context.
+   */
+  #isDisturbed(run: Run): boolean {
+    if (this.#disturbances > maxDisturbances) return false
+    if (hasAdoptedWork(run)) return ++this.#disturbances <= maxDisturbances
+    if (this.#disturbances > 0)
+      this.#coverage.untested.add('The operations of a timer that started before setup were left out of the schedules.')
+    this.#disturbances = 0
+    return false
+  }
+
   async #try(strategy: SchedulingStrategy, settings?: ExecutionSettings): Promise<void> {
-    const failure = await this.#attempt(strategy, settings, this.#found !== undefined)
+    this.#count(await this.#attempt(strategy, settings, this.#found !== undefined))
+  }
+
+  /** Counts a schedule of the search. A failure ends the search, but after a minor one it looks a little further for damaged data. */
+  #count(failure: FailedExecution | null): void {
     const schedules = ++this.#schedules
     if (failure === null) return
     this.#found = { ...failure, schedules }

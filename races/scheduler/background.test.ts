@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { checkRaces, controlled } from '../../api/races.ts'
@@ -107,4 +108,15 @@ it('does not fire the distant timeout of a call while the background polls', asy
   const ann = (store: Store) => signUp('ann')(store).then(() => void setTimeout(() => store.count++, 3000))
   const result = await checkRaces({ setup: pollEvery(2000, () => {}), calls: { ann }, check: ({ count }) => count === 0 })
   expect(result.untested).toEqual(['No schedule fired a timeout that a call left pending.'])
+})
+
+it('repeats a schedule into which code from before setup has sent an operation', async () => {
+  const maintain = AsyncResource.bind(() => void takeJob(createStore()))
+  const search = (period: number) => {
+    let count = 0
+    const ann = (store: Store) => addUser(store, 'ann').then(() => void (++count % period === 0 && maintain()))
+    return checkRaces({ setup: createStore, calls: { ann, bob: (store) => addUser(store, 'bob') }, observe })
+  }
+  const { schedules } = await search(Number.POSITIVE_INFINITY)
+  expect(await search(4)).toMatchObject({ schedules, warnings: [], untested: [expect.stringContaining('started before setup')] })
 })

@@ -15,6 +15,8 @@ const storage = new AsyncLocalStorage<CallContext | typeof outside>()
 
 /** The run that adopts operations whose context was lost. */
 let adoptingRun: Run | null = null
+/** The runs to which `currentCall` has attributed code without a context. */
+const runsWithAdoptions = new WeakSet<Run>()
 
 /** Returns the context of the running code, even if its run has ended. */
 export function rawContext(): CallContext | undefined {
@@ -34,7 +36,15 @@ export function currentContext(): CallContext | undefined {
  */
 export function currentCall(): RunCall | undefined {
   if (storage.getStore() === outside || rawContext()?.call.run.phase === 'aborted') return undefined
-  return currentContext()?.call ?? (adoptingRun?.phase === 'running' ? adoptingRun.background : undefined)
+  const call = currentContext()?.call
+  if (call !== undefined || adoptingRun?.phase !== 'running') return call
+  runsWithAdoptions.add(adoptingRun)
+  return adoptingRun.background
+}
+
+/** Returns whether some of a run's operations may come from code without its context, such as a timer that started before `setup`. */
+export function hasAdoptedWork(run: Run): boolean {
+  return runsWithAdoptions.has(run) && run.trace.some(({ kind, call }) => kind === 'send' && call < 0)
 }
 
 export function runInContext<T>(context: CallContext, body: () => T): T {

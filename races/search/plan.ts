@@ -13,8 +13,8 @@ import { SearchSizeEstimate } from './size-estimate.ts'
 
 /** The calls to search, and the limits of the search. */
 export interface SearchPlan {
-  /** Runs a schedule, and returns its steps and the number of them that have read the date. */
-  readonly attempt: (strategy: SchedulingStrategy) => Promise<{ readonly trace: readonly StepChoice[]; readonly ticks: number }>
+  /** Runs a schedule, and returns its steps and the number of them that have read the date, or `null` if it must run again. */
+  readonly attempt: (strategy: SchedulingStrategy) => Promise<{ readonly trace: readonly StepChoice[]; readonly ticks: number } | null>
   /** Returns whether the search must end, because it has found a race or reached a limit. */
   readonly isOver: () => boolean
   readonly maxSchedules: number
@@ -52,12 +52,16 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
   const { isOver, maxSchedules, isBounded, usesServers, areCallsSeparate } = plan
   const size = new SearchSizeEstimate(smallSearchSchedules)
   const spent = { schedules: 0, ticks: 0 }
+  let isDiscarded = false
+  const shouldRepeat = (): boolean => isDiscarded
 
   async function attempt(strategy: SchedulingStrategy): Promise<null> {
-    const { trace, ticks } = await plan.attempt(strategy)
-    if (isBounded && usesServers) size.add(trace)
+    const run = await plan.attempt(strategy)
+    isDiscarded = run === null
+    if (run === null) return null
+    if (isBounded && usesServers) size.add(run.trace)
     spent.schedules++
-    spent.ticks += ticks
+    spent.ticks += run.ticks
     return null
   }
 
@@ -67,7 +71,7 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
       hasRunCheapest ||= cost > singleSwitchCost
       return isOver() || (isBounded && cost > singleSwitchCost && isLarge(known))
     }
-    const result = await search(attempt, { isReduced: true, maxSchedules: budget, shouldStop })
+    const result = await search(attempt, { isReduced: true, maxSchedules: budget, shouldStop, shouldRepeat })
     return { ...result, hasRunCheapest }
   }
 
@@ -85,7 +89,7 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
   if (!isOver() && !hasTooManyOrders) parts.all = await runReduced(searchSchedules, maxSchedules, isTooLarge)
   if (isOver() || !isBounded || parts.ordered?.isExhausted || parts.all?.isExhausted) return parts
 
-  const settings = { isReduced: false, maxSchedules, maxCost: singleSwitchCost, shouldStop: isOver }
+  const settings = { isReduced: false, maxSchedules, maxCost: singleSwitchCost, shouldStop: isOver, shouldRepeat }
   // Expiries and faults would multiply these schedules, and the reduced part has tried them.
   const result = await searchSchedules((strategy) => attempt({ choose: strategy.choose.bind(strategy) }), settings)
   return { ...parts, singleSwitches: { ...result, hasRunCheapest: result.isExhausted } }

@@ -19,6 +19,8 @@ export interface ScheduleSearchSettings {
    * @param known the number of schedules that have been run or queued, and so the least that a complete search needs
    */
   readonly shouldStop?: (cost: number, known: number) => boolean
+  /** Returns whether the run that has just ended does not count, so that its schedule must run again. */
+  readonly shouldRepeat?: () => boolean
 }
 
 export interface ScheduleSearchResult<Failure> {
@@ -62,17 +64,21 @@ export async function searchSchedules<Failure>(
   const queues: { readonly path: readonly ScheduleEdge[]; readonly depth: number; readonly last: ScheduleEdge }[][] = []
   let [schedules, diverged, known] = [0, 0, 1]
   for (let prefix: ScheduleEdge[] = []; ; ) {
-    const run = new ExploringStrategy(prefix, options.isReduced, (depth, last) => {
-      if (last.cost > maxCost) return
-      known++
-      queues[last.cost] ??= []
-      queues[last.cost]?.push({ path: run.path, depth, last })
-    })
+    const branches: (readonly [depth: number, last: ScheduleEdge])[] = []
+    const run = new ExploringStrategy([...prefix], options.isReduced, (depth, last) => branches.push([depth, last]))
     const failure = await attempt(run)
+    // Until its reversals are queued, a run changes only the choice points beyond its prefix.
+    if (options.shouldRepeat?.()) continue
     schedules++
     if (run.hasDiverged()) diverged++
     if (failure !== null) return { schedules, diverged, isExhausted: false, failure }
     run.queueReversals()
+    for (const [depth, last] of branches) {
+      if (last.cost > maxCost) continue
+      known++
+      queues[last.cost] ??= []
+      queues[last.cost]?.push({ path: run.path, depth, last })
+    }
     const next = queues.find((queue) => queue?.length > 0)?.shift()
     if (next === undefined || schedules >= maxSchedules || shouldStop?.(next.last.cost, known))
       return { schedules, diverged, isExhausted: next === undefined && diverged === 0, failure: null }
