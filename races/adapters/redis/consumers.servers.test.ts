@@ -34,6 +34,27 @@ describe.skipIf(redisSkipNote !== '')(`races with queue workers${redisSkipNote}`
     async () =>
       void (await queue.add('credit', { cents: 1 }, options))
 
+  it('finishes the jobs that a polling relay hands to a worker', async () => {
+    const relay = async () => (await redis.lpop('jobs')) && enqueue()()
+    const result = await checkRaces({
+      async setup() {
+        await redis.flushdb()
+        setInterval(relay, 2000)
+        return new Worker('credits', increment, { connection: { url: server.url } })
+      },
+      calls: { credit: () => redis.rpush('jobs', 'ann') },
+      check: async () => (await redis.get('n')) === '1',
+      teardown: (worker) => worker.close(),
+    })
+    expect(result.warnings).toEqual([])
+  })
+
+  it('does not let the rounds of an unrelated interval expire the keys of the calls', async () => {
+    const add = async () => void (await redis.set('n', Number(await redis.get('n')) + 1, 'EX', 3))
+    const setup = () => redis.flushdb().then(() => setInterval(() => {}, 2000))
+    await expect(checkRaces({ setup, calls: { a: add, b: add }, maxPause: 0 })).rejects.toThrow('no serial order has this outcome')
+  })
+
   /** @param concurrencies that of each worker */
   function search(process: () => Promise<unknown>, calls: Record<string, () => Promise<unknown>>, concurrencies = [1]) {
     return checkRaces({

@@ -1,0 +1,64 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { checkRaces } from '../../api/races.ts'
+import { raceOf } from '../testing/outcomes.ts'
+import { postgresSkipNote, startTestPostgres } from '../testing/postgres.ts'
+
+describe.skipIf(postgresSkipNote !== '')(`the clock beside that of PostgreSQL${postgresSkipNote}`, () => {
+  let server: Awaited<ReturnType<typeof startTestPostgres>>
+  let pool: pg.Pool
+
+  beforeAll(async () => {
+    server = await startTestPostgres('create table notices (created_at timestamptz(3) default now())')
+    pool = new pg.Pool({ connectionString: server.url })
+  })
+
+  afterAll(async () => {
+    await pool.end()
+    await server.stop()
+  })
+
+  const readAlternately = (sleepMs: number) => async (times: number[]) => {
+    await sleep(sleepMs)
+    for (let i = 0; i < 20; i++) times.push(Date.now(), Number((await pool.query('select now()::timestamptz(3)')).rows[0].now))
+  }
+
+  it.each([1, 80])('orders the readings of both after a sleep of %i ms', async (sleepMs) => {
+    const check = (times: number[]) => times.every((ms, i) => ms > (times[i - 1] ?? 0))
+    expect((await checkRaces({ setup: (): number[] => [], calls: { read: readAlternately(sleepMs) }, check })).untested).toEqual([])
+  })
+
+  it('says so if a long sleep puts them out of order', async () => {
+    const { untested } = await checkRaces({ setup: (): number[] => [], calls: { read: readAlternately(60_000) }, check: () => true })
+    expect(untested).toEqual([expect.stringContaining("ahead of the database's")])
+  })
+
+  it("tells a cursor from the application's clock from one that the database has returned", async () => {
+    function search(isFixed: boolean) {
+      async function digest(app: { cursor: Date; mailed: number }) {
+        const { rows } = await pool.query('select * from notices where created_at > $1 order by 1', [app.cursor])
+        app.mailed += rows.length
+        app.cursor = isFixed ? (rows.at(-1)?.created_at ?? app.cursor) : new Date()
+      }
+      return checkRaces({
+        setup: () => pool.query('delete from notices').then(() => ({ cursor: new Date(0), mailed: 0 })),
+        calls: { digest, notify: async () => void (await pool.query('insert into notices default values')) },
+        recover: digest,
+        observe: ({ mailed }) => mailed,
+      })
+    }
+    expect((await raceOf(search(false))).message).toContain('observed = 0')
+    expect(await search(true)).toMatchObject({ exhausted: true, warnings: [] })
+  })
+
+  it('lets a poller find a job that the application has scheduled for the present', async () => {
+    const poll = () => pool.query('delete from notices where created_at <= now()')
+    const result = await checkRaces({
+      setup: () => pool.query('delete from notices').then(() => setInterval(poll, 2000)),
+      calls: { schedule: () => pool.query('insert into notices values ($1)', [new Date()]) },
+      check: async () => (await pool.query('select * from notices')).rowCount === 0,
+    })
+    expect(result.warnings).toEqual([])
+  })
+})
