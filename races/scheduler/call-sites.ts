@@ -44,11 +44,7 @@ export class SourceLocator {
 
   /** Returns a location such as `src/stock.ts:12`, relative to the working directory. */
   locate(): string | undefined {
-    const { stackTraceLimit } = Error
-    Error.stackTraceLimit = 60
-    const { stack = '' } = new Error()
-    Error.stackTraceLimit = stackTraceLimit
-    for (const frame of stack.split('\n')) {
+    for (const frame of captureApplicationStack().split('\n')) {
       const [, source, line] = /^\s+at (?:async )?(?:.*? \()?((?:file:\/\/|\/|[A-Z]:\\).*?)(?:\?.*)?:(\d+):\d+\)?$/.exec(frame) ?? []
       const file = source?.startsWith('file:') ? fileURLToPath(source) : source
       if (file !== undefined && isApplicationFile(file)) return `${relative(process.cwd(), file)}:${line}`
@@ -58,6 +54,23 @@ export class SourceLocator {
 
   close(): void {
     this.#hook.disable()
+  }
+}
+
+/**
+ * Returns the current stack with source maps applied. The frames of libraries are dropped first, because their maps can point outside
+ * `node_modules`, as those of TypeORM do.
+ */
+function captureApplicationStack(): string {
+  const { prepareStackTrace, stackTraceLimit } = Error
+  const isApplicationSite = (site: NodeJS.CallSite): boolean => isApplicationFile(site.getFileName() ?? '')
+  Error.stackTraceLimit = 60
+  if (typeof prepareStackTrace === 'function')
+    Error.prepareStackTrace = (error, sites) => prepareStackTrace(error, sites.filter(isApplicationSite))
+  try {
+    return new Error().stack ?? ''
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   }
 }
 
