@@ -19,7 +19,7 @@ import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefa
 import type { AnyRaceOptions } from '../options.ts'
 import { CallSleeps } from '../scheduler/call-sleeps.ts'
 import { leasesOf } from '../scheduler/leases.ts'
-import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import type { RaceLogEntry, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 import {
   type ComparisonRules,
   compareExecution,
@@ -43,6 +43,8 @@ export interface SerialOutcome {
   /** The names of the calls, in the order in which they ran. */
   readonly order: readonly string[]
   readonly pattern: RaceOutcomePattern
+  /** The steps of a run in this order. */
+  readonly log: readonly RaceLogEntry[]
 }
 
 /** The runs of one serial order with the same expiries. */
@@ -106,6 +108,8 @@ export class SerialOracle {
   readonly #findings: OracleFindings = new OracleFindings()
   /** The serial runs so far, by their order and answers as JSON. */
   readonly #samples: Map<string, SerialSamples> = new Map()
+  /** The latest log of each order, by that order as JSON. */
+  readonly #logs: Map<string, readonly RaceLogEntry[]> = new Map()
   /** The effects and files whose contents differ between runs of one serial order, so that only their number can be compared. */
   readonly #counted: Set<string> = new Set()
   /** By the key of `#samples`, the variants that have yet to run, and the sleeps of the calls. */
@@ -143,7 +147,9 @@ export class SerialOracle {
   /** The latest outcome of each order in which no key expires. */
   get serialOutcomes(): SerialOutcome[] {
     return [...this.#samples.values()].flatMap(({ order, isPlain, patterns }) =>
-      !isPlain || this.#listOmitted(order).length > 0 ? [] : patterns.slice(-1).map((pattern) => ({ order, pattern })),
+      !isPlain || this.#listOmitted(order).length > 0
+        ? []
+        : patterns.slice(-1).map((pattern) => ({ order, pattern, log: this.#logs.get(JSON.stringify(order)) ?? [] })),
     )
   }
 
@@ -205,6 +211,7 @@ export class SerialOracle {
         })
       for (const io of [...run.uncontrolled, ...run.unseen]) hidden.add(io)
       haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
+      this.#logs.set(JSON.stringify(order), run.log)
       operations.add(JSON.stringify(sortBy(run.log, ({ call }) => call).map(({ text, result }) => [text, result])))
       await this.#learn(order, [], plain.execution.outcome)
       await this.#runVariants(order, plain.ttls)
