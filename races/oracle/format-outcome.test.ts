@@ -106,16 +106,21 @@ describe('formatDifference', () => {
       ['k = { l: [ 1, 2 ] }', 'k = { l: [ 3 ] }'],
     ],
     ['a list in place of a number', [{ k: { l: [1], ...padding } }, { k: { l: 1, ...padding } }], ['k = { l: [ 1 ] }', 'k = { l: 1 }']],
+    [
+      'the number of rows if no order has it',
+      [{ t: table({ n: 1 }, { n: 1 }) }, { t: table({ n: 1 }) }, { t: table() }],
+      ['t = [ { n: 1 }, { n: 1 } ] (2 rows instead of 0 or 1)', 't = [ { n: 1 } ]', 't = []'],
+    ],
     ['five rows whole', [{ t: numbers(4, 8) }, { t: numbers(4, 9) }], ['t = [ 0, 1, 2, 3, 8 ]', 't = [ 0, 1, 2, 3, 9 ]']],
     [
       'only the differing rows of six',
       [{ t: numbers(5, 8) }, { u: 0, t: numbers(6) }],
-      ['t = [ 8 ] and 5 equal rows; u unchanged', 'u = 0; t = [ 5 ] and 5 equal rows'],
+      ['t = [ 8, … ] (6 rows); u unchanged', 'u = 0; t = [ 5, … ] (6 rows)'],
     ],
     [
       'no rows of a table that only lacks one',
       [{ t: numbers(6) }, { t: numbers(7) }],
-      ['t = [] and 6 equal rows', 't = [ 6 ] and 6 equal rows'],
+      ['t = [ … ] (6 rows instead of 7)', 't = [ 6, … ] (7 rows)'],
     ],
     ['all rows of a table that the other side has not changed', [{ t: numbers(6) }, {}], ['t = [ 0, 1, 2, 3, 4, 5 ]', 't unchanged']],
     [
@@ -126,12 +131,12 @@ describe('formatDifference', () => {
     [
       'the differing elements of a long array',
       [{ t: [1, 2, 3, 4, 5, 6] }, { t: [1, 2, 3, 4, 5, 7] }],
-      ['t = [ 6 ] and 5 equal rows', 't = [ 7 ] and 5 equal rows'],
+      ['t = [ 6, … ] (6 rows)', 't = [ 7, … ] (6 rows)'],
     ],
     [
       'short rows whole, although their table is long',
       [{ t: numbers(5, padding, { n: 1, m: 0 }) }, { t: numbers(5, padding, { n: 2, m: 0 }) }],
-      ['t = [ { n: 1, m: 0 } ] and 6 equal rows', 't = [ { n: 2, m: 0 } ] and 6 equal rows'],
+      ['t = [ { n: 1, m: 0 }, … ] (7 rows)', 't = [ { n: 2, m: 0 }, … ] (7 rows)'],
     ],
     [
       'the columns in which a wide row differs from the closest',
@@ -139,7 +144,7 @@ describe('formatDifference', () => {
         { t: table({ id: 1, n: 0, m: 0 }, { id: 2, n: 1, m: 5, ...padding }) },
         { t: table({ id: 1, n: 0, m: 0 }, { id: 2, n: 2, m: 5, ...padding }) },
       ],
-      ['t = [ { id: 2, n: 1 } ] and 1 equal row', 't = [ { id: 2, n: 2 } ] and 1 equal row'],
+      ['t = [ { id: 2, n: 1 }, … ] (2 rows)', 't = [ { id: 2, n: 2 }, … ] (2 rows)'],
     ],
     [
       'some fixed columns of a wide row that occurs twice',
@@ -147,7 +152,7 @@ describe('formatDifference', () => {
         { t: table(...['$1', '$2'].map((t) => ({ t, c: 1, d: 2, e: 3, f: 4, ...padding }))) },
         { t: table({ t: '$1', c: 1, d: 2, e: 3, f: 4, ...padding }) },
       ],
-      ['t = [ { c: 1, d: 2, e: 3, f: 4 } ] and 1 equal row', 't = [] and 1 equal row'],
+      ['t = [ { c: 1, d: 2, e: 3, f: 4 }, … ] (2 rows instead of 1)', 't = [ … ] (1 row)'],
     ],
     [
       'only the number of effects if that differs',

@@ -36,6 +36,7 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
   const differing = new Set(differences.flatMap(({ expectedState, actualState }) => [...expectedState, ...actualState]))
   const hasGeneratedName = (name: string): boolean => patterns.some((pattern) => pattern.isGeneratedName(name))
   const isGenerated: GeneratedTest = (path) => !showsAll && patterns.some(({ generated }) => generated.has(path))
+  const serial = patterns.map((pattern) => pattern.outcome)
 
   const formatParts = ({ results, state }: RaceOutcome, others: readonly RaceOutcome[], listRows: (name: string) => number[]): string[] => {
     const formatResult = (name: string): string[] => {
@@ -48,7 +49,7 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
     const formatState = (name: string): string => {
       const [value = null, ...counterparts] = [state, ...others.map((other) => other.state)].map((all) => all[name] ?? null)
       if (isEffectName(name)) return `${name} ${formatEffects(value, counterparts, name, isGenerated)}`
-      return `${name} = ${formatData(value, counterparts, name, isGenerated, () => listRows(name))}`
+      return `${name} = ${formatData(value, counterparts, name, isGenerated, () => listRows(name), others === serial)}`
     }
     // A name with a generated ID occurs in one outcome only, so the others say nothing about it.
     const absent = [...differing].filter((name) => !(name in state) && !hasGeneratedName(name))
@@ -59,7 +60,6 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
     ]
     return parts.length === 0 && differing.size > 0 ? ['no such data'] : parts
   }
-  const serial = patterns.map((pattern) => pattern.outcome)
   return {
     actual: formatParts(outcome, serial, (name) => patterns.flatMap((pattern) => pattern.compareRows(name, outcome).actual)),
     expected: patterns.map((pattern) =>
@@ -77,12 +77,14 @@ function formatEffects(value: Json, counterparts: readonly Json[], name: string,
   return `sent ${plural(count, 'time')}${payloads.length === 0 ? '' : ` with ${formatJson(payloads)}`}`
 }
 
+/** @param isActual whether the value is that of the schedule, whose number of rows is compared with those of the serial orders */
 function formatData(
   value: Json,
   counterparts: readonly Json[],
   name: string,
   isGenerated: GeneratedTest,
   listRows: () => number[],
+  isActual: boolean,
 ): string {
   const rows = elementsOf(value)
   if (rows === undefined) return formatJson(isShort(value) ? value : abridge(value, counterparts, name, isGenerated))
@@ -96,7 +98,14 @@ function formatData(
       ? kept
       : kept.map((row) => abridgeRow(row, tables, name, isGenerated, true)),
   )
-  return shown.size === rows.length ? text : `${text} and ${plural(rows.length - shown.size, 'equal row')}`
+  const isWhole = shown.size === rows.length
+  const list = isWhole ? text : kept.length === 0 ? '[ … ]' : text.replace(/ \]$/, ', … ]')
+  const counts = sortBy([...new Set(tables.map(({ length }) => length))], (count) => count)
+  // The size of unchanged data is unknown, and a short list of plain values needs no count.
+  const isCounted =
+    isActual && counterparts.every((other) => elementsOf(other)) && (!isWhole || [rows, ...tables].flat().some(isJsonObject))
+  if (isCounted && !counts.includes(rows.length)) return `${list} (${plural(rows.length, 'row')} instead of ${counts.join(' or ')})`
+  return isWhole ? list : `${list} (${plural(rows.length, 'row')})`
 }
 
 /**

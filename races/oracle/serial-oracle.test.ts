@@ -179,7 +179,7 @@ describe('the serial oracle', () => {
       row.count = next
     }
     const search = checkRaces({ setup, calls: { first: increment, second: increment }, observe: (rows) => new Set(rows) })
-    await expect(search).rejects.toThrow(/this schedule: observed = \[ \{ id: '.{36}', n: 42, count: 1 \} \] and 49 equal rows\n/)
+    await expect(search).rejects.toThrow(/this schedule: observed = \[ \{ id: '.{36}', n: 42, count: 1 \}, … \] \(50 rows\)\n/)
     await expect(search).rejects.toThrow('If this outcome is acceptable, give check')
   })
 })

@@ -155,7 +155,7 @@ function describeCommonCases({ admin, logIn }: ReturnType<typeof useServer>, roo
         query(`update large set n = ${await query('select n from large where id = 1')} + 1 where id = 1`),
       ).catch((thrown) => thrown)
       expect(error.message).toMatch(/table large.*n: 1/)
-      expect(error.message).not.toMatch(/equal rows/)
+      expect(error.message).not.toMatch(/… \]/)
     })
 
     it('sees deleted and inserted rows', async () => {
