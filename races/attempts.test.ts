@@ -27,7 +27,9 @@ describe('faults', () => {
   it('finds a mail that a crash loses, and replays it', async () => {
     const options = { ...shop(payAndMail), faults: { crash: true } }
     const { message, replay } = await raceOf(checkRaces(options))
-    expect(message).toMatch(/^Race: after a crash, .*effect mail sent 0 times.*pay +crashes before mail.*pay \(retry\) +store/s)
+    expect(message).toMatch(
+      /^Race: pay called store.*, and crashed at step 2\n {2}after a crash, .*effect mail sent 0 times.*pay +crashes before mail.*pay \(retry\) +store/s,
+    )
     expect((await raceOf(checkRaces({ ...options, replay }))).message).toBe(message)
     expect((await checkRaces(shop(payAndMail))).exhausted).toBe(true)
   })

@@ -1,9 +1,9 @@
 /** Formats the steps of a run as text. */
-import { sortBy } from '../core/collections.ts'
+import { sortBy, uniqBy } from '../core/collections.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
-import { conflicts } from './scheduler/footprint.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
+import { parseAccess } from './step-access.ts'
 
 const maxWidths = { whole: { text: 300, result: 300 }, brief: { text: 160, result: 80 } }
 /** The size of a schedule that fits on a screen beside the outcomes. */
@@ -16,20 +16,24 @@ export function formatSchedule(log: readonly RaceLogEntry[]): string[] {
 }
 
 /**
- * Like `formatSchedule`, but reduces a long schedule to the steps that are most likely to explain the race.
- * @param differing the names of the data that differs from the serial orders, such as `table users`
+ * Like `formatSchedule`, but reduces a long schedule to the cause and its context.
+ * @param cause the steps that must be shown
+ * @param differing the lowercase names of the tables, keys and files that differ from the serial orders
  */
-export function formatBriefSchedule(log: readonly RaceLogEntry[], differing: readonly string[]): string[] {
+export function formatBriefSchedule(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[], differing: readonly string[]): string[] {
   const whole = formatSchedule(log)
   if (whole.length <= maxBrief.lines && whole.join().length <= maxBrief.characters) return whole
   const steps = listSteps(log)
-  const subjects = differing.map((name) => name.replace(/^file .*\/|^\S+ (\w+\.)?/, '').toLowerCase())
-  const scores = new Map(steps.map((entry) => [entry, scoreStep(entry, steps, subjects)]))
-  const relevant = steps.filter((entry) => (scores.get(entry) as number) > 0)
-  const ranked = sortBy(relevant.length > 0 ? relevant : steps, (entry) => -(scores.get(entry) as number))
-  // The calls take turns, so that the steps of one cannot displace those with which they conflict.
-  const turns = sortBy(ranked, (entry) => ranked.filter(({ call }) => call === entry.call).indexOf(entry))
-  const shown = new Set(turns.slice(0, maxBrief.selectedLines))
+  const selectUsers = (names: readonly string[]): RaceLogEntry[] =>
+    steps.filter((entry) => listSubjects(entry).some((name) => names.includes(name)))
+  const switches = steps.filter(({ call }, i) => steps[i - 1]?.call !== call || steps[i + 1]?.call !== call)
+  const context = [steps.filter(isDisruption), selectUsers(cause.flatMap(listSubjects)), selectUsers(differing), switches].flatMap(
+    (group) =>
+      // The calls take turns, so that the steps of one cannot displace those of another.
+      sortBy(group, (entry) => group.filter(({ call }) => call === entry.call).indexOf(entry)),
+  )
+  const distinct = uniqBy([...cause, ...context], ({ call, text, result }) => JSON.stringify([call, text, result]))
+  const shown = new Set([...cause, ...distinct.slice(0, maxBrief.selectedLines)])
   const lines = steps.flatMap((entry) =>
     shown.has(entry) ? [formatStep({ ...entry, text: shortenSql(entry.text) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
   )
@@ -37,8 +41,8 @@ export function formatBriefSchedule(log: readonly RaceLogEntry[], differing: rea
   return omitted === 0 ? lines : [...lines, `      and ${plural(omitted, 'other step')}; the option html saves all of them`]
 }
 
-/** A start is worth a line only if something else happens before the call's first operation. */
-function listSteps(log: readonly RaceLogEntry[]): RaceLogEntry[] {
+/** Lists the entries that reports number. A start is worth a line only if something else happens before the call's first operation. */
+export function listSteps(log: readonly RaceLogEntry[]): RaceLogEntry[] {
   return log.filter(({ text, call }, i) => text !== 'starts' || log[i + 1]?.call !== call)
 }
 
@@ -61,19 +65,14 @@ function formatStep(
   return visible(`${String(index + 1).padStart(4)}  ${call.padEnd(width)}  ${parts.join(' ')}`)
 }
 
-/** Ranks faults, errors and waits first, then writes and reads of the differing data, and then other conflicts between calls. */
-function scoreStep(entry: RaceLogEntry, steps: readonly RaceLogEntry[], subjects: readonly string[]): number {
-  const { call, footprint, result = '', isBlocked, replyTo } = entry
-  const text = shortenSql(entry.text).toLowerCase()
-  const isFault = /^(crashes|loses)\b| expires early\b/.test(text) || steps.some((one) => one.replyTo === entry && /^loses/.test(one.text))
-  const isRepeated = steps.find((other) => other.call === call && other.text === entry.text && other.result === entry.result) !== entry
-  if (isFault || isBlocked || result.startsWith('error: ')) return isRepeated ? 1 : 10
-  if (text === 'starts' || replyTo !== undefined) return 0
-  const words = new Set(text.split(/[^\w$]+/))
-  const isOnSubject = subjects.some((subject) => (/^\w+$/.test(subject) ? words.has(subject) : text.includes(subject)))
-  const isConflict = steps.some((other) => other.call !== call && footprint && other.footprint && conflicts(footprint, other.footprint))
-  const isWrite = !/^(select|find|get|read|begin|start)\b/.test(text)
-  return isOnSubject || isConflict ? (isOnSubject ? 5 : 1) + Number(isWrite) * 2 + Number(isConflict) - Number(isRepeated) : 0
+/** Returns whether a step is a fault, an error or a wait for a lock. */
+function isDisruption({ text, result = '', isBlocked = false }: RaceLogEntry): boolean {
+  return isBlocked || result.startsWith('error: ') || /^(crashes|loses)\b| expires early\b/.test(text)
+}
+
+function listSubjects(entry: RaceLogEntry): string[] {
+  const { reads = [], writes = [] } = parseAccess(entry) ?? {}
+  return [...reads, ...writes].map((name) => name.replace(/\(.*/s, '').toLowerCase())
 }
 
 /** The columns and joins that an ORM lists would push the table and the condition off the line. */

@@ -51,12 +51,36 @@ describe('the report of a race', () => {
   it.each(['deadlock detected', 'Deadlock found when trying to get lock'])(
     'names a database deadlock from the error "%s"',
     async (text) => {
-      await expect(failOnOverlap(text)).rejects.toThrow(/^Race: a database deadlock aborts (first|second)/)
+      await expect(failOnOverlap(text)).rejects.toThrow(/^Race: .*\n {2}a database deadlock aborts (first|second)/)
     },
   )
 })
 
 describe('the report of a large application', () => {
+  it('starts with the cause, and keeps its steps in a shortened schedule', { tags: 'slow' }, async () => {
+    const audit = controlled(async (_line: number) => {}, 'audit')
+    const sell = async (app: App): Promise<void> => {
+      await app.adjust('mug', -1)
+      for (let i = 0; i < 12; i++) await audit(i)
+    }
+    const { message } = await raceOf(checkRaces({ setup: createApp, calls: { ann: sell, bob: sell }, observe: (app) => app.read() }))
+    expect(message).toMatch(
+      /^Race: ann called read\(\) at step 1, and bob called write\(9\) at step 3, .*\n {2}no serial order has this outcome\n/,
+    )
+    expect(message).toMatch(/ 1 {2}ann {2}read.* 3 {2}bob {2}write.*other steps/s)
+  })
+
+  it('keeps the number of rows if it clips a table', async () => {
+    const pause = controlled(async () => {}, 'pause')
+    const fill = (owner: string) => async (rows: object[]) => {
+      if (rows.length > 0) return
+      await pause()
+      rows.push(...Array.from({ length: 10 }, (_, id) => ({ id, owner: owner.repeat(40) })))
+    }
+    const search = checkRaces({ setup: (): object[] => [], calls: { ann: fill('ann'), bob: fill('bob') }, observe: (rows) => rows })
+    await expect(search).rejects.toThrow(/this schedule:\n.*\(20 rows instead of 10\)\n/)
+  })
+
   it('fits on a screen, with the differing column and the steps on its table', { tags: 'slow' }, async () => {
     const columns = Array.from({ length: 40 }, (_, i) => `column_${i}`)
     const setup = () => new Set([1, 2].map((id) => ({ id, ...Object.fromEntries(columns.map((name) => [name, name])), stock: 10 })))
@@ -68,7 +92,7 @@ describe('the report of a large application', () => {
       Object.assign(row as object, { stock: stock - 1 })
     }
     const { message } = await raceOf(checkRaces({ setup, calls: { first: sell, second: sell }, observe: (rows) => rows }))
-    expect(message).toContain('this schedule: observed = [ { id: 1, stock: 9 } ] and 1 equal row')
+    expect(message).toContain('this schedule: observed = [ { id: 1, stock: 9 }, … ] (2 rows)')
     expect(message.match(/update observed/g)).toHaveLength(2)
     expect(message).toMatch(/select … from settings.*other steps; the option html/s)
     expect(message.length).toBeLessThan(4000)
@@ -79,11 +103,13 @@ describe('the option html', () => {
   it('saves a timeline with one lane per call', async () => {
     const html = join(createFolder(), 'reports', 'race.html')
     await expect(checkRaces({ ...inventory, html })).rejects.toThrow(`The timeline is in ${html}.`)
-    const { views } = JSON.parse(/data-kind="report">(.*?)<\/script>/.exec(readFileSync(html, 'utf8'))?.[1] ?? '')
+    const { header, views } = JSON.parse(/data-kind="report">(.*?)<\/script>/.exec(readFileSync(html, 'utf8'))?.[1] ?? '')
+    expect(header.opening.headline).toMatch(/^restock called read\(\) at step 1, and sell called write/)
     expect(views[0].objects[0].operations).toEqual(
       expect.arrayContaining([
         expect.objectContaining({ process: 'restock', text: 'write(15) → 15', location: expect.stringContaining('report.test.ts') }),
-        expect.objectContaining({ process: 'sell', text: 'read() → 10' }),
+        expect.objectContaining({ process: 'sell', text: 'read() → 10', isCore: false }),
+        expect.objectContaining({ process: 'restock', text: 'step 1: read() → 10', isCore: true }),
       ]),
     )
   })

@@ -4,6 +4,7 @@ import { sortBy } from '../core/collections.ts'
 import { thrownText } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
+import { findCause, findDeadlockVictim, type RaceCause } from './cause.ts'
 import { formatBriefSchedule } from './format-schedule.ts'
 import { isEffectName } from './oracle/effects.ts'
 import { formatDifference } from './oracle/format-outcome.ts'
@@ -42,6 +43,7 @@ export class RaceError extends Error {
 
 /** The parts of a report's text, without its schedule. */
 export interface RaceSummary {
+  readonly cause: RaceCause | undefined
   readonly headline: string
   /** The outcome of the schedule, followed by those of the serial orders. */
   readonly outcomes: readonly string[]
@@ -61,7 +63,7 @@ const faultPhrases: Readonly<Record<RaceFaultKind, string>> = {
 
 export function summarizeRace(report: RaceReport): RaceSummary {
   const { problem, log } = report
-  const victim = log.find(({ result = '' }) => /^error: .*\bdeadlock (detected|found)/is.test(result))?.call
+  const victim = findDeadlockVictim(log)?.call
   const headline = match(problem)
     .with({ kind: 'stuck' }, ({ calls }) => `deadlock: ${calls.join(' and ')} cannot finish, because no remaining step can end the wait`)
     .with({ kind: 'threw' }, ({ call, cause }) => {
@@ -93,29 +95,43 @@ export function summarizeRace(report: RaceReport): RaceSummary {
   ]
   const fault = report.fault === undefined ? '' : `${faultPhrases[report.fault]}, `
   const deadlock = victim === undefined ? '' : `a database deadlock aborts ${victim}, and `
-  return { headline: fault + deadlock + headline, outcomes, notes: [...new Set([...remedies, ...report.notes])] }
+  const cause = findCause(log, report.serial, listDifferingData(report, report.serial))
+  return { cause, headline: fault + deadlock + headline, outcomes, notes: [...new Set([...remedies, ...report.notes])] }
 }
 
 function formatReport(report: RaceReport): string {
-  const { headline, outcomes, notes } = summarizeRace(report)
+  const { cause, headline, outcomes, notes } = summarizeRace(report)
   const isLong = outcomes.join().length > maxBrief.characters
   // The differences from the most similar order are the fewest that explain the race.
   const closest = sortBy(report.serial, ({ pattern }) => countDifferences(pattern.compare(report.outcome))).slice(0, 1)
-  const patterns = closest.map(({ pattern }) => pattern)
   return [
-    `Race: ${headline}`,
+    cause === undefined ? `Race: ${headline}` : `Race: ${cause.sentence}\n  ${headline}`,
     ...(isLong ? formatOutcomes({ ...report, serial: closest }, true) : outcomes).map((line) => `  ${line}`),
     '',
-    ...formatBriefSchedule(report.log, formatDifference(report.outcome, patterns).names),
+    ...formatBriefSchedule(report.log, cause?.steps ?? [], listDifferingData(report, closest)),
     '',
     `replay: '${report.replay}'`,
     ...notes.map((note) => `note: ${clip(note, maxBrief.width)}`),
   ].join('\n')
 }
 
+/** Lists the data that differs from any of these orders, in lower case and as steps name it: `users` for `table public.users`. */
+function listDifferingData({ outcome }: RaceReport, serial: readonly SerialOutcome[]): string[] {
+  return serial
+    .map(({ pattern }) => pattern.compare(outcome))
+    .flatMap(({ actualState, expectedState }) => [...actualState, ...expectedState])
+    .map((name) => name.replace(/^file .*\/|^(table|collection) [^.]+\.|^effect [A-Z]+ |^\S+ /, '').toLowerCase())
+}
+
 /** Damaged data outweighs any number of results. */
 function countDifferences({ results, actualState, expectedState }: OutcomeDifference): number {
   return 100 * (actualState.length + expectedState.length) + results.length
+}
+
+/** Shortens a part of an outcome, but keeps its number of rows. */
+function clipPart(part: string): string {
+  const [count = ''] = / \([\d,]+ rows?( instead of [^)]+)?\)$/.exec(part) ?? []
+  return clip(part.slice(0, part.length - count.length), maxBrief.width) + count
 }
 
 /** @param isBrief whether each part gets a line of its own, with data and effects first */
@@ -126,7 +142,7 @@ function formatOutcomes({ outcome, serial }: RaceReport, isBrief = false): strin
   const format = (title: string, parts: readonly string[]): string[] => {
     if (!isBrief) return [`${title}: ${parts.join(', ')}`]
     const rank = (part: string): number => (isEffectName(part) ? 0 : names.some((name) => part.startsWith(name)) ? 1 : 2)
-    const lines = sortBy(parts, rank).map((part) => `  ${clip(part, maxBrief.width)}`)
+    const lines = sortBy(parts, rank).map((part) => `  ${clipPart(part)}`)
     const omitted = lines.length > maxBrief.parts ? [`  and ${plural(lines.length - maxBrief.parts, 'more difference')}`] : []
     return [`${title}:`, ...lines.slice(0, maxBrief.parts), ...omitted]
   }

@@ -69,7 +69,7 @@ describe('a call that is refused as a conflict', () => {
   ])('is a race if it %s, even if results are ignored', async (_, change) => {
     const call = incrementOr((store) => Promise.resolve(change(store)).then(() => ({ status: 409 })))
     const { message } = await raceOf(checkRaces({ ...twice(call), results: { ignore: true } }))
-    expect(message).toMatch(/^Race: no serial order has this outcome.*must change nothing/s)
+    expect(message).toMatch(/^Race: .*no serial order has this outcome.*must change nothing/s)
   })
 
   it('is a race if all calls are refused', async () => {
@@ -99,7 +99,7 @@ describe('the option results', () => {
         return store.count
       })
     const error = await raceOf(checkRaces(readBack(true)))
-    expect(error.message).toMatch(/^Race: the data and effects are right/)
+    expect(error.message).toMatch(/^Race: .*the data and effects are right/s)
     expect((await checkRaces({ ...readBack(true), ...readSuggestion(error) })).exhausted).toBe(true)
     expect((await raceOf(checkRaces({ ...readBack(false), ...readSuggestion(error) }))).message).toContain('observed = 1')
   })

@@ -1,13 +1,14 @@
 /** Builds the report for a race: its schedule as a timeline, with one lane per call. */
 import { visible } from '../../core/text/text.ts'
+import { listSteps } from '../../races/format-schedule.ts'
 import { type RaceReport, summarizeRace } from '../../races/report.ts'
 import type { RaceLogEntry } from '../../races/scheduler/types.ts'
 import type { DrawnOperation, ReportDocument } from './document.ts'
 
 export function raceReport(report: RaceReport): ReportDocument {
-  const { headline, outcomes, notes } = summarizeRace(report)
+  const { cause, headline, outcomes, notes } = summarizeRace(report)
   const sentence = visible(headline.split('\n')[0] as string)
-  const operations = listOperations(report.log)
+  const operations = listOperations(report.log, cause?.steps ?? [])
   return {
     header: {
       title: 'checkRaces',
@@ -18,9 +19,9 @@ export function raceReport(report: RaceReport): ReportDocument {
       opening: {
         what: 'race',
         bugs: [],
-        headline: sentence,
+        headline: cause?.sentence ?? sentence,
         rule: null,
-        about: outcomes,
+        about: cause === undefined ? outcomes : [sentence, ...outcomes],
         step: 0,
         next: [{ what: 'Repeat it with this option', command: `replay: '${report.replay}'` }],
       },
@@ -40,25 +41,32 @@ export function raceReport(report: RaceReport): ReportDocument {
   }
 }
 
-/** An operation lasts from its own line of the log until its wait for a lock has ended and its reply has arrived. */
-function listOperations(log: readonly RaceLogEntry[]): DrawnOperation[] {
+/**
+ * An operation lasts from its own line of the log until its wait for a lock has ended and its reply has arrived.
+ * @param cause the steps to highlight and number
+ */
+function listOperations(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[]): DrawnOperation[] {
+  const steps = listSteps(log)
   const spans: { readonly entry: RaceLogEntry; readonly first: number; last: number | null; result: string | undefined }[] = []
   for (const [i, entry] of log.entries()) {
     const { call, text, replyTo, isBlocked } = entry
     const span = spans.find((one) => (text === 'stops waiting' ? one.entry.call === call && one.last === null : one.entry === replyTo))
     if (span !== undefined) Object.assign(span, { last: i, result: entry.result ?? span.result })
-    else if (text !== 'starts' || log[i + 1]?.call !== call)
-      spans.push({ entry, first: i, last: isBlocked ? null : i, result: entry.result })
+    else if (steps.includes(entry)) spans.push({ entry, first: i, last: isBlocked ? null : i, result: entry.result })
   }
-  return spans.map(({ entry: { call, text, isBlocked, location }, first, last, result }, id) => ({
+  return spans.map(({ entry, entry: { call, text, isBlocked, location }, first, last, result }, id) => ({
     id,
     process: call,
-    text: visible([text, isBlocked && '(waits for a lock)', result && `→ ${result}`].filter(Boolean).join(' ')),
+    text: visible(
+      [cause.includes(entry) && `step ${steps.indexOf(entry) + 1}:`, text, isBlocked && '(waits for a lock)', result && `→ ${result}`]
+        .filter(Boolean)
+        .join(' '),
+    ),
     ...(location !== undefined && { location }),
     call: 2 * first,
     return: last === null ? null : 2 * last + 1,
     callTime: null,
     returnTime: null,
-    isCore: false,
+    isCore: cause.includes(entry),
   }))
 }

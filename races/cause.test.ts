@@ -1,0 +1,179 @@
+import { describe, expect, it } from 'vitest'
+import { findCause } from './cause.ts'
+import { formatBriefSchedule } from './format-schedule.ts'
+import type { RaceLogEntry } from './scheduler/types.ts'
+
+/** Parses lines such as `ann: GET n → 1` into steps on a resource. */
+function parseLog(resource: string, lines: readonly string[]): RaceLogEntry[] {
+  const log: RaceLogEntry[] = []
+  for (const line of lines) {
+    const [, call = '', text = '', waits, request, result] = /^(.+?): (.*?)( \(waits\))?(?: to step (\d+))?(?: → (.*))?$/.exec(line) ?? []
+    const footprint = text.startsWith('read ') ? { reads: [resource], writes: [] } : { reads: [], writes: [resource] }
+    const replyTo = log[Number(request) - 1]
+    log.push({ call, text, footprint, isBlocked: waits !== undefined, ...(result && { result }), ...(replyTo && { replyTo }) })
+  }
+  return log
+}
+
+/** @param serial the steps of `ann` if it runs first, and if it runs after `bob` */
+function explain(resource: string, lines: readonly string[], ...serial: string[][]): string | undefined {
+  const orders = serial.map((steps, i) => ({ order: i === 0 ? ['ann', 'bob'] : ['bob', 'ann'], log: parseLog(resource, steps) }))
+  return findCause(parseLog(resource, lines), orders, [])?.sentence
+}
+
+describe('findCause', () => {
+  it('ignores sessions, generated values, audit rows and other rows of the table', () => {
+    const listReads = (id: number, user: string): string[] => [
+      `ann: select used_by from coupons where code = 'FREE' → [ { used_by: ${user} } ]`,
+      `ann: select id from sessions where token = 't' → [ { id: ${id} } ]`,
+    ]
+    const listWrites = (call: string): string[] => [
+      `${call}: update sessions set seen = now() where token = 't' → 1 row`,
+      `${call}: insert into audit values ('${call}') → 1 row`,
+      `${call}: update coupons set used_by = '${call}' where code = '${call}' → 1 row`,
+      `${call}: update coupons set used_by = '${call}' where code = 'FREE' → 1 row`,
+    ]
+    const lines = [...listReads(3, 'null'), ...listWrites('bob'), ...listWrites('ann')]
+    expect(explain('postgres/', lines, listReads(1, 'null'), listReads(2, "'bob'"))).toBe(
+      'ann read coupons at step 1, and bob changed it at step 6',
+    )
+  })
+
+  it("does not blame a write to another row if the write to the read's row comes too late", () => {
+    const read = (call: string, n: number): string => `${call}: select n from t where id = 1 → [ { n: ${n} } ]`
+    const lines = [
+      read('ann', 9),
+      read('bob', 9),
+      'bob: update t set n = n + 1 where id = 2',
+      'ann: update t set n = 5 where id = 1',
+      'bob: update t set n = 8 where id = 1',
+    ]
+    const serial = [
+      [read('ann', 9), read('bob', 5)],
+      [read('bob', 9), read('ann', 8)],
+    ]
+    expect(explain('postgres/', lines, ...serial)).toBe('bob read t at step 2, and ann changed it at step 4')
+  })
+
+  it('names a read of half-finished work', () => {
+    const sum = (total: number): string => `ann: select sum(n) from accounts → [ { sum: ${total} } ]`
+    const lines = ['bob: update accounts set n = 0 where id = 1', sum(0), 'bob: update accounts set n = 5 where id = 2']
+    expect(explain('sqlite/', lines, [sum(5)], [sum(5)])).toBe(
+      'ann read accounts at step 2, after bob changed it at step 1 but before bob had finished',
+    )
+  })
+
+  it("names the read that sees another call's row instead of its own", () => {
+    const read = (call: string, id: number): string => `${call}: select max(id) from orders → [ { max: ${id} } ]`
+    const lines = ['ann: insert into orders default values', 'bob: insert into orders default values', read('bob', 2), read('ann', 2)]
+    expect(explain('sqlite/', lines, [read('ann', 1)], [read('ann', 2)])).toBe('ann read orders at step 4, after bob changed it at step 2')
+  })
+
+  it("does not take another call's equal read for a write", () => {
+    const lines = ['ann: stock() → 0', 'bob: stock() → 0', 'bob: stock(1)', 'ann: stock(1)']
+    expect(explain('', lines, ['ann: stock() → 0'], ['ann: stock() → 1'])).toContain('bob called stock(1) at step 3')
+  })
+
+  it.each<[string, string, string[], string]>([
+    [
+      'a read before a commit',
+      'mysql/',
+      [
+        'bob: begin',
+        'bob: select n from t',
+        'bob: update t set n = 1',
+        'ann: begin',
+        'ann: select n from t',
+        'ann: update t set n = 2 (waits)',
+        'bob: commit',
+        'ann: stops waiting',
+        'ann: commit',
+      ],
+      'ann read t at step 5, after bob changed it at step 3 but before that took effect at step 7',
+    ],
+    [
+      'interleaved writes',
+      'redis/',
+      ['ann: SET x a', 'bob: SET x b', 'bob: SET y b', 'ann: SET y a'],
+      'ann changed x at step 1, and bob changed it at step 2, before ann had finished',
+    ],
+    [
+      'a collection',
+      'mongodb/',
+      ['ann: users.find() → []', 'bob: users.insert() → 1', 'ann: users.insert() → 1'],
+      'ann read users at step 1, and bob changed it at step 2',
+    ],
+    [
+      'the insert of an upsert',
+      'mongodb/',
+      [
+        'ann: users.find() → []',
+        'bob: users.update() → no match',
+        'bob: inserts into users, since its upsert found no match → 1 matched, 0 modified',
+        'ann: users.insert() → 1',
+      ],
+      'ann read users at step 1, and bob changed it at step 3',
+    ],
+    [
+      'a replaced file',
+      'file/',
+      ['ann: read a.json', 'bob: rename tmp to a.json', 'ann: write a.json'],
+      'ann read a.json at step 1, and bob changed it at step 2',
+    ],
+    [
+      'an HTTP resource',
+      '',
+      ['ann: GET /cart → 200', 'bob: PUT /cart → 204', 'ann: PUT /cart → 204'],
+      'ann read /cart at step 1, and bob changed it at step 2',
+    ],
+    [
+      'a worker that reads too early',
+      '',
+      ['ann: LPUSH jobs 1 → 1', 'background: GET order:1 → null', 'ann: SET order:1 a'],
+      'background read order:1 at step 2, and ann changed it at step 3',
+    ],
+    [
+      'a late reply',
+      '',
+      ['ann: search(1)', 'bob: search(2)', 'ann: gets the reply to step 1'],
+      'ann called search(1) at step 1, and bob ran before the reply arrived at step 3',
+    ],
+    [
+      'a lost reply',
+      '',
+      ['ann: POST /charges → 201', 'ann: loses the reply to step 1'],
+      'ann sent POST /charges at step 1, and lost the reply at step 2',
+    ],
+    [
+      'an early expiry',
+      '',
+      ['ann: SET lock a NX → OK', 'bob: key lock expires early (5 s)', 'ann: DEL lock → 0'],
+      'ann changed lock at step 1, and it expired early at step 2',
+    ],
+    [
+      'a deadlock',
+      'postgres/',
+      ['ann: delete from a (waits)', 'bob: delete from b (waits)', 'bob: stops waiting', 'ann: stops waiting → error: deadlock detected'],
+      'ann waited for a lock at step 1, and bob waited for a lock at step 2',
+    ],
+  ])('names %s', (_, resource, lines, sentence) => {
+    expect(explain(resource, lines)).toBe(sentence)
+  })
+
+  it.each<[string, string[]]>([
+    ['changes another row', ['bob: update t set n = 1 where id = 2 → 1 row']],
+    ['changes no row', ['bob: update t set n = 1 where id = 1 → 0 rows']],
+    ['only locks the row', ['bob: select n from t where id = 1 for update']],
+    ['rolls back', ['bob: begin', 'bob: update t set n = 1 where id = 1 → 1 row', 'bob: rollback']],
+  ])('names nothing if the other call %s', (_, lines) => {
+    expect(explain('postgres/', ['ann: select n from t where id = 1', ...lines, 'ann: insert into audit values (1)'])).toBeUndefined()
+  })
+
+  it('returns steps that stay in a shortened schedule, however many others fail', () => {
+    const errors = Array.from({ length: 30 }, (_, i) => `ann: INCR other:${i} → error: wrong type`)
+    const log = parseLog('redis/', [...errors, 'ann: GET n', 'bob: SET n 1', 'ann: SET n 2'])
+    expect(formatBriefSchedule(log, findCause(log, [], [])?.steps ?? [], []).join()).toMatch(
+      /31 +ann +GET n.*32 +bob +SET n 1.*other steps/,
+    )
+  })
+})

@@ -1,0 +1,384 @@
+/**
+ * Finds the steps that explain a race.
+ *
+ * Many steps of two calls use the same table without affecting each other. The serial runs tell them apart: a read depends on another call
+ * if its result changes when the two calls swap places. If the serial runs lack the read, the steps must name the same row instead.
+ */
+import { sortBy } from '../core/collections.ts'
+import { getOrMake } from '../core/get-or-make.ts'
+import { clip, visible } from '../core/text/text.ts'
+import { listSteps } from './format-schedule.ts'
+import type { SerialOutcome } from './oracle/serial-oracle.ts'
+import type { RaceLogEntry } from './scheduler/types.ts'
+import { parseAccess, type StepAccess, splitFunctionName } from './step-access.ts'
+
+/** The explanation with which a report starts. */
+export interface RaceCause {
+  readonly sentence: string
+  /** The steps that the sentence names. */
+  readonly steps: readonly RaceLogEntry[]
+}
+
+type SerialLog = Pick<SerialOutcome, 'order' | 'log'>
+
+/** A step of the failing schedule. */
+interface Step extends RaceLogEntry, Pick<StepAccess, 'reads' | 'writes'> {
+  readonly entry: RaceLogEntry
+  readonly kind: StepAccess['kind'] | undefined
+  /** The step's number in the report, from 1. */
+  readonly at: number
+  /** The number of the step from which other calls see its change. It is `undefined` if the step has changed nothing. */
+  readonly committedAt: number | undefined
+}
+
+/** A sentence, and the numbers of the steps that it names. */
+type StatedCause = readonly [sentence: string, ...steps: number[]]
+
+/** How a read's result relates to another call. Both members are false if that call makes no difference to it. */
+interface Dependency {
+  /** Whether the result would differ if the other call had finished. */
+  readonly missesChange: boolean
+  /** Whether the result would differ if the other call had not started. */
+  readonly seesChange: boolean
+}
+
+/**
+ * The ways in which two steps can conflict, from the most telling to the least.
+ * - A stale read misses a write, and its call continues after that write.
+ * - A partial read sees a write of a call that has more to change.
+ * - A late read sees a write that came after its own call had begun to use the data.
+ * - An early read misses a write of a call that had already started.
+ * - Interleaved writes change the same data, and the first call continues after the second write.
+ */
+const shapes = ['staleRead', 'partialRead', 'lateRead', 'earlyRead', 'interleavedWrites'] as const
+
+/** A step, and the write of another call that interferes with it. */
+interface Conflict {
+  readonly shape: (typeof shapes)[number]
+  readonly step: Step
+  readonly write: Step
+  readonly subject: string
+  /** Whether the serial runs show that the step depends on the other call. */
+  readonly isConfirmed: boolean
+}
+
+const maxSubjectWidth: number = 60
+/** The results with which each kind of write reports that it has changed nothing. */
+const unchangedResults: Readonly<Record<StepAccess['kind'], RegExp>> = {
+  table: /^error: |^(0( rows)?|\d+ matched, 0 modified|no match|\[\]|null)$/,
+  key: /^\w*error: |^null$/i,
+  file: /^error: /,
+  url: /^[^2]/,
+  function: /^error: /,
+}
+
+/**
+ * Returns the cause of a race, or `undefined` if the schedule does not show one.
+ * @param differing the lowercase names of the tables, keys and files that differ from the serial orders
+ */
+export function findCause(log: readonly RaceLogEntry[], serial: readonly SerialLog[], differing: readonly string[]): RaceCause | undefined {
+  const entries = listSteps(log)
+  const steps = entries.map((entry, i): Step => {
+    const { kind, reads = [], writes = [] } = parseAccess(entry) ?? {}
+    return {
+      ...entry,
+      entry,
+      kind,
+      reads,
+      writes,
+      at: i + 1,
+      committedAt: kind && writes.length > 0 ? findCommit(entries, i, kind) : undefined,
+    }
+  })
+  const found =
+    explainDeadlock(steps) ??
+    explainFault(steps) ??
+    explainExpiry(steps) ??
+    explainConflict(steps, serial, differing) ??
+    explainLateReply(steps)
+  if (found === undefined) return undefined
+  const [sentence, ...numbers] = found
+  return { sentence: visible(sentence), steps: entries.filter((_, i) => numbers.includes(i + 1)) }
+}
+
+/** Returns the step that a database has aborted to end a deadlock. */
+export function findDeadlockVictim<T extends RaceLogEntry>(log: readonly T[]): T | undefined {
+  return log.find(({ result = '' }) => /^error: .*\bdeadlock (detected|found)/is.test(result))
+}
+
+/** Returns `Step.committedAt` for the write at an index. */
+function findCommit(entries: readonly RaceLogEntry[], index: number, kind: StepAccess['kind']): number | undefined {
+  const write = entries[index] as RaceLogEntry
+  const selectOwn = (part: readonly RaceLogEntry[]): RaceLogEntry[] => part.filter(({ call }) => call === write.call)
+  const [earlier, later] = [selectOwn(entries.slice(0, index + 1)), selectOwn(entries.slice(index + 1))]
+  const done = write.isBlocked ? later.find(({ text }) => text === 'stops waiting') : write
+  // MongoDB does not count an upserted document as modified.
+  const isUpserted = write.text.startsWith('inserts into ') && done?.result?.startsWith('1 ')
+  if (done === undefined || (!isUpserted && unchangedResults[kind].test(done.result ?? ''))) return undefined
+  if (done.result === '0' && /^(\w*(NX|DEL|REM|EXPIRE)|SADD|UNLINK) /.test(write.text)) return undefined
+  const isBegin = ({ text }: RaceLogEntry): boolean => /^(begin|start ?transaction)\b/i.test(text)
+  const isEnd = ({ text }: RaceLogEntry): boolean => /^(commit|end|abort|rollback(?! to))(transaction)?\b/i.test(text)
+  const isInTransaction = kind === 'table' && earlier.findLastIndex(isBegin) > earlier.findLastIndex(isEnd)
+  const end = isInTransaction ? later.find(isEnd) : (later.find(({ partOf, text }) => partOf === write && /^commits /.test(text)) ?? done)
+  if (end === undefined || (isInTransaction && /^(rollback|abort)/i.test(end.text)) || end.result?.startsWith('error: ')) return undefined
+  return entries.indexOf(end) + 1
+}
+
+function explainDeadlock(steps: readonly Step[]): StatedCause | undefined {
+  const victim = findDeadlockVictim(steps)
+  // The abort releases the other calls, whose steps can precede the victim's error.
+  const end = victim && steps.findLast(({ at, text }) => at <= victim.at && text !== 'stops waiting')
+  const prefix = steps.slice(0, end?.at)
+  const waits = prefix.filter(
+    (step) =>
+      (step.isBlocked || step === victim) &&
+      !prefix.slice(step.at).some(({ call, text }) => call === step.call && text === 'stops waiting'),
+  )
+  if (waits.length < 2) return undefined
+  const clauses = waits.map(({ call, at }) => `${call} waited for a lock at step ${at}`)
+  return [clauses.join(', and '), ...waits.map(({ at }) => at)]
+}
+
+function explainFault(steps: readonly Step[]): StatedCause | undefined {
+  for (const { call, text, at, replyTo } of steps) {
+    if (text.startsWith('crashes before ')) {
+      const write = steps.findLast((step) => step.call === call && (step.committedAt ?? at) < at)
+      return write && [`${describeStep(write)}, and crashed at step ${at}`, write.at, at]
+    }
+    if (text === 'loses the reply') {
+      const request = steps.find(({ entry }) => entry === replyTo)
+      return request && [`${describeStep(request)}, and lost the reply at step ${at}`, request.at, at]
+    }
+    const [, missing] = /^reads that from a replica .*? before (.*)/s.exec(text) ?? []
+    if (missing === undefined) continue
+    const read = steps[at - 2] as Step
+    // The replica lacks this commit and all later ones. If several have its text, only the last is certain.
+    const since = steps.findLast((step) => step.at < at && step.footprint !== undefined && missing.endsWith(step.text))?.at ?? at
+    const write = steps.find(({ writes, committedAt = at }) => committedAt >= since && committedAt < at && findShared(writes, read.reads))
+    if (write)
+      return [
+        `${describeStep(write)}, and ${call === write.call ? 'then' : call} read it from a lagging replica at step ${read.at}`,
+        write.at,
+        read.at,
+      ]
+  }
+  return undefined
+}
+
+/** An expiry is the cause if a call that has used the key is still running. */
+function explainExpiry(steps: readonly Step[]): StatedCause | undefined {
+  for (const { text, at } of steps) {
+    const [, key] = /\bkey (\S+).* expires early \(/.exec(text) ?? []
+    const use = key && steps.findLast((step) => step.at < at && (step.committedAt ? step.writes : step.reads).includes(key))
+    if (use && listLaterSteps(steps, use.call, at).length > 0)
+      return [`${describeStep(use, key)}, and it expired early at step ${at}`, use.at, at]
+  }
+  return undefined
+}
+
+/** A late reply is the cause if it is the only point at which a call resumes after another has run. */
+function explainLateReply(steps: readonly Step[]): StatedCause | undefined {
+  const [reply, ...others] = steps.filter(({ call }, i) => steps[i - 1]?.call !== call && steps.findIndex((one) => one.call === call) < i)
+  const request = steps.find(({ entry }) => entry === reply?.replyTo)
+  if (reply === undefined || request === undefined || others.length > 0) return undefined
+  return [
+    `${describeStep(request)}, and ${steps[reply.at - 2]?.call} ran before the reply arrived at step ${reply.at}`,
+    request.at,
+    reply.at,
+  ]
+}
+
+function explainConflict(steps: readonly Step[], serial: readonly SerialLog[], differing: readonly string[]): StatedCause | undefined {
+  const criteria: readonly ((conflict: Conflict) => number | boolean)[] = [
+    ({ isConfirmed }) => !isConfirmed,
+    ({ shape }) => shapes.indexOf(shape),
+    ({ subject }) => !differing.includes(subject.toLowerCase()),
+    ({ step, subject }) => !listLaterSteps(steps, step.call, step.at).some(({ writes }) => writes.includes(subject)),
+    // The first reads of a handler tend to be those of its session and settings.
+    ({ step }) => -steps.slice(0, step.at).filter(({ call }) => call === step.call).length,
+    ({ step, write }) => -measureAffinity(step, write),
+  ]
+  const [best] = criteria.reduceRight((conflicts, criterion) => sortBy(conflicts, criterion), listConflicts(steps, serial, differing))
+  if (best === undefined) return undefined
+  const { shape, step, write, subject } = best
+  const isCall = step.kind === 'function'
+  const first = describeStep(step, subject, shape !== 'interleavedWrites')
+  const second = isCall ? describeStep(write) : `${write.call} changed it at step ${write.at}`
+  const { committedAt = write.at } = write
+  const pair = [step.at, write.at]
+  if (shape === 'partialRead') return [`${first}, after ${second} but before ${write.call} had finished`, ...pair]
+  if (shape === 'lateRead') return [`${first}, after ${second}`, ...pair]
+  if (write.at < step.at) return [`${first}, after ${second} but before that took effect at step ${committedAt}`, ...pair, committedAt]
+  const isUnclear = shape === 'interleavedWrites' || (isCall && shape === 'staleRead')
+  return [`${first}, and ${second}${isUnclear ? `, before ${step.call} had finished` : ''}`, ...pair]
+}
+
+function listConflicts(steps: readonly Step[], serial: readonly SerialLog[], differing: readonly string[]): Conflict[] {
+  const writes = steps.filter(({ committedAt }) => committedAt !== undefined)
+  return steps.flatMap((step) => {
+    const dependencies = new Map<string, { readonly dependency: Dependency | undefined }>()
+    return selectRivalWrites(step, writes).flatMap(({ write, subject }): Conflict[] => {
+      const { dependency } = getOrMake(dependencies, write.call, () => ({ dependency: findDependency(steps, step, write.call, serial) }))
+      const isRead = step.reads.includes(subject) && !(step.kind === 'function' && isSetter(step))
+      const read = isRead ? classifyRead(steps, step, write, dependency) : undefined
+      if (read !== undefined) return [{ ...read, step, write, subject }]
+      const mayMatter = differing.length === 0 || differing.includes('observed') || differing.includes(subject.toLowerCase())
+      const isInterleaved = mayMatter && step.writes.includes(subject) && areWritesInterleaved(steps, step, write)
+      return isInterleaved ? [{ shape: 'interleavedWrites', step, write, subject, isConfirmed: false }] : []
+    })
+  })
+}
+
+/**
+ * Selects the writes that fit a step best, for each other call and subject, both before and after the step. The serial runs show only
+ * which call affects a step, and not with which of its writes.
+ */
+function selectRivalWrites(step: Step, writes: readonly Step[]): Pick<Conflict, 'write' | 'subject'>[] {
+  const rivals = writes.flatMap((write) => {
+    const subject = write.call !== step.call && write.kind === step.kind ? findSubject(step, write) : undefined
+    if (subject === undefined) return []
+    const group = JSON.stringify([write.call, subject, step.at < (write.committedAt as number)])
+    return [{ write, subject, group, affinity: measureAffinity(step, write) }]
+  })
+  return rivals.filter(({ group, affinity }) => !rivals.some((other) => other.affinity > affinity && other.group === group))
+}
+
+function classifyRead(
+  steps: readonly Step[],
+  read: Step,
+  write: Step,
+  dependency: Dependency | undefined,
+): Pick<Conflict, 'shape' | 'isConfirmed'> | undefined {
+  // A read that has waited for a lock did not happen at its own step.
+  if (read.isBlocked) return undefined
+  const { committedAt = write.at } = write
+  const isMissed = read.at < committedAt
+  const isConfirmed = (isMissed ? dependency?.missesChange : dependency?.seesChange) === true
+  const later = listLaterSteps(steps, read.call, read.at)
+  if (!isConfirmed) {
+    // A status does not show the data, and a lock or a marker is absent both before and after its owner's call.
+    const isInconclusive =
+      dependency === undefined ||
+      read.kind === 'url' ||
+      read.result === undefined ||
+      /^(null|\[\]|0|error: ENOENT.*)$/.test(read.result ?? '')
+    const isPolling = later.find(({ kind }) => kind !== undefined)?.text === read.text
+    if (!isInconclusive || isPolling || !isSameRow(read, write)) return undefined
+    if (read.kind === 'function' && (read.writes.length > 0 || !isSetter(write))) return undefined
+  }
+  if (!isMissed) {
+    const remaining = listLaterSteps(steps, write.call, read.at).filter((step) => step.committedAt !== undefined)
+    if (followsUse(steps, remaining, read.call)) return { shape: 'partialRead', isConfirmed }
+    const hasBegun = steps.slice(0, write.at).some((step) => step.call === read.call && findSubject(step, write))
+    return isConfirmed && hasBegun ? { shape: 'lateRead', isConfirmed } : undefined
+  }
+  if (later.some(({ at }) => at > committedAt)) return { shape: 'staleRead', isConfirmed }
+  const hasWriterStarted = steps.slice(0, read.at).some(({ call }) => call === write.call)
+  return hasWriterStarted ? { shape: 'earlyRead', isConfirmed } : undefined
+}
+
+function areWritesInterleaved(steps: readonly Step[], first: Step, second: Step): boolean {
+  if ((first.committedAt ?? second.at) >= second.at || !isSameRow(first, second)) return false
+  if (first.kind === 'function' && !(isSetter(first) && isSetter(second))) return false
+  // The order of equal writes, or of inserts, makes no difference.
+  if (first.kind !== 'file' && maskTimes(first.text) === maskTimes(second.text)) return false
+  if (isInsert(second)) return false
+  return followsUse(steps, listLaterSteps(steps, first.call, second.at), second.call)
+}
+
+/** Returns whether one of `candidates` conflicts with an earlier step of a call. Two inserts do not conflict. */
+function followsUse(steps: readonly Step[], candidates: readonly Step[], call: string): boolean {
+  return candidates.some((step) =>
+    steps
+      .slice(0, step.at)
+      .some(
+        (one) =>
+          one.call === call &&
+          one.kind === step.kind &&
+          !(isInsert(one) && isInsert(step)) &&
+          (findSubject(one, step) ?? findSubject(step, one)),
+      ),
+  )
+}
+
+/** Compares a step's result with its results in the serial orders that differ only by swapping its call with `rival`. */
+function findDependency(steps: readonly Step[], step: Step, rival: string, serial: readonly SerialLog[]): Dependency | undefined {
+  const maskIds = (text: string): string => text.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word))
+  const template = maskIds(step.text)
+  const isAlike = ({ call, text }: RaceLogEntry): boolean => call === step.call && maskIds(text) === template
+  const occurrence = steps.filter(isAlike).indexOf(step)
+  const dependencies = serial.flatMap(({ order, log }): Dependency[] => {
+    const position = order.indexOf(step.call)
+    if (position < 0 || order[position + 1] !== rival) return []
+    const swapped = order.toSpliced(position, 2, rival, step.call)
+    const other = serial.find((one) => one.order.every((name, i) => name === swapped[i]))
+    const [before, after] = [log, other?.log].map((entries) => entries?.filter(isAlike)[occurrence])
+    return before && after ? [compareResults(step, before, after)] : []
+  })
+  if (dependencies.length === 0) return undefined
+  return { missesChange: dependencies.some((one) => one.missesChange), seesChange: dependencies.some((one) => one.seesChange) }
+}
+
+/** Compares three results word by word. A word with digits that differs in all of them counts as generated. */
+function compareResults(...entries: [actual: RaceLogEntry, before: RaceLogEntry, after: RaceLogEntry]): Dependency {
+  const all = entries.map(({ result = '' }): string[] => maskTimes(result).match(/[\p{L}\w.+/-]+/gu) ?? [])
+  const [actual = [], before = [], after = []] = all
+  const isGenerated = (i: number): boolean => new Set(all.map((words) => words[i])).size === 3 && /\d|.{16}/.test(actual[i] as string)
+  const differs = (words: readonly string[]): boolean =>
+    words.length !== actual.length || words.some((word, i) => word !== actual[i] && !isGenerated(i))
+  return { missesChange: differs(after), seesChange: differs(before) }
+}
+
+/** Returns the data that a step uses and a write changes. Functions are related by their names and arguments. */
+function findSubject(step: Step, write: Step): string | undefined {
+  if (step.kind !== 'function') return findShared([...step.reads, ...step.writes], write.writes)
+  return write.writes.length > 0 && write.text !== step.text && measureAffinity(step, write) > 0 ? step.text : undefined
+}
+
+/** Returns whether two steps on the same data seem to use the same part of it. A step that names no value uses all of it. */
+function isSameRow(step: Step, write: Step): boolean {
+  if (step.kind !== 'table' && step.kind !== 'function') return true
+  const [values = [], others = []] = [step, write].map(({ text }) => listValues(text.replace(/^(?!insert).*?\bwhere\b/i, '')))
+  return values.length === 0 || others.length === 0 || findShared(values, others) !== undefined
+}
+
+/** Weighs the signs that a write changes what a step uses: above all the row, and then shared values, columns and words of names. */
+function measureAffinity(step: Step, write: Step): number {
+  const count = (some: readonly string[], others: readonly string[]): number => new Set(some.filter((one) => others.includes(one))).size
+  const values = 2 * count(listValues(step.text), listValues(write.text))
+  if (step.kind === 'function')
+    return values + 3 * (count(splitFunctionName(step.text), splitFunctionName(write.text)) + Number(isSetter(write)))
+  if (step.kind !== 'table') return 0
+  return 100 * Number(isSameRow(step, write)) + values + count(step.result?.match(/\w+/g) ?? [], write.text.match(/\w+/g) ?? [])
+}
+
+function isInsert({ text }: Step): boolean {
+  return /^(\S+\.)?insert\b(?! or replace|.*\bupdate\b)/i.test(text)
+}
+
+function isSetter({ text }: Step): boolean {
+  return splitFunctionName(text).some((word) => /^(set|put|save|write|update|insert|create|add|delete|remove)$/.test(word))
+}
+
+function listValues(text: string): string[] {
+  return text.match(/'[^']*'|(?<![\w$]|limit:? )\d+\b/gi)?.map((value) => value.replaceAll("'", '')) ?? []
+}
+
+function maskTimes(text: string): string {
+  return text.replace(/\d{4}-\d\d-\d\d[T ][\d:.]+|\b\d{10}(\d{3})?\b/g, 'time')
+}
+
+function findShared(some: readonly string[], others: readonly string[]): string | undefined {
+  return some.find((name) => others.includes(name))
+}
+
+function listLaterSteps(steps: readonly Step[], call: string, after: number): Step[] {
+  return steps.slice(after).filter((step) => step.call === call)
+}
+
+/** Returns a clause such as `ann read coupons at step 1`. */
+function describeStep(step: Step, subject?: string, isRead: boolean = step.committedAt === undefined): string {
+  const name = subject ?? (step.kind === 'url' ? undefined : (isRead ? step.reads : step.writes)[0])
+  const verb = step.kind === 'function' ? 'called' : name === undefined ? 'sent' : isRead ? 'read' : 'changed'
+  return `${step.call} ${verb} ${clip(name ?? step.text, maxSubjectWidth)} at step ${step.at}`
+}
