@@ -8,7 +8,13 @@ import { captureOutcome, copyValue, type RaceOutcome, thrownKey, unorderedKey } 
 
 /** Captures a run whose call `a` has returned or thrown a value. */
 function capture(value: unknown, isError = false, state: Record<string, unknown> | null = {}): Promise<RaceOutcome> {
-  const run = { calls: [{ name: 'a', outcome: { isError, value } }], clock: { dateMs: 900 }, nowMs: 50, idRanges: new Map() }
+  const run = {
+    calls: [{ name: 'a', outcome: { isError, value } }],
+    clock: { dateMs: 900 },
+    callClock: { driftMs: 5, ticks: 2 },
+    nowMs: 45,
+    idRanges: new Map(),
+  }
   return captureOutcome(run as unknown as Run, state, 800)
 }
 

@@ -6,11 +6,11 @@ import { type ClockMotion, maxLeadMs, type RaceClock } from './clock.ts'
 import type { ReplayFeature } from './types.ts'
 
 /**
- * The files of pools, loggers and ORMs that read the date only to time their own work. Their readings follow the timers alone, because
+ * The files of clients, pools and loggers that read the date only to time their own work. Their readings follow the timers alone, because
  * each would otherwise delay the next statement, and make the intervals that they compute depend on the machine's speed.
  */
 const stopwatchFiles =
-  /node_modules[\\/](tarn|knex|generic-pool|sequelize-pool|mysql2|mariadb|debug|pino|typeorm[\\/]driver|sequelize[\\/]lib[\\/]dialects|pg-boss[\\/]\w+[\\/]worker\.js)([\\/]|$)/
+  /^node:|node_modules[\\/](undici|tarn|knex|generic-pool|sequelize-pool|mysql2|mariadb|debug|pino|typeorm[\\/]driver|sequelize[\\/]lib[\\/]dialects|pg-boss[\\/]\w+[\\/]worker\.js)([\\/]|$)/
 
 /** The longest run that is kept within one second of the real clock. */
 const maxAlignedMs = 400

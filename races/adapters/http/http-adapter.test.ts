@@ -347,7 +347,7 @@ describe('outgoing effects', () => {
   it('says that it only counts requests, also with observe', async () => {
     const url = await serve(answer)
     let length = 0
-    const call = async () => void (await fetch(url, { method: 'POST', body: 'x'.repeat(++length) }))
+    const call = async () => void (await fetch(url, { method: 'POST', body: 'x '.repeat(++length) }))
     const { exhausted, notes } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
     expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('which varies between serial runs; give check.')])
   })
