@@ -1,5 +1,4 @@
 /** Searches the schedules of concurrent calls for a race. */
-import { join } from 'node:path'
 import { badOption, thrownText } from '../core/errors.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import { plural } from '../core/text/quantities.ts'
@@ -40,10 +39,9 @@ export async function searchForRaces(
   if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
-  const origins = [...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')]
   const coverage = new SearchCoverage(options)
   const watched = { ...options, calls: coverage.watchCalls() }
-  const found = await withExecutor(watched, origins, (executor) =>
+  const found = await withExecutor(watched, callerFiles, (executor) =>
     new RaceSearch(options, executor, coverage).run().catch((error: unknown) => {
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.movingTime.forbid()
@@ -164,7 +162,9 @@ class RaceSearch {
     if (this.#disturbances > maxDisturbances) return false
     if (hasAdoptedWork(run)) return ++this.#disturbances <= maxDisturbances
     if (this.#disturbances > 0)
-      this.#coverage.untested.add('The operations of a timer that started before setup were left out of the schedules.')
+      this.#coverage.untested.add(
+        'The operations of a timer that started before setup, such as the maintenance of a queue, were left out; start it in setup if it works for the calls.',
+      )
     this.#disturbances = 0
     return false
   }

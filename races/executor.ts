@@ -1,19 +1,17 @@
 /** Runs the user's `setup`, calls and `check` under one schedule, with the adapters installed. */
 import { thrownText } from '../core/errors.ts'
-import { Patches } from '../runtime/patches.ts'
 import { realDateNow } from '../runtime/real-time.ts'
-import type { AdapterSession } from './adapters/adapter.ts'
+import { AdapterSet } from './adapters/adapter-set.ts'
 import { clientAdapters, lowLevelAdapters } from './adapters/adapters.ts'
-import { ProjectModules } from './adapters/project-modules.ts'
 import { ignoreRejectionsAfterFaults, runAttempts } from './attempts.ts'
 import { type AnyRaceOptions, recoveryName } from './options.ts'
 import { groupEffects } from './oracle/effects.ts'
 import { captureOutcome, type RaceOutcome } from './oracle/outcome.ts'
 import { isConflict } from './oracle/refusal.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
-import { SearchCancellation, settlesWithin } from './scheduler/cancellation.ts'
+import { settlesWithin } from './scheduler/cancellation.ts'
 import type { ClockMotion } from './scheduler/clock.ts'
-import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
+import { runInContext, setAdoptingRun } from './scheduler/context.ts'
 import type { ManagedRun, RunCall } from './scheduler/run.ts'
 import { createRun } from './scheduler/run-loop.ts'
 import { executeRun } from './scheduler/runtime.ts'
@@ -78,10 +76,7 @@ export class RaceExecutor {
   /** Whether time may move between steps, and whether any run has noticed. */
   readonly movingTime: ReplayMark
   readonly #options: AnyRaceOptions
-  readonly #patches: Patches = new Patches()
-  readonly #modules: ProjectModules
-  readonly #sessions: AdapterSession[] = []
-  readonly #cancellation: SearchCancellation
+  readonly #adapters: AdapterSet
   readonly #extendedSteps: ReplayMark
   readonly #backgroundRounds: ReplayMark
   readonly #clock: SearchClock
@@ -96,8 +91,6 @@ export class RaceExecutor {
   readonly #exhaustedRuns: WeakSet<ManagedRun> = new WeakSet()
   /** The latest execution and its calls. */
   #userCode: Promise<unknown>[] = []
-  /** The latest call of a method of the sessions. */
-  #sessionWork: Promise<unknown> = Promise.resolve()
 
   /** @param origins files from which to resolve the project's packages */
   constructor(options: AnyRaceOptions, origins: readonly string[]) {
@@ -107,39 +100,28 @@ export class RaceExecutor {
     this.movingTime = new ReplayMark('@', options.replay)
     this.#backgroundRounds = new ReplayMark('*', options.replay)
     this.#clock = new SearchClock(this.movingTime)
-    this.#modules = new ProjectModules(origins)
-    this.#cancellation = new SearchCancellation(options.signal)
+    this.#adapters = new AdapterSet(origins, options.signal)
   }
 
   /** Installs the adapters. `close` must follow, even if this throws. */
   open(): void {
-    const environment = {
-      patches: this.#patches,
-      cancellation: this.#cancellation,
-      onModule: this.#modules.add.bind(this.#modules),
-      maxPauseMs: this.#options.maxPause ?? raceDefaults.maxPause,
-    }
-    const { replay, faults } = this.#options
+    const { replay, faults, maxPause = raceDefaults.maxPause } = this.#options
     const adapters = replay === undefined || replay.includes('~') ? [...lowLevelAdapters, ...clientAdapters] : clientAdapters
-    for (const adapter of adapters) this.#sessions.push(adapter(environment))
-    if (faults !== undefined) ignoreRejectionsAfterFaults(this.#patches)
-    this.#modules.refresh()
+    this.#adapters.open(adapters, maxPause)
+    if (faults !== undefined) ignoreRejectionsAfterFaults(this.#adapters.patches)
   }
 
   async close(): Promise<void> {
     try {
-      if (this.#cancellation.signal.aborted) {
+      if (this.#adapters.cancellation.signal.aborted) {
         const ended = Promise.allSettled(this.#userCode)
         await settlesWithin(ended, unwindTimeoutMs)
-        await this.#sessionWork
-        await this.#cancellation.drain()
+        await this.#adapters.sessionWork
+        await this.#adapters.cancellation.drain()
         if (!(await settlesWithin(ended, unwindTimeoutMs))) this.straggler = ended
       }
-      await this.#forEachSession((session) => session.close?.())
     } finally {
-      await this.#modules.ready.catch(() => {})
-      this.#patches.restore()
-      this.#cancellation.close()
+      await this.#adapters.close()
     }
   }
 
@@ -159,9 +141,9 @@ export class RaceExecutor {
   }
 
   async #executeUntilAborted(strategy: SchedulingStrategy, settings: ExecutionSettings): Promise<RaceExecution> {
-    const { signal } = this.#cancellation
-    await this.#modules.ready
-    await this.#forEachSession((session) => session.restore?.())
+    const { signal } = this.#adapters.cancellation
+    await this.#adapters.modules.ready
+    await this.#adapters.forEachSession((session) => session.restore?.())
     const clockMotion = await this.#clock.beginRun(settings.tickMs ?? 1)
     signal.throwIfAborted()
     return new Promise((resolve, reject) => {
@@ -192,7 +174,7 @@ export class RaceExecutor {
     clockMotion: ClockMotion,
     runs: ManagedRun[],
   ): Promise<RaceExecution> {
-    const { signal } = this.#cancellation
+    const { signal } = this.#adapters.cancellation
     const { setup, teardown, faults, latency = raceDefaults.latency, separate = false } = this.#options
     const { isSerial = false, startsTogether = false, avoidedIds, locates = false, expiryLimitMs = Number.POSITIVE_INFINITY } = settings
     const locator = locates ? new SourceLocator() : null
@@ -228,17 +210,17 @@ export class RaceExecutor {
       const app = await runInContext({ call: run.background }, async () => setup())
       try {
         signal.throwIfAborted()
-        this.#modules.refresh()
-        await this.#modules.ready
+        this.#adapters.modules.refresh()
+        await this.#adapters.modules.ready
         try {
-          await this.#forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
+          await this.#adapters.forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
           signal.throwIfAborted()
           setAdoptingRun(run)
           await executeRun(run, this.#prepareCalls(run, app, settings), limited, startsTogether)
         } finally {
           setAdoptingRun(null)
           run.end()
-          await this.#forEachSession((session) => session.endRun?.(run))
+          await this.#adapters.forEachSession((session) => session.endRun?.(run))
         }
         signal.throwIfAborted()
         if (this.#restartErrors.length > 0) throw this.#restartErrors[0]
@@ -283,7 +265,7 @@ export class RaceExecutor {
       lastRetryMs,
       isConflict: (result: unknown) => isConflict(result, this.#options),
       onExhausted: () => this.#exhaustedRuns.add(run),
-      endAttempt: (call: RunCall) => this.#forEachSession((session) => session.endAttempt?.(call)),
+      endAttempt: (call: RunCall) => this.#adapters.forEachSession((session) => session.endAttempt?.(call)),
       restart: async (): Promise<void> => {
         app = (await (async () => restart?.(app))().catch((error: unknown) => void this.#restartErrors.push(error))) ?? app
       },
@@ -312,7 +294,7 @@ export class RaceExecutor {
     if (stuck.length > 0) return { ...unchecked, outcome: await captureErrors() }
     if (check === undefined) {
       const state: Record<string, unknown> = observe === undefined ? {} : { observed: await observe(app) }
-      if (observe === undefined) await this.#forEachSession(async (session) => Object.assign(state, await session.snapshot?.(run)))
+      if (observe === undefined) await this.#adapters.forEachSession(async (session) => Object.assign(state, await session.snapshot?.(run)))
       Object.assign(state, await groupEffects(run.effects, harmless))
       return { ...unchecked, outcome: await captureOutcome(run, state, firstMs) }
     }
@@ -331,15 +313,5 @@ export class RaceExecutor {
       checkFailure,
       outcome: await (isReported ? captureOutcome(run, {}, firstMs).catch(captureErrors) : captureErrors()),
     }
-  }
-
-  /** Calls `use` for every session, even if it throws for one, and then throws the first error. */
-  async #forEachSession(use: (session: AdapterSession) => unknown): Promise<void> {
-    const errors: unknown[] = []
-    this.#sessionWork = runOutside(async () => {
-      for (const session of this.#sessions) await (async () => use(session))().catch((error: unknown) => errors.push(error))
-    })
-    await this.#sessionWork
-    if (errors.length > 0) throw errors[0]
   }
 }

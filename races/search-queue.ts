@@ -25,7 +25,7 @@ export function withExecutor<T>(
   origins: readonly string[],
   search: (executor: RaceExecutor) => Promise<T>,
 ): Promise<T> {
-  return enqueue(async () => {
+  return runExclusively(async () => {
     options.signal?.throwIfAborted()
     const executor = new RaceExecutor(options, origins)
     try {
@@ -38,13 +38,14 @@ export function withExecutor<T>(
 }
 
 function addStraggler(straggler: Promise<unknown>, origins: readonly string[]): void {
-  const remove = (): unknown => stragglers.delete(straggler) && enqueue(async () => {})
+  const remove = (): unknown => stragglers.delete(straggler) && runExclusively(async () => {})
   stragglers.set(straggler, origins)
   realTimers.setTimeout(remove, fenceTimeoutMs).unref()
   void straggler.then(remove)
 }
 
-function enqueue<T>(task: () => Promise<T>): Promise<T> {
+/** Calls `task` with the scheduler's runtime, when no other task is running and no adapter is installed. */
+export function runExclusively<T>(task: () => Promise<T>): Promise<T> {
   const result = queue.then(async () => {
     await idleExecutor?.close()
     try {

@@ -69,6 +69,19 @@ describe('a polling worker', () => {
     expect((await raceOf(checkRaces({ setup: pollEvery(900, countJob), calls, observe }))).message).toContain('count: 1')
   })
 
+  it('is told from a second one in the cause of a race', async () => {
+    const readJobs = controlled(async (store: Store) => store.jobs.length, 'readJobs')
+    const deleteJobs = controlled(async (store: Store) => void store.jobs.splice(0), 'deleteJobs')
+    const setup = () => {
+      const store = createStore()
+      const poll = async () => (await readJobs(store)) > 0 && deleteJobs(store).then(() => store.count++)
+      for (let i = 0; i < 2; i++) setInterval(poll, 2000)
+      return store
+    }
+    const { message } = await raceOf(checkRaces({ setup, calls: { ann: (store) => enqueue(store, 'ann') }, observe }))
+    expect(message).toMatch(/^Race: background( 2)? called readJobs.*, and background( 2)? called deleteJobs/)
+  })
+
   it('passes work on to a slower poller', async () => {
     const setup = () => {
       const store = pollEvery(1500, welcomeNext)()

@@ -6,6 +6,7 @@
  * that finds work resets all counts, since it may have left work for another poller.
  */
 import { sortBy } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import type { PendingStep } from './run.ts'
 import type { RaceLogEntry } from './types.ts'
 
@@ -111,6 +112,30 @@ export class BackgroundRounds {
     if (results.length > 0 && results.every((result) => emptyResult.test(result))) return emptyRoundWeight
     return isNew && operations.length > 0 ? 0 : 1
   }
+}
+
+/** Tells the pollers of the background apart in a run's log. Each step that `setup` has left pending starts one, to which its effects belong. */
+export class WorkerNames {
+  /** The name of the poller whose step is running. */
+  currentName = 'background'
+  /** The number of the poller of each timer and operation, keyed by `identifyOperation`. */
+  readonly #numbers: Map<string, number> = new Map()
+  #count = 0
+
+  /** @param cause the step that has created `step`, if any */
+  enter(step: PendingStep, cause: PendingStep | undefined): void {
+    let number = 1
+    if (step.call.index < 0) {
+      const inherit = (): number => (cause === undefined ? ++this.#count : (this.#numbers.get(identifyOperation(cause)) ?? 1))
+      number = getOrMake(this.#numbers, identifyOperation(step), inherit)
+    }
+    this.currentName = number === 1 ? 'background' : `background ${number}`
+  }
+}
+
+/** Returns the part of a step's ID that all steps of its operation share. */
+function identifyOperation({ id }: PendingStep): string {
+  return id.split('.', 2).join('.')
 }
 
 /** Returns whether a step is a timer of background work. */

@@ -119,8 +119,9 @@ export class RaceClock implements VirtualClock {
     return BigInt(this.#monotonicMs + offsetsMs.hrtime) * 1_000_000n + BigInt(this.#hrtimeDriftNs)
   }
 
-  /** Makes the next reading later than the previous one. */
-  beginStep(): void {
+  /** Makes the next reading later than the previous one, and than those of a database if the previous step ran there. */
+  beginStep(followsDatabase = false): void {
+    this.#mayLagRealTime ||= followsDatabase
     this.#steps++
     this.#isReadInStep = false
   }
@@ -130,11 +131,6 @@ export class RaceClock implements VirtualClock {
     this.hasDatabase = true
     if (this.#latest.timersMs > maxLeadMs) this.hasOutrunDatabase = true
     else if (this.ticks > 0) await waitUntilDate(this.#latest.dateMs + 1)
-  }
-
-  /** Makes the next reading later than those of the statement that a database has just executed. */
-  followDatabase(): void {
-    this.#mayLagRealTime = true
   }
 
   /**

@@ -82,7 +82,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       /** Returns the log entry that takes the operation's next result. */
       const resume = (): RaceLogEntry => {
         run.setInFlight(operation, false)
-        if (operation.entry.isBlocked) operation.entry = run.record(call, 'stops waiting')
+        if (operation.entry.isBlocked) operation.entry = Object.assign(run.record(call, 'stops waiting'), { call: first.call })
         return operation.entry
       }
       const pause: OperationControl['pause'] = (text, footprint) =>

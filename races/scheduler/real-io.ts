@@ -3,6 +3,7 @@
  * a schedule, and names it in the result, because its order was not varied. The results of computations become steps; see computations.ts.
  */
 import { Socket } from 'node:net'
+import { Worker } from 'node:worker_threads'
 import { patchAddons } from '../../runtime/addons.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { type RealIoObserver, type RealRequest, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
@@ -26,7 +27,9 @@ export const logWrites: WeakSet<object> = new WeakSet()
 
 /** A call that uses `setImmediate` more often than this within one step is assumed to poll for the effect of another step. */
 const maxImmediatesPerStep = 100
-const immediateCounts = new WeakMap<Run, { readonly step: number; readonly count: number }>()
+/** The limits for a run that its creator drives. Its steps are whole operations, and each millisecond of a real timer counts as a callback. */
+const drivenLimits = { callbacksPerStep: 500, awaitedTimerMs: 100 }
+const callbackCounts = new WeakMap<Run, { readonly step: number; readonly count: number }>()
 
 export function watchUncontrolledIo(patches: Patches): void {
   const silentAddons = new Set<string>()
@@ -38,7 +41,15 @@ export function watchUncontrolledIo(patches: Patches): void {
       const context = currentContext()
       if (context !== undefined && this.remotePort !== undefined && !controlledSockets.has(this))
         reportUnobservable(context, `a socket to ${this.remoteAddress}:${this.remotePort}`)
+      else if (context !== undefined && !controlledSockets.has(this) && !('_isStdio' in this))
+        context.call.run.settings.onUncontrolled?.('a socket or pipe', true)
       return Reflect.apply(original, this, args)
+    }
+  })
+  patches.replace(Worker.prototype, 'postMessage', (original) => {
+    return function postMessage(this: Worker, ...args: unknown[]): void {
+      currentContext()?.call.run.settings.onUncontrolled?.('a worker thread', true)
+      Reflect.apply(original, this, args)
     }
   })
 }
@@ -67,20 +78,30 @@ function findObserver(silentAddons: Set<string>): RealIoObserver | undefined {
   }
 }
 
-function holdForImmediate(run: Run, immediate: RealTimer): void {
+/** Adds to the number of callbacks that the current step has waited for, and returns the total. */
+function countCallbacks(run: Run, added: number): number {
   const step = run.trace.length
-  const last = immediateCounts.get(run)
-  const count = last?.step === step ? last.count + 1 : 1
-  immediateCounts.set(run, { step, count })
-  const isPolling = count > maxImmediatesPerStep
-  run.holdWhile(() => immediate.isPending() && !(isPolling && run.hasPendingSteps()), 'setImmediate')
+  const last = callbackCounts.get(run)
+  const count = (last?.step === step ? last.count : 0) + added
+  callbackCounts.set(run, { step, count })
+  return count
 }
 
-function holdForTimer(context: CallContext, timer: RealTimer): void {
+function holdForImmediate(run: Run, immediate: RealTimer): void {
+  const isDriven = run.settings.onUncontrolled !== undefined
+  const isPolling = countCallbacks(run, 1) > (isDriven ? drivenLimits.callbacksPerStep : maxImmediatesPerStep)
+  run.holdWhile(() => immediate.isPending() && !(isPolling && (isDriven || run.hasPendingSteps())), 'setImmediate')
+}
+
+function holdForTimer(context: CallContext, { repeats, delayMs, isPending }: RealTimer): void {
   const { run } = context.call
   report(context, 'a timer function that was saved before the search began')
-  if (timer.repeats || timer.delayMs > maxAwaitedTimerMs) run.expectUnknownIo()
-  else run.holdWhile(timer.isPending, 'a real timer')
+  const isShort =
+    run.settings.onUncontrolled === undefined
+      ? delayMs <= maxAwaitedTimerMs
+      : delayMs <= drivenLimits.awaitedTimerMs && countCallbacks(run, delayMs + 1) <= drivenLimits.callbacksPerStep
+  if (repeats || !isShort) run.expectUnknownIo()
+  else run.holdWhile(isPending, 'a real timer')
 }
 
 function holdForRequest(context: CallContext, { what, resource, isPending }: RealRequest): void {

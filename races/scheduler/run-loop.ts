@@ -7,7 +7,7 @@
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'
-import { BackgroundRounds, backgroundLimits, isPoll } from './background.ts'
+import { BackgroundRounds, backgroundLimits, isPoll, WorkerNames } from './background.ts'
 import { RaceClock } from './clock.ts'
 import type { RaceFaultKind } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
@@ -76,6 +76,7 @@ class RunLoop implements ManagedRun {
   #finalCall: CallBody | undefined
   /** The rounds of the background that are under way, after the calls or between those of a serial run. */
   #rounds: BackgroundRounds | undefined
+  readonly #workers: WorkerNames = new WorkerNames()
   #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
@@ -165,7 +166,11 @@ class RunLoop implements ManagedRun {
   }
 
   record(call: RunCall, text: string, location?: string): RaceLogEntry {
-    const entry = { call: call.name, text, ...(location !== undefined && { location }) }
+    const entry = {
+      call: call === this.background ? this.#workers.currentName : call.name,
+      text,
+      ...(location !== undefined && { location }),
+    }
     this.log.push(entry)
     return entry
   }
@@ -193,7 +198,7 @@ class RunLoop implements ManagedRun {
   }
 
   recordReply(call: RunCall, verb: 'gets' | 'loses', request: RaceLogEntry): void {
-    this.log.push({ call: call.name, text: `${verb} the reply`, replyTo: request })
+    this.log.push({ call: call === this.background ? request.call : call.name, text: `${verb} the reply`, replyTo: request })
   }
 
   addNote(sentence: string): void {
@@ -206,10 +211,12 @@ class RunLoop implements ManagedRun {
 
   addUncontrolled(what: string): void {
     this.uncontrolled.add(what)
+    this.settings.onUncontrolled?.(what, false)
   }
 
   addUnknownIo(what: string): void {
-    this.addUncontrolled(what)
+    this.uncontrolled.add(what)
+    this.settings.onUncontrolled?.(what, true)
     this.expectUnknownIo()
   }
 
@@ -304,10 +311,7 @@ class RunLoop implements ManagedRun {
     this.#faultFreeIndex = bodies.length
     this.#strategy = strategy
     this.startsTogether = startsTogether
-    this.callClock.startMs = realDateNow()
-    this.clock = this.callClock
-    this.phase = 'running'
-    for (const listener of this.#listeners.start) listener()
+    this.begin()
     for (const body of bodies) this.#addCall(body, startsTogether)
     try {
       await this.#loop(strategy)
@@ -316,9 +320,45 @@ class RunLoop implements ManagedRun {
     }
   }
 
+  begin(): void {
+    this.callClock.startMs = realDateNow()
+    this.clock = this.callClock
+    this.phase = 'running'
+    for (const listener of this.#listeners.start) listener()
+  }
+
+  async awaitSteps(): Promise<readonly PendingStep[]> {
+    await this.#settle()
+    return [...this.#listReady(), ...this.#listTimers()]
+  }
+
+  async takeStep(step: PendingStep, choice: StepChoice = this.#describe(step), hasAlternative = false): Promise<void> {
+    if (step.readsRealClock) await this.callClock.awaitDatabase()
+    if (this.phase !== 'running') return
+    this.#advanceTime(step, hasAlternative)
+    this.#workers.enter(step, this.#executed[step.cause])
+    this.trace.push(choice)
+    this.#executed.push(step)
+    this.removeStep(step)
+    this.runningCall = step.call
+    step.fire()
+  }
+
+  advanceBy(ms: number): void {
+    this.nowMs += ms
+  }
+
   end(): void {
+    this.#endAs(this.calls.every(({ outcome }) => outcome !== undefined) ? 'finished' : 'aborted')
+  }
+
+  abort(): void {
+    this.#endAs('aborted')
+  }
+
+  #endAs(phase: RunPhase): void {
     if (this.phase === 'finished' || this.phase === 'aborted') return
-    this.phase = this.calls.every(({ outcome }) => outcome !== undefined) ? 'finished' : 'aborted'
+    this.phase = phase
     this.#pending = []
     this.clock = undefined
     for (const listener of this.#listeners.end) listener()
@@ -368,11 +408,10 @@ class RunLoop implements ManagedRun {
     for (;;) {
       await this.#settle()
       if (this.#isOver()) return
-      if (this.#executed.at(-1)?.readsRealClock) this.callClock.followDatabase()
       const [reply] = areCallsSeparate ? sortSteps(this.#pending.filter(({ kind }) => kind === 'reply')) : []
       if (reply !== undefined) {
         this.removeStep(reply)
-        this.callClock.beginStep()
+        this.callClock.beginStep(this.#executed.at(-1)?.readsRealClock)
         this.runningCall = reply.call
         reply.fire()
         continue
@@ -410,23 +449,16 @@ class RunLoop implements ManagedRun {
       const choice = strategy.choose(choices, isTimerNear)
       const index = typeof choice === 'number' ? choice : await choice
       if (index === -1) continue
-      const step = enabled[index] as PendingStep
-      if (step.readsRealClock) await this.callClock.awaitDatabase()
-      if (this.phase !== 'running') return
-      this.#advanceTime(step, enabled.length > 1)
-      this.trace.push(choices[index] as StepChoice)
-      this.#executed.push(step)
-      this.removeStep(step)
-      this.runningCall = step.call
-      step.fire()
+      await this.takeStep(enabled[index] as PendingStep, choices[index], enabled.length > 1)
     }
   }
 
   /** @param hasAlternative whether another step could have run instead, so that nothing depends on the passing of this time */
   #advanceTime(step: PendingStep, hasAlternative: boolean): void {
     const previous = this.#executed.at(-1)
-    const isSimultaneous = this.startsTogether && step.kind === 'reply' && previous?.kind === 'reply' && previous.call !== step.call
-    if (!isSimultaneous) this.callClock.beginStep()
+    const isSimultaneous =
+      this.startsTogether && previous?.call !== step.call && [previous, step].every((one) => one?.kind === 'reply' || one?.isArrival)
+    if (!isSimultaneous) this.callClock.beginStep(previous?.readsRealClock)
     if (step.dueMs === undefined) return
     const dueMs = Math.max(this.nowMs, step.dueMs)
     if (!isPoll(step)) this.callClock.restoreWaits(step.sinceMs)
@@ -500,6 +532,17 @@ class RunLoop implements ManagedRun {
       )
   }
 
+  /** Lists the steps other than timers that can run next. */
+  #listReady(): PendingStep[] {
+    const steps = this.#pending.filter(({ kind, isReady }) => kind !== 'timer' && isReady?.() !== false)
+    const isReady = (step: PendingStep, i: number): boolean =>
+      step.connection === undefined ||
+      step.isContinuation === true ||
+      (!steps.slice(0, i).some((other) => this.#shareQueue(step, other)) &&
+        !(step.kind === 'send' && this.#busyConnections.has(step.connection)))
+    return sortSteps(steps.filter(isReady))
+  }
+
   /** Lists the pending timers, the earliest first. */
   #listTimers(): PendingStep[] {
     return sortBy(
@@ -523,14 +566,8 @@ class RunLoop implements ManagedRun {
    * step later than `latencyMs`.
    */
   #listEnabled(): PendingStep[] {
-    const steps = this.#pending.filter(({ kind, isReady }) => kind !== 'timer' && isReady?.() !== false)
-    const isReady = (step: PendingStep, i: number): boolean =>
-      step.connection === undefined ||
-      step.isContinuation === true ||
-      (!steps.slice(0, i).some((other) => this.#shareQueue(step, other)) &&
-        !(step.kind === 'send' && this.#busyConnections.has(step.connection)))
     const last = this.trace.at(-1)?.call
-    const ready = sortBy(sortSteps(steps.filter(isReady)), ({ call }) => call.index !== last)
+    const ready = sortBy(this.#listReady(), ({ call }) => call.index !== last)
     const timers = this.#listTimers()
     const [timer] = timers
     const { latencyMs, isSerial, areCallsSeparate } = this.settings

@@ -40,6 +40,11 @@ export interface RunSettings {
   readonly backgroundRounds?: ReplayFeature
   /** Whether the first poll of the background is due within `latencyMs`, as if the calls arrived late in its period. */
   readonly pollsEarly?: boolean
+  /**
+   * Receives each use of I/O that the run does not control, and whether its end cannot be observed. A run with this setting is driven by
+   * its creator, which waits for such I/O itself; see stepped-run.ts.
+   */
+  readonly onUncontrolled?: (what: string, isUnobservable: boolean) => void
   readonly maxSteps: number
   /** The real time for which unfinished calls may have no step before they count as stuck, if no real I/O is known to be pending. */
   readonly idleTimeoutMs: number
@@ -83,6 +88,10 @@ export interface StepSpec {
   readonly periodMs?: number | undefined
   /** Whether the step runs at a database that reads the real clock. */
   readonly readsRealClock?: boolean | undefined
+  /** Whether the step delivers an HTTP request, which can arrive together with that of another call, as a reply can. */
+  readonly isArrival?: boolean
+  /** Whether the step passes a reply from a client library to its caller, which can pause there without occupying the connection. */
+  readonly isHandover?: boolean
   /** Whether the step gives a job to a background consumer. */
   readonly startsJob?: boolean
   /** Returns whether a step other than a timer can be chosen yet. */
@@ -155,6 +164,8 @@ interface RunState {
   readonly nowMs: number
   /** The virtual time at which only background pollers were left, if the run has got that far. */
   readonly pollingSinceMs: number | undefined
+  /** Whether the calls started in one tick. */
+  readonly startsTogether: boolean
   /** The clock of the calls. */
   readonly callClock: RaceClock
   /** The clock of the run's code, or `undefined` while that code reads the real time. */
@@ -278,8 +289,6 @@ interface RunFindings {
   readonly hasPollingWorker: boolean
   /** Sentences about the background work that the run left out. */
   readonly untested: ReadonlySet<string>
-  /** Whether the calls started in one tick. */
-  readonly startsTogether: boolean
 }
 
 /** A run as its creator sees it, which also starts it and reads its findings. */
@@ -295,6 +304,19 @@ export interface ManagedRun extends Run, RunFindings {
    * @throws Error if the calls exceed `maxSteps`, or real I/O does not finish
    */
   execute(bodies: readonly CallBody[], strategy: DelegatingStrategy, startsTogether?: boolean): Promise<void>
+  /** Starts a run whose creator takes the steps itself, in place of `execute`. */
+  begin(): void
+  /**
+   * Waits until the latest step has had its effects, and returns the steps that can run next, with all timers.
+   * @throws Error if real I/O does not finish
+   */
+  awaitSteps(): Promise<readonly PendingStep[]>
+  /** Takes one of the steps of `awaitSteps`. */
+  takeStep(step: PendingStep): Promise<void>
+  /** Advances the clock without firing the timers that become due. */
+  advanceBy(ms: number): void
+  /** Ends the run as `aborted`, so that adapters stop the code that is still waiting. */
+  abort(): void
   /** Advances the clock to the earliest timer without firing it, provided that only timers and the starts of calls are pending. */
   advanceToNextTimer(): void
   /** Whether the application may be waiting for I/O that is not a step, and so continue after the run has ended. */

@@ -56,6 +56,7 @@ function roundToSecond(dateMs: number): number {
   return dateMs - (dateMs % 1000)
 }
 
-function isStopwatchReading(): boolean {
+/** Implements `ClockMotion.isStopwatchReading`. */
+export function isStopwatchReading(): boolean {
   return stopwatchFiles.test(findCreator(listCallerFiles(isStopwatchReading, 6)) ?? '')
 }

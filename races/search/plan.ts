@@ -38,6 +38,8 @@ export interface SearchParts {
   all?: SearchPart
   /** The schedules with at most one preemption or late reply. */
   singleSwitches?: SearchPart
+  /** Whether a schedule could have had an expiry or a fault. */
+  hasQuestions?: boolean
 }
 
 /** The highest cost of one context switch within a call. A preemption together with an expiry or a fault costs the same. */
@@ -52,11 +54,18 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
   const { isOver, maxSchedules, isBounded, usesServers, areCallsSeparate } = plan
   const size = new SearchSizeEstimate(smallSearchSchedules)
   const spent = { schedules: 0, ticks: 0 }
+  const parts: SearchParts = {}
   let isDiscarded = false
   const shouldRepeat = (): boolean => isDiscarded
 
   async function attempt(strategy: SchedulingStrategy): Promise<null> {
-    const run = await plan.attempt(strategy)
+    const run = await plan.attempt({
+      choose: (steps, isTimerNear) => strategy.choose(steps, isTimerNear),
+      decide: (question) => {
+        parts.hasQuestions = true
+        return strategy.decide?.(question) ?? false
+      },
+    })
     isDiscarded = run === null
     if (run === null) return null
     if (isBounded && usesServers) size.add(run.trace)
@@ -69,7 +78,9 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
     let hasRunCheapest = false
     const shouldStop = (cost: number, known: number): boolean => {
       hasRunCheapest ||= cost > singleSwitchCost
-      return isOver() || (isBounded && cost > singleSwitchCost && isLarge(known))
+      // The last part repeats the cheapest schedules, except for their expiries and faults.
+      const isRepeatedLater = !parts.hasQuestions && !parts.ordered?.isExhausted
+      return isOver() || (isBounded && (cost > singleSwitchCost || isRepeatedLater) && isLarge(known))
     }
     const result = await search(attempt, { isReduced: true, maxSchedules: budget, shouldStop, shouldRepeat })
     return { ...result, hasRunCheapest }
@@ -82,7 +93,6 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
     return known > maxSchedules && spent.schedules >= maxSchedules / 2
   }
 
-  const parts: SearchParts = {}
   const maxOrders = usesServers && !areCallsSeparate ? maxSchedules - Math.min(smallSearchSchedules, Math.ceil(maxSchedules / 2)) : 0
   if (maxOrders > 0) parts.ordered = await runReduced(searchServerOrders, maxOrders, (known) => known > smallSearchSchedules)
   const hasTooManyOrders = isBounded && parts.ordered?.isExhausted === false
@@ -100,7 +110,7 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
  * @param limit the option that would let the search go on
  */
 export function describeRemainder(
-  { ordered, all, singleSwitches }: SearchParts,
+  { ordered, all, singleSwitches, hasQuestions }: SearchParts,
   schedules: number,
   limit: 'schedules' | 'timeMs' | 'seconds',
 ): { readonly sentence: string; readonly isNormal: boolean } {
@@ -109,10 +119,9 @@ export function describeRemainder(
       sentence: `Some late replies remain; if the calls share memory, raise ${limit} to cover the rest. The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more.`,
       isNormal: all?.hasRunCheapest === true && limit === 'schedules',
     }
-  if (singleSwitches?.hasRunCheapest && (ordered ?? all)?.hasRunCheapest)
+  if (singleSwitches?.hasRunCheapest && (!hasQuestions || (ordered ?? all)?.hasRunCheapest))
     return {
-      sentence:
-        'Some schedules remain that combine a context switch within a call with a second one, an expiry or a fault; set schedules to search on.',
+      sentence: `Schedules with 2 or more context switches remain${hasQuestions ? ', and some with a switch and an expiry or a fault' : ''}; set schedules: 1000 or more to search on.`,
       isNormal: true,
     }
   return { sentence: `The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`, isNormal: false }

@@ -230,7 +230,8 @@ export class HttpExchange {
     if (connectsLazily(socket) && method !== undefined) announceRequest(this.#patches, socket, method)
     const footprint = this.#merger?.mergesSteps(call, this.#endpoint) ? run.memoryOf(call) : everything
     if (this.#merger?.canSendAtOnce(call, this.#endpoint)) this.#send()
-    else this.#step = run.addStep(call, { id: this.#id, kind: 'send', footprint: () => footprint, fire: () => this.#send() })
+    else
+      this.#step = run.addStep(call, { id: this.#id, kind: 'send', isArrival: true, footprint: () => footprint, fire: () => this.#send() })
   }
 
   #send(): void {

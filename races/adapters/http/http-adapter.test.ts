@@ -344,6 +344,12 @@ describe('outgoing effects', () => {
     expect(await checkRaces({ ...options, faults: { duplicate: true } })).toMatchObject({ uncontrolled: [] })
   })
 
+  it('lets two requests reach a handler within one millisecond', async () => {
+    const ids = new Set<number>()
+    const url = await serve((_, res) => void res.end(String(ids.add(Date.now()).size)))
+    await raceOf(checkRaces({ ...twice(() => fetch(url)), setup: () => ids.clear(), check: () => ids.size === 2 }))
+  })
+
   it('says that it only counts requests, also with observe', async () => {
     const url = await serve(answer)
     let length = 0

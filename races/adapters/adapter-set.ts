@@ -1,0 +1,55 @@
+/** Installs adapters in the project's client libraries, and calls their sessions. */
+import { join } from 'node:path'
+import { Patches } from '../../runtime/patches.ts'
+import { SearchCancellation } from '../scheduler/cancellation.ts'
+import { runOutside } from '../scheduler/context.ts'
+import type { AdapterSession, RaceAdapter } from './adapter.ts'
+import { ProjectModules } from './project-modules.ts'
+
+/** The adapters of one search or check. */
+export class AdapterSet {
+  readonly patches: Patches = new Patches()
+  readonly modules: ProjectModules
+  readonly cancellation: SearchCancellation
+  /** The latest call of a method of the sessions. */
+  sessionWork: Promise<unknown> = Promise.resolve()
+  readonly #sessions: AdapterSession[] = []
+
+  /** @param callerFiles the files of the calling frames, from which the project's packages are resolved */
+  constructor(callerFiles: readonly string[], signal?: AbortSignal) {
+    this.modules = new ProjectModules([...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')])
+    this.cancellation = new SearchCancellation(signal)
+  }
+
+  /**
+   * Installs the adapters. `close` must follow, even if this throws.
+   * @param maxPauseMs see `AdapterEnvironment`
+   */
+  open(adapters: readonly RaceAdapter[], maxPauseMs: number): void {
+    const { patches, modules, cancellation } = this
+    const environment = { patches, cancellation, onModule: modules.add.bind(modules), maxPauseMs }
+    for (const adapter of adapters) this.#sessions.push(adapter(environment))
+    modules.refresh()
+  }
+
+  /** Closes the sessions, and restores the libraries. */
+  async close(): Promise<void> {
+    try {
+      await this.forEachSession((session) => session.close?.())
+    } finally {
+      await this.modules.ready.catch(() => {})
+      this.patches.restore()
+      this.cancellation.close()
+    }
+  }
+
+  /** Calls `use` for every session, even if it throws for one, and then throws the first error. */
+  async forEachSession(use: (session: AdapterSession) => unknown): Promise<void> {
+    const errors: unknown[] = []
+    this.sessionWork = runOutside(async () => {
+      for (const session of this.#sessions) await (async () => use(session))().catch((error: unknown) => errors.push(error))
+    })
+    await this.sessionWork
+    if (errors.length > 0) throw errors[0]
+  }
+}
