@@ -1,4 +1,4 @@
-/** Holds all six checks to their shared options and results. */
+/** Holds all checks to their shared options and results. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { check, defineModel, isUserError } from '../checker/index.ts'
 import type { SharedCheckResult } from '../core/caveats.ts'
@@ -11,6 +11,8 @@ import { RedisServer, redisProgram, redisRemedy } from '../servers/redis/redis-s
 import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { fuzz } from '../traces/fuzz/fuzz.ts'
 import { implementation } from '../traces/fuzz/implementation.ts'
+import { defineSystem } from '../traces/systems/define-system.ts'
+import { connectLock } from '../traces/systems/testing/locks.ts'
 import { assertConforms, assertDatabase, assertHolds, assertLinearizable } from './assert.ts'
 import { checkCluster } from './cluster.ts'
 import { checkRaces, controlled } from './races.ts'
@@ -82,6 +84,11 @@ const runCluster: RunCheck<SharedCheckResult> = (scenario, options) =>
     ...options,
   })
 
+function createSystem(scenario: Scenario) {
+  const lock = connectLock(scenario === 'broken' ? 'no fencing' : undefined)
+  return defineSystem(scenario === 'doubtful' ? { ...lock, renew: () => {} } : lock)
+}
+
 const redis = redisProgram()
 let sandbox: ServerSandbox | undefined
 let urls: Readonly<Record<Scenario, string>>
@@ -108,6 +115,11 @@ const checks: Readonly<Record<string, CheckForms>> = {
     returning: (scenario, options) => fuzz(counter, createTarget(scenario), { ...walkOptions[scenario], ...options }),
     throwing: (scenario, options) => assertConforms(counter, createTarget(scenario), { ...walkOptions[scenario], ...options }),
     violation: /diverged/,
+  },
+  'system.check': {
+    returning: (scenario, options) => createSystem(scenario).check({ schedules: 5, ...options }),
+    throwing: (scenario, options) => createSystem(scenario).assert({ schedules: 5, ...options }),
+    violation: /late-write +reproduced/,
   },
   verify: {
     returning: async (scenario, options) => verify(createHistory(scenario), queue, { algorithm: 'general', ...options }),

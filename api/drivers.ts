@@ -32,6 +32,7 @@ export type {
   SystemSpec,
 } from '../traces/systems/contract.ts'
 export { type DefinedSystem, defineSystem, type SystemCheckOptions } from '../traces/systems/define-system.ts'
+export type { SystemCommand } from '../traces/systems/execution.ts'
 export type { SystemResult } from '../traces/systems/show-system.ts'
 export type { AnomalyResult } from '../traces/systems/system-check.ts'
 

@@ -42,7 +42,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   races: ['properties', 'runtime', 'histories'],
   cluster: ['io', 'properties', 'runtime', 'histories'],
   servers: ['io'],
-  traces: ['io', 'checker', 'properties', 'models', 'runtime', 'cluster', 'servers'],
+  traces: ['io', 'checker', 'properties', 'models', 'runtime', 'races', 'cluster', 'servers'],
   maelstrom: ['io', 'checker', 'properties', 'runtime', 'histories', 'cluster'],
   databases: ['properties', 'histories', 'servers'],
   reports: ['checker', 'properties', 'traces', 'races', 'histories'],

@@ -1,4 +1,4 @@
-/** The options that `check`, `checkRaces`, `checkCluster`, `fuzz`, `verify` and `checkDatabase` share. */
+/** The options that `check`, `checkRaces`, `checkCluster`, `fuzz`, a system's `check`, `verify` and `checkDatabase` share. */
 import { booleanRule, functionRule, limitRule, type OptionRule } from './options.ts'
 
 /** The options of every check. */

@@ -7,19 +7,21 @@ import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { commandText } from '../output/command-text.ts'
 import { silentProgress } from '../output/progress.ts'
+import { applyFailOnWarning, type WarningFlags } from '../output/warnings.ts'
 import { isSystem, loadTarget, type TargetChoice } from './load-target.ts'
 import { targetOptions, toJsonDocument } from './replay-on.ts'
 
-export interface CatalogueFlags extends TargetChoice {
+export interface CatalogueFlags extends TargetChoice, WarningFlags {
   readonly only?: readonly string[]
   readonly skip?: readonly string[]
   readonly schedules?: number
+  readonly replay?: string
   readonly json?: boolean
 }
 
 /** Replays the catalogue of anomalies on the user's system, prints the result, and returns the exit status. */
 export async function replayCatalogue(flags: CatalogueFlags, io: Io): Promise<number> {
-  const { on = '', level, only, skip, schedules } = flags
+  const { on = '', level, only, skip, schedules, replay } = flags
   const system = looksLikeFile(on) ? await loadTarget(on, {}, io.cwd) : null
   if (!isSystem(system))
     throw badOption("missing required argument 'trace'; give a trace file, or --on with a file that exports the result of defineSystem")
@@ -31,18 +33,21 @@ export async function replayCatalogue(flags: CatalogueFlags, io: Io): Promise<nu
       ...(only !== undefined && { only }),
       ...(skip !== undefined && { skip }),
       ...(schedules !== undefined && { schedules }),
+      ...(replay !== undefined && { replay }),
     })
     if (flags.json) {
       const anomalies = result.anomalies.map((anomaly) => ({ ...anomaly, run: anomaly.run && toJsonDocument(anomaly.run) }))
-      io.stdout.write(`${JSON.stringify({ ...result, anomalies, warnings: [] }, null, 2)}\n`)
+      io.stdout.write(`${JSON.stringify({ ...result, anomalies }, null, 2)}\n`)
     } else {
       const { width, colour } = textOptionsFor(io)
       io.stdout.write(showSystem(result, { width, colours: colour }))
       const violation = result.anomalies.find(isViolation)
-      const command = `${commandText('replay', [], targetOptions(flags))}${schedules === undefined ? '' : ` --schedules ${schedules}`}`
-      if (violation !== undefined) io.stdout.write(`reproduce: ${command} --only ${shellQuote(violation.name)}\n`)
+      const command = commandText('replay', [], targetOptions(flags))
+      const limit = schedules === undefined ? '' : ` --schedules ${schedules}`
+      if (violation !== undefined) io.stdout.write(`reproduce: ${command}${limit} --only ${shellQuote(violation.name)}\n`)
+      if (violation?.replay !== undefined) io.stdout.write(`this schedule alone: ${command} --replay ${violation.replay}\n`)
     }
-    return signal.aborted ? exitStatus.interrupted : exitStatus[result.verdict]
+    return signal.aborted ? exitStatus.interrupted : applyFailOnWarning(exitStatus[result.verdict], result, flags, io)
   } finally {
     end()
   }

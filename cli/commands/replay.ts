@@ -30,7 +30,7 @@ interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags {}
 /** The options that only a search on real nodes uses. */
 const guidedSearchOptions = ['set', 'property', 'maxStates', 'time', 'memory']
 
-const catalogueOptions = ['only', 'skip', 'schedules']
+const catalogueOptions = ['only', 'skip', 'schedules', 'replay']
 
 export const defineReplay: Command = (command, io, end) => {
   command
@@ -49,9 +49,10 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--skip <anomaly>', 'leave out this anomaly (repeatable)', collect)
     .option(
       '--schedules <n>',
-      'maximum schedules per anomaly, and the number of random ones (default: all, or 6 if the system uses files or sockets)',
+      'maximum schedules per anomaly, and the number of random ones (default: all, or fewer with servers or files)',
       integerAtLeast(1),
     )
+    .option('--replay <string>', 'run only the schedule of a failure, given the string that its report prints')
     .optionsGroup('On a driver:')
   addDriverOptions(command, 'shell command that starts a driver for your implementation')
     .option('--set <name=value>', 'override a budget of the guided search, such as restarts=3 (repeatable)', collect)

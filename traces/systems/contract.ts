@@ -5,7 +5,7 @@ import type { IsolationLevel } from '../../properties/index.ts'
 export interface CommonSystemSpec<Instance> {
   /** The name used in reports. */
   readonly name?: string
-  /** Releases the instance after a schedule. Operations may still be blocked. */
+  /** Releases the instance after a schedule. The holders of a lock have released it, but operations may still be blocked. */
   readonly stop?: (instance: Instance) => unknown
   /**
    * Returns whether an error is the system's way to abort or refuse an operation. Any other error leaves the anomaly not run. By default
@@ -13,7 +13,7 @@ export interface CommonSystemSpec<Instance> {
    * Programming errors, such as a `TypeError`, never are.
    */
   readonly isRefusal?: (error: unknown) => boolean
-  /** For a system behind a socket or in another thread: the milliseconds after which a call counts as blocked. Defaults to 100. */
+  /** For a client that the scheduler cannot control: the milliseconds after which a call counts as blocked. Defaults to 100. */
   readonly blockedAfterMs?: number
 }
 

@@ -2,21 +2,26 @@
 import { AssertionError } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import type { Model } from '../../checker/index.ts'
+import { type Caveats, enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
+import { type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
+import { withPrintedProgress } from '../../core/progress.ts'
 import { decodeText } from '../../io/text-file.ts'
 import { chubby, dynamo, replication, transactions } from '../../models/index.ts'
+import { listCallerFiles } from '../../runtime/caller-files.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { readTrace } from '../document/read-trace.ts'
 import { type Replay, replay } from '../document/replay.ts'
 import type { SystemSpec } from './contract.ts'
-import { isGap, isViolation, type SystemResult, showSystem } from './show-system.ts'
-import { type AnomalyResult, createKind, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
-import { withVirtualTime } from './system-runtime.ts'
+import { decodeSchedule } from './replay-string.ts'
+import { createKind } from './schedule-runner.ts'
+import { describeOutcome, isGap, isViolation, type SystemResult, showSystem } from './show-system.ts'
+import { type AnomalyResult, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
 
 /** Selects what a system replays. By default, that is the whole catalogue of its model. */
-export interface SystemCheckOptions {
+export interface SystemCheckOptions extends SharedCheckOptions {
   /** A counterexample to replay instead: a trace or its file. For a model of your own, pass the result of `replay(model, trace)`. */
   readonly trace?: string | URL | TraceDocument | Replay
   /** Overrides the guarantee that the adapter claims. */
@@ -25,10 +30,10 @@ export interface SystemCheckOptions {
   readonly only?: string | readonly string[]
   /** The names of anomalies to leave out. */
   readonly skip?: string | readonly string[]
-  /** The maximum number of schedules per anomaly, and the number of random ones. Defaults to 6 if the system uses files or sockets. */
+  /** The maximum number of schedules per anomaly, and the number of random ones. The default is lower with servers or files. */
   readonly schedules?: number
-  /** Stops the check, which leaves the remaining anomalies not run. */
-  readonly signal?: AbortSignal
+  /** Runs only the schedule of a failure. It is the `replay` of an anomaly, which the report prints. */
+  readonly replay?: string
 }
 
 /** A system under test. As the default export of a file, it is a target for `counterpoint replay --on`. */
@@ -49,6 +54,9 @@ interface Contract {
   /** The hooks that may also be null. */
   readonly faults: readonly string[]
 }
+
+/** The name of the check in messages. */
+const subject = 'system.check'
 
 const replicaOperations = { required: ['read', 'write'], optional: ['delete', 'replicate'] }
 /** The functions that a store needs unless it has `transaction`. */
@@ -87,12 +95,14 @@ const contracts: Readonly<Record<SystemSpec['model'], Contract>> = {
 export function defineSystem<Instance, Handle>(spec: SystemSpec<Instance, Handle>): DefinedSystem {
   const untyped = spec as SystemSpec
   validateSpec(untyped)
+  const callerFiles = listCallerFiles(defineSystem, 1)
   return {
     model: spec.model,
-    check: (options) => checkSystem(untyped, options),
-    assert: async (options) => {
-      const { verdict, text } = await checkSystem(untyped, options)
+    check: (options = {}) => checkSystem(untyped, callerFiles, options),
+    assert: async (options = {}) => {
+      const { verdict, text, warnings } = await checkSystem(untyped, callerFiles, withPrintedProgress(subject, options))
       if (verdict !== 'holds') throw new AssertionError({ message: text })
+      printCaveats(subject, { warnings })
     },
   }
 }
@@ -130,30 +140,64 @@ function requireInteger(name: string, value: unknown, min: number): void {
     throw badOption(`"${name}" must be an integer of at least ${min}`)
 }
 
-async function checkSystem(spec: SystemSpec, options: SystemCheckOptions = {}): Promise<SystemResult> {
-  validateOptions('check', options, { trace: true, guarantee: true, only: true, skip: true, schedules: true, signal: true })
+async function checkSystem(spec: SystemSpec, callerFiles: readonly string[], options: SystemCheckOptions): Promise<SystemResult> {
+  validateOptions(subject, options, {
+    trace: true,
+    guarantee: true,
+    only: true,
+    skip: true,
+    schedules: true,
+    replay: true,
+    ...sharedOptionRules,
+  })
   requireInteger('schedules', options.schedules, 1)
-  const check = new SystemCheck(spec, options.guarantee ?? spec.guarantee, options.signal)
-  const anomalies = await runSelection(check, spec, options)
+  const check = new SystemCheck(spec, options.guarantee ?? spec.guarantee, options)
+  const anomalies = await check.runner.open(callerFiles, () => runSelection(check, spec, options))
   const isComplete = !anomalies.some(isGap) && anomalies.some(({ schedules }) => schedules > 0) && !options.signal?.aborted
   const verdict = anomalies.some(isViolation) ? 'violated' : isComplete ? 'holds' : 'inconclusive'
-  const result = { name: check.name, guarantees: check.claims, verdict, anomalies } as const
-  return { ...result, text: showSystem(result, { width: 100, colours: false }) }
+  const shared = summarize([describeOutcome({ verdict, anomalies })], listCaveats(check, anomalies, verdict))
+  if (verdict === 'holds') enforceFailOnWarning(subject, shared, options)
+  const result = { name: check.name, guarantees: check.claims, verdict, anomalies, ...shared } as const
+  const replay = anomalies.find(isViolation)?.replay
+  return { ...result, text: showSystem(result, { width: 100, colours: false }) + (replay === undefined ? '' : `replay: '${replay}'\n`) }
+}
+
+function listCaveats({ runner }: SystemCheck, anomalies: readonly AnomalyResult[], verdict: SystemResult['verdict']): Caveats {
+  const { remote, hasRealClock, hasOperations, sharesConnection } = runner.profile
+  const uncontrolled = remote ?? (hasRealClock && !hasOperations ? 'file system calls' : undefined)
+  const omitted = anomalies.filter((anomaly) => anomaly.verdict === 'skipped' || isGap(anomaly))
+  const hasFallenBack = verdict === 'holds' && runner.fallbackReason !== undefined
+  return {
+    untested: [
+      ...(uncontrolled === undefined
+        ? []
+        : [`Operations were not interrupted where they use I/O that the scheduler does not control: ${uncontrolled}.`]),
+      ...(sharesConnection
+        ? ['Some operations were not interrupted, because a fault had to wait for them; give each client its own connection.']
+        : []),
+      ...omitted.map(({ name, reason }) => `${name}: ${reason}`),
+    ],
+    warnings: [
+      ...(hasFallenBack
+        ? [`The clients ran in real time, because the system failed under the scheduler's control: ${runner.fallbackReason}.`]
+        : []),
+      ...(runner.kind.listWarnings?.() ?? []),
+    ],
+  }
 }
 
 async function runSelection(check: SystemCheck, spec: SystemSpec, options: SystemCheckOptions): Promise<readonly AnomalyResult[]> {
-  if (options.trace !== undefined) {
-    const unused = (['only', 'skip', 'schedules'] as const).find((name) => options[name] !== undefined)
-    if (unused !== undefined) throw badOption(`"${unused}" applies to the catalogue; remove it or "trace"`)
-    const replayed = openTrace(options.trace, contracts[spec.model].model)
-    return [await withVirtualTime(() => check.runTrace(replayed))]
-  }
+  const [single, unused] = (['trace', 'replay', 'only', 'skip', 'schedules'] as const).filter((name) => options[name] !== undefined)
+  if ((single === 'trace' || single === 'replay') && unused !== undefined)
+    throw badOption(`"${unused}" applies to the catalogue; remove it or "${single}"`)
+  if (options.trace !== undefined) return [await check.runTrace(openTrace(options.trace, contracts[spec.model].model))]
+  if (options.replay !== undefined) return [await check.runSaved(decodeSchedule(options.replay, spec.model))]
   const names = [...check.kind.listAnomalies().map(({ name }) => name), randomSchedules]
   const only = [options.only ?? names].flat()
   const skip = [options.skip ?? []].flat()
   const unknown = [...only, ...skip].find((name) => !names.includes(name))
   if (unknown !== undefined) throw badOption(`unknown anomaly "${unknown}"${suggest(unknown, names, names.length)}`)
-  return withVirtualTime(() => check.runCatalogue(only, skip, options.schedules))
+  return check.runCatalogue(only, skip, options.schedules)
 }
 
 function openTrace(source: NonNullable<SystemCheckOptions['trace']>, model: Model): Replay {

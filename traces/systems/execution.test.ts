@@ -2,11 +2,11 @@ import { stat } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/json.ts'
+import { runExclusively } from '../../races/search-queue.ts'
 import { startTimer } from '../../runtime/real-time.ts'
 import type { SystemSpec } from './contract.ts'
 import { parseValue, RefusalError, requireAccepted, SystemExecution, type SystemProfile } from './execution.ts'
 import type { SystemStep } from './schedule.ts'
-import { withVirtualTime } from './system-runtime.ts'
 
 interface Setting {
   readonly spec?: object
@@ -17,8 +17,6 @@ interface Setting {
 
 const createProfile = (changes: Partial<SystemProfile> = {}): SystemProfile => ({
   latencyMs: 0,
-  usesFiles: false,
-  isRemote: false,
   ...changes,
 })
 /** A reference that patching cannot replace, as a library would keep it. */
@@ -30,8 +28,13 @@ function execute<T>(
   { spec, profile = createProfile(), isControl = false, signal }: Setting,
   body: (execution: SystemExecution) => Promise<T>,
 ): Promise<T> {
-  const execution = new SystemExecution({ model: 'transactions', ...spec } as SystemSpec, profile, isControl, signal)
-  return withVirtualTime(() => body(execution).finally(() => execution.stop()))
+  const execution = new SystemExecution({ model: 'transactions', ...spec } as SystemSpec, profile, { isControl, signal })
+  return runExclusively(() =>
+    execution
+      .begin()
+      .then(() => body(execution))
+      .finally(() => execution.stop()),
+  )
 }
 
 function submit(execution: SystemExecution, client: string, perform: () => Promise<Json>, step: Partial<SystemStep> = {}): void {
@@ -276,7 +279,7 @@ describe('time in an execution', () => {
   })
 
   it('waits for blockedAfterMs if the system is remote, and longer for timeouts', async () => {
-    const setting = { spec: { blockedAfterMs: 10 }, profile: createProfile({ isRemote: true }) }
+    const setting = { spec: { blockedAfterMs: 10 }, profile: createProfile({ remote: 'a socket' }) }
     expect(await listFired(setting, [8, 30], briefly)).toEqual([8])
     expect(await listFired(setting, [8, 30], (execution) => execution.waitForBackground())).toEqual([8])
     const impatient = { ...setting, spec: { blockedAfterMs: 1 } }

@@ -6,16 +6,37 @@ import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { locateFrameFolders } from '../../core/package-folders.ts'
 import { redactText } from '../../core/redact.ts'
+import { settlesWithin } from '../../races/scheduler/cancellation.ts'
+import { type IoUsage, type PauseCounter, SteppedRun, type SteppedRunSettings } from '../../races/stepped-run.ts'
 import type { CompletedOperation, OperationResult } from '../../servers/operation-result.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
 import type { SystemSpec } from './contract.ts'
 import type { SystemCall, SystemStep } from './schedule.ts'
-import { type IoUsage, SystemRuntime } from './system-runtime.ts'
 
 /** The timing of a system, as measured in the earlier runs of a check. */
 export interface SystemProfile extends IoUsage {
   /** The longest virtual time that a client's call took without contention. */
   latencyMs: number
+  /** Whether a fault had to wait for a paused call, although no server was blocking it. */
+  sharesConnection?: boolean
+}
+
+/** The settings of one execution. */
+export interface ExecutionSettings extends Omit<SteppedRunSettings, 'io'> {
+  readonly isControl: boolean
+  readonly signal?: AbortSignal | undefined
+}
+
+/** A command that a client sent to a server during a schedule. */
+export interface SystemCommand {
+  /** The index of the step that had started last. */
+  readonly step: number
+  /** The client or hook that sent it. */
+  readonly client: string
+  /** The command and its result. */
+  readonly text: string
+  /** Its source line, such as `src/lock.ts:12`. */
+  readonly location?: string
 }
 
 /** A recorded call, with the details that reports show. */
@@ -23,7 +44,10 @@ interface CallEntry {
   readonly call: SystemCall
   /** Whether the schedule went on before the call returned. */
   wasBlocked: boolean
+  wasPaused?: boolean
   readonly completed: CompletedOperation[]
+  /** The length of the scheduler's log when the call began. */
+  readonly logLength: number
 }
 
 /** A refusal that the system expressed without throwing. */
@@ -55,27 +79,38 @@ const hookTimeoutMs = 2 ** 31
 const maxHookAdvances = 100_000
 /** The maximum number of rounds of timers for background work. A system with heartbeats is never idle. */
 const maxBackgroundAdvances = 300
+/** The maximum number of rounds of timers in a wait for timeouts, if each round may send commands. */
+const maxPollingAdvances = 500
 
 /** One schedule's instance of a user's system. It queues the calls of each client, lets time pass, and records the results. */
 export class SystemExecution {
   readonly isControl: boolean
+  /** A description of a call that can never succeed although nothing is in its way, which violates every claim. */
+  deadlock: string | null = null
+  /** Releases what the clients still hold. It runs before the adapter's `stop`, and nothing of it is recorded. */
+  cleanUp: (() => Promise<void>) | undefined
   readonly #spec: SystemSpec
   readonly #profile: SystemProfile
-  readonly #runtime: SystemRuntime
+  readonly #run: SteppedRun
   readonly #signal: AbortSignal | undefined
   readonly #log: CallEntry[] = []
   /** By client, the end of its queue of tasks. A client without tasks has no entry. */
   readonly #queues = new Map<string, Promise<void>>()
   #started: { readonly instance: unknown } | null = null
   #failure: Error | null = null
+  /** The call that may be paused, and the number of steps, its own included, after which it resumes. */
+  #pause: { readonly call: SystemCall; readonly counter: PauseCounter; steps: number } | undefined
+  readonly #crashed = new Set<string | undefined>()
+  /** The length of the scheduler's log when the recording ended. */
+  #logLength: number | undefined
   #events = 0
   #isOver = false
   #hasFault = false
 
-  constructor(spec: SystemSpec, profile: SystemProfile, isControl: boolean, signal?: AbortSignal) {
+  constructor(spec: SystemSpec, profile: SystemProfile, { isControl, signal, ...settings }: ExecutionSettings) {
     this.#spec = spec
     this.#profile = profile
-    this.#runtime = new SystemRuntime(profile)
+    this.#run = new SteppedRun({ ...settings, io: profile })
     this.isControl = isControl
     this.#signal = signal
   }
@@ -85,25 +120,49 @@ export class SystemExecution {
   }
 
   get pendingCalls(): readonly SystemCall[] {
-    return this.calls.filter(({ outcome }) => outcome.kind === 'blocked')
+    return this.calls.filter(({ step, outcome }) => outcome.kind === 'blocked' && !this.#crashed.has(step.client))
   }
 
   get nowMs(): number {
-    return this.#runtime.uptimeMs
+    return this.#run.nowMs
   }
 
   get isRealTime(): boolean {
-    return this.#runtime.isRealTime
+    return this.#run.isRealTime
+  }
+
+  get hasOperations(): boolean {
+    return this.#profile.hasOperations === true
+  }
+
+  /** The scheduler's measure of the work so far, and its own error, if any. */
+  get scheduler(): Pick<SteppedRun, 'cost' | 'failure'> {
+    return this.#run
+  }
+
+  /** The call that is paused between two of its commands, if any. */
+  get pausedCall(): SystemCall | undefined {
+    const call = this.#pause?.call
+    return call !== undefined && this.#run.isPaused(call.step.client ?? '') ? call : undefined
+  }
+
+  /** The commands of the calls and faults, in the order in which the servers performed them. */
+  get commands(): readonly SystemCommand[] {
+    return this.#run.log.slice(0, this.#logLength).flatMap(({ call: client, text, result, location }, index) => {
+      const step = this.#log.findLastIndex(({ logLength }) => logLength <= index)
+      if (step < 0 || text.startsWith('timer of ')) return []
+      return [{ step, client, text: redactText(result === undefined ? text : `${text} → ${result}`), ...(location && { location }) }]
+    })
   }
 
   /** The calls in the form that reports use. */
   get steps(): readonly ReplayedStep[] {
     let of = 0
-    return this.#log.map(({ call: { step, text, outcome: final }, wasBlocked, completed }) => {
+    return this.#log.map(({ call: { step, text, outcome: final }, wasBlocked, wasPaused, completed }) => {
       of = step.of ?? of
       const planned: PlannedStep = {
         step: { kind: 'operation', actor: step.client ?? 'environment', operation: step.operation, argument: step.key ?? null },
-        text: step.overlapsNext ? `${text} &` : text,
+        text: wasPaused ? `${text}, paused` : step.overlapsNext ? `${text} &` : text,
         of,
         allowed: [step.predicted === undefined ? { kind: 'ok' } : { kind: 'ok', value: step.predicted }],
         show: (value) => (typeof value === 'string' ? value : JSON.stringify(value)),
@@ -114,31 +173,57 @@ export class SystemExecution {
     })
   }
 
+  /** Starts the scheduler's run. `stop` must follow. */
+  begin(): Promise<void> {
+    return this.#run.begin()
+  }
+
   /** Creates the instance, and returns it. */
   async start(create: () => unknown): Promise<unknown> {
     await this.#runLifecycleHook('start', async () => {
       this.#started = { instance: await create() }
     })
+    await this.#run.patchNewModules()
     return this.#started?.instance
   }
 
   /** Ends the recording, and releases the instance. */
   async stop(): Promise<void> {
-    const started = this.#started
+    const stopInstance = async (): Promise<unknown> => {
+      const started = this.#started
+      this.#started = null
+      return started && this.#spec.stop?.(started.instance)
+    }
     this.#isOver = true
     this.#failure = null
+    this.#logLength = this.#run.log.length
+    this.#endPause()
     try {
-      if (started !== null && this.#spec.stop !== undefined) await this.#runLifecycleHook('stop', () => this.#spec.stop?.(started.instance))
+      if (this.#run.failure !== undefined || this.#started === null) return
+      await this.cleanUp?.()
+      if (this.#spec.stop !== undefined) await this.#runLifecycleHook('stop', stopInstance)
     } finally {
-      this.#runtime.isOpen = false
+      const stopsTasks = this.hasOperations && (!this.isIdle() || this.#crashed.size > 0)
+      // If the scheduler has failed, the instance has yet to be stopped, with real timers.
+      await this.#run.end(stopsTasks).finally(() => this.#run.failure && settlesWithin(stopInstance(), this.#realTimeoutMs))
     }
+  }
+
+  /** Runs a task that is not part of the schedule, for as long as a call may take, and ignores its errors. */
+  async runUnrecorded(name: string, task: () => unknown): Promise<void> {
+    let isDone = false
+    const finish = (): void => {
+      isDone = true
+    }
+    this.#run.enter(name, async () => task()).then(finish, finish)
+    await this.waitForTimeouts(() => isDone)
   }
 
   /** Runs a task once the client's earlier tasks have finished. */
   enqueue(client: string, task: () => Promise<unknown>): void {
     const previous = this.#queues.get(client) ?? Promise.resolve()
     const last: Promise<void> = previous
-      .then(() => (this.#isOver || this.#failure !== null ? undefined : this.#runtime.enter(task)))
+      .then(() => (this.#isOver || this.#failure !== null ? undefined : this.#run.enter(client, task)))
       .catch((error: unknown) => this.#fail(client, error))
       .then(() => {
         if (this.#queues.get(client) === last) this.#queues.delete(client)
@@ -155,16 +240,19 @@ export class SystemExecution {
   async call(step: SystemStep, text: string, perform: () => Promise<Json>): Promise<boolean> {
     if (this.#isOver || this.#failure !== null) return false
     const call: SystemCall = { step, text, began: this.#events++, ended: Number.POSITIVE_INFINITY, outcome: blocked }
-    const entry: CallEntry = { call, wasBlocked: false, completed: [] }
+    const entry: CallEntry = { call, wasBlocked: false, completed: [], logLength: this.#run.log.length }
+    const counter = this.#countPoints(call)
     const beganMs = this.nowMs
     this.#log.push(entry)
     let outcome: OperationResult
     try {
       outcome = { kind: 'ok', value: await perform() }
     } catch (error) {
-      outcome = this.#classifyError(text, error)
+      outcome = this.#crashed.has(step.client) ? blocked : this.#classifyError(text, error)
     }
-    if (this.#isOver) return false
+    if (this.#pause?.call === call) this.#endPause()
+    if (this.#isOver || this.#crashed.has(step.client)) return false
+    call.points = counter?.passed ?? 0
     call.outcome = outcome
     call.ended = this.#events++
     entry.wasBlocked &&= entry !== this.#log.at(-1)
@@ -178,7 +266,7 @@ export class SystemExecution {
   async runHook(name: string, hook: () => unknown): Promise<void> {
     const isDone = (): boolean => this.isIdle(name)
     let thrown: Error | undefined
-    const task = this.#runtime.enter(async () => hook())
+    const task = this.#run.enter(name, async () => hook())
     const ended = task.catch((error: unknown) => {
       thrown = describeFailure(name, error)
     })
@@ -186,9 +274,13 @@ export class SystemExecution {
       name,
       ended.then(() => void this.#queues.delete(name)),
     )
-    await this.#wait(() => isDone() || this.#runtime.isRealTime, hookTimeoutMs, maxHookAdvances)
+    await this.#wait(() => isDone() || this.#run.isRealTime, hookTimeoutMs, maxHookAdvances)
     if (!isDone()) await this.#wait(isDone, timeoutMs)
-    await this.#runtime.awaitUnseenWork(isDone, realTimeoutFactor * this.#blockedAfterMs)
+    // The hook may be waiting for a lock or a connection that the paused call holds.
+    if (!isDone() && this.pausedCall?.step.pauseAt && this.hasOperations && !this.#run.hasBlockedOperation)
+      this.#profile.sharesConnection = true
+    if (!isDone() && (await this.resume())) await this.#wait(isDone, timeoutMs)
+    await this.#run.awaitUnseenWork(isDone, this.#realTimeoutMs)
     if (thrown !== undefined) throw thrown
     if (!isDone()) throw new Error(`${name} did not return`)
   }
@@ -203,39 +295,95 @@ export class SystemExecution {
   /** Waits for as long as a call without contention may take. Timeouts and leases do not run out meanwhile. */
   async waitBriefly(isDone: () => boolean): Promise<void> {
     if (this.isControl) return this.waitForTimeouts(isDone)
-    await this.#wait(isDone, Math.max(4 * this.#profile.latencyMs, this.#profile.isRemote ? this.#blockedAfterMs : 0))
+    await this.#wait(isDone, Math.max(4 * this.#profile.latencyMs, this.#profile.remote === undefined ? 0 : this.#blockedAfterMs))
   }
 
   /** Waits for long enough that retries, timeouts and deadlock detection take place. */
   async waitForTimeouts(isDone: () => boolean): Promise<void> {
-    const realLimitMs = realTimeoutFactor * this.#blockedAfterMs
-    await this.#wait(isDone, this.#runtime.isRealTime ? realLimitMs : timeoutMs)
-    if (this.isControl) await this.#runtime.awaitUnseenWork(isDone, realLimitMs / 5)
+    const realLimitMs = this.#realTimeoutMs
+    await this.#wait(isDone, this.#run.isRealTime ? realLimitMs : timeoutMs, this.hasOperations ? maxPollingAdvances : undefined)
+    if (this.isControl) await this.#run.awaitUnseenWork(isDone, realLimitMs / 5)
   }
 
   /** Lets background work, such as replication, take place. */
   async waitForBackground(isDone: () => boolean = () => false, maxAdvances: number = maxBackgroundAdvances): Promise<void> {
-    await this.#wait(isDone, this.#runtime.isRealTime ? this.#blockedAfterMs : timeoutMs, maxAdvances)
+    await this.#wait(isDone, this.#run.isRealTime ? this.#blockedAfterMs : timeoutMs, maxAdvances)
   }
 
-  /** Lets a call get ahead of the step that overlaps it: by its head start, or else by `stagger` microtasks. */
-  async giveHeadStart({ client, headStart }: SystemStep, stagger = 0): Promise<void> {
-    if (headStart !== undefined) return this.waitForBackground(() => this.isIdle(client), headStart)
-    // The caller's `await` is the first microtask.
-    for (let tick = 1; tick < stagger; tick++) await Promise.resolve()
+  /** Lets a call get ahead of the step that overlaps it. */
+  giveHeadStart({ client, headStart }: SystemStep): Promise<void> {
+    return this.waitForBackground(() => this.isIdle(client), headStart)
+  }
+
+  /** Counts a step that the schedule has waited for, and resumes the paused call if its span is over. Returns whether it did. */
+  async endStep(): Promise<boolean> {
+    return this.#pause !== undefined && --this.#pause.steps <= 0 && this.resume()
+  }
+
+  /** Lets the paused call continue, and returns whether there was one. */
+  async resume(): Promise<boolean> {
+    const client = this.pausedCall?.step.client
+    this.#endPause()
+    if (client === undefined) return false
+    await this.call({ operation: 'resume' }, `${client} resumes`, async () => null)
+    await this.waitBriefly(() => this.isIdle(client))
+    return true
+  }
+
+  /** Kills a client, whose pending call never returns. */
+  async crash(step: SystemStep, client: string): Promise<void> {
+    await this.call(step, `${client} crashes`, async () => null)
+    this.#crashed.add(client)
+    this.#queues.delete(client)
+    await this.#run.crash(client)
+  }
+
+  /** Advances the clock at once, as if every client had been suspended. */
+  leap(delayMs: number): void {
+    this.#run.advanceBy(delayMs)
   }
 
   /** Lets time pass, for at most `maxAdvances` rounds of timers. */
   async sleep(delayMs: number, maxAdvances?: number): Promise<void> {
-    const cancel = this.#runtime.setAlarm(delayMs, () => {})
+    const cancel = this.#run.setAlarm(delayMs)
     await this.#wait(() => false, delayMs, maxAdvances)
     cancel()
   }
 
-  /** Throws if a call is still pending. */
-  requireIdle(): void {
-    const [pending] = this.pendingCalls
-    if (pending !== undefined) throw new Error(`"${pending.text}" never returned`)
+  /**
+   * Waits for calls that have no reason to block, and throws if they do not return.
+   * @param circumstance a clause that says why the system is then at fault. Without it, the adapter may be.
+   */
+  async requireProgress(isDone: () => boolean, circumstance?: string): Promise<void> {
+    await this.waitForTimeouts(isDone)
+    // A server may need real time, for example to end a session, and a client may sleep until the end of a long lease.
+    if (this.hasOperations) await this.#ignoreIo(() => this.#run.awaitUnseenWork(isDone, this.#realTimeoutMs / 5))
+    if (!isDone() && !this.isRealTime) await this.#wait(isDone, hookTimeoutMs, maxBackgroundAdvances)
+    if (isDone()) return
+    const problem = `"${this.pendingCalls[0]?.text}" never returned`
+    // In real time, a reply or a retry may only be late.
+    const isCertain = !this.isRealTime || (this.#profile.remote === undefined && !this.#run.hasTimers)
+    if (isCertain && circumstance !== undefined && this.pendingCalls.length > 0) this.deadlock = `${problem}, although ${circumstance}`
+    throw new Error(problem)
+  }
+
+  /** Starts to count the commands of a client's call, and arranges its pause. Only one call is paused at a time. */
+  #countPoints(call: SystemCall): PauseCounter | undefined {
+    const { client, pauseAt, span = 1 } = call.step
+    if (client === undefined) return undefined
+    // The timers in a call of a store or replica set mostly belong to its servers, which a client's pause does not stop.
+    const counter = this.#run.countPoints(client, this.#spec.model === 'chubby', this.#pause === undefined ? pauseAt : undefined)
+    if (counter.pauseAt !== undefined) this.#pause = { call, counter, steps: span + 1 }
+    return counter
+  }
+
+  #endPause(): void {
+    if (this.#pause !== undefined) this.#pause.counter.pauseAt = undefined
+    this.#pause = undefined
+  }
+
+  get #realTimeoutMs(): number {
+    return realTimeoutFactor * this.#blockedAfterMs
   }
 
   get #blockedAfterMs(): number {
@@ -245,22 +393,33 @@ export class SystemExecution {
   async #wait(isDone: () => boolean, limitMs: number, maxAdvances?: number): Promise<void> {
     const isInterrupted = (): boolean => this.#signal?.aborted === true && !this.#isOver
     try {
-      await this.#runtime.runUntil(() => isDone() || this.#failure !== null || isInterrupted(), limitMs, maxAdvances)
+      await this.#run.runUntil(() => isDone() || this.#failure !== null || isInterrupted(), limitMs, maxAdvances)
     } catch (error) {
+      if (error === this.#run.failure) throw error
       this.#fail('a timer', error)
     }
+    const isReplicated = this.#spec.model === 'replication' || this.#spec.model === 'dynamo'
+    if (isReplicated && this.hasOperations && this.#run.hasReachedServer) this.#profile.remote ??= 'the replication between servers'
     // Successive steps get different timestamps.
-    this.#runtime.uptimeMs += 1
-    for (const entry of this.#log) entry.wasBlocked ||= entry.call.outcome.kind === 'blocked'
+    this.#run.advanceBy(1)
+    const { pausedCall } = this
+    for (const entry of this.#log) {
+      entry.wasBlocked ||= entry.call.outcome.kind === 'blocked'
+      entry.wasPaused ||= entry.call === pausedCall
+    }
     if (this.#failure !== null) throw this.#failure
     if (isInterrupted()) throw new Error('the run was interrupted')
   }
 
   /** Runs `start` or `stop` without recording its I/O. That I/O, such as loading a module, says nothing about the operations. */
-  async #runLifecycleHook(name: string, hook: () => unknown): Promise<void> {
-    const { usesFiles, isRemote } = this.#profile
-    await this.runHook(name, hook)
-    Object.assign(this.#profile, { usesFiles, isRemote })
+  #runLifecycleHook(name: string, hook: () => unknown): Promise<void> {
+    return this.#ignoreIo(() => this.runHook(name, hook))
+  }
+
+  async #ignoreIo(body: () => Promise<void>): Promise<void> {
+    const { hasOperations, hasRealClock, remote } = this.#profile
+    await body()
+    Object.assign(this.#profile, { hasOperations, hasRealClock, remote })
   }
 
   #classifyError(text: string, error: unknown): OperationResult {

@@ -11,11 +11,12 @@ import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
 /**
  * The known anomalies of locks, with their schedules. A step is an operation and its client. `&` starts the next step at the same moment.
+ * `~2` also pauses the call between any two of its commands, for the next two steps.
  * `hold` lets a part of a lease pass, and `idle` a long time while the lock is free. A client that waits or holds does not acquire again.
  */
 const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...schedules: string[]])[] = [
   ['double-grant', 'mutual-exclusion', 'acquire A, acquire B, acquire C, acquire B, hold, acquire D'],
-  ['acquire-race', 'mutual-exclusion', 'acquire A &, acquire B &, acquire C'],
+  ['acquire-race', 'mutual-exclusion', 'acquire A &, acquire B &, acquire C', 'acquire A ~3, acquire B, release B, acquire C'],
   [
     'handover-race',
     'mutual-exclusion',
@@ -23,17 +24,21 @@ const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...s
     'acquire A, acquire B, release A &, acquire C, acquire D',
     'acquire A, acquire B &, release A, acquire C',
     'acquire A, acquire B, release A, acquire B, acquire C',
+    'acquire A, release A ~1, acquire B, acquire C',
+    'acquire A, acquire B ~2, release A, acquire C',
   ],
   [
     'takeover-race',
     'mutual-exclusion',
     'acquire A, expire, acquire B &, acquire C &, acquire D',
     'acquire A, expire, acquire B, acquire C',
+    'acquire A, expire, acquire B ~1, acquire C, acquire D',
   ],
   [
     'late-release',
     'mutual-exclusion',
     'acquire A, expire, acquire B, release A, acquire C',
+    'acquire A, release A ~2, expire, acquire B, acquire C',
     'acquire A, expire, release A &, acquire B, acquire C',
     'acquire A, expire, acquire B &, release A, acquire C',
     'acquire A, expire, release A, acquire B, acquire C',
@@ -46,6 +51,8 @@ const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...s
     'acquire A, expire, acquire B, renew A, release A, acquire C',
     'acquire A, expire, renew A, acquire B',
     'acquire A, expire, renew A &, acquire B',
+    'acquire A, renew A ~2, expire, acquire B, release A, acquire C',
+    'acquire A, expire, acquire B, release B, renew A',
   ],
   ['waiter-expired', 'mutual-exclusion', 'acquire A, acquire B, expireWaiter, release A, acquire C'],
   ['grant-forgotten', 'mutual-exclusion', 'acquire A, restart, acquire B'],
@@ -55,6 +62,7 @@ const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...s
     'acquire A, expire, acquire B, use B, use A',
     'acquire A, use A, expire, acquire B, use B, release B, use A, use A',
     'acquire A, expire, acquire B, release B, acquire C, use C, use A',
+    'acquire A, use A ~3, expire, acquire B, use B, use A',
     // Tokens that are compared as text go wrong between 9 and 10.
     ...[8, 9].map((grants) => `${'acquire A, release A, '.repeat(grants)}acquire A, expire, acquire B, use B, use A`),
   ],
@@ -67,7 +75,7 @@ const catalogue: readonly (readonly [name: string, violates: LockGuarantee, ...s
 
 export const lockControls: readonly Control[] = [
   { hook: null, schedule: parseSchedule('acquire A, release A, acquire B, release B') },
-  // This leaves the lock held, which the next instance must not notice.
+  // Unless `stop` or a server needs its release, this leaves the lock held, which the next instance must not notice.
   { hook: null, schedule: parseSchedule('acquire A') },
   { hook: null, schedule: parseSchedule('acquire B'), diagnose: (calls) => (isDenied(calls, 'B') ? notEmptyReason : null) },
   { hook: 'use', schedule: parseSchedule('acquire A, use A, release A') },
@@ -93,23 +101,23 @@ export function listLockAnomalies(neverExpires: boolean): readonly KnownAnomaly[
   const timeouts: typeof catalogue = [
     ['waiter-timeout', 'mutual-exclusion', 'acquire A, acquire B, wait, acquire C, release A, acquire C, acquire D'],
   ]
-  return [...catalogue, ...(neverExpires ? timeouts : [])].map(([name, violates, ...texts]) => ({
+  const crashes: typeof catalogue = [['lock-orphaned', 'mutual-exclusion', 'acquire A ~1, crash']]
+  return [...catalogue, ...(neverExpires ? timeouts : crashes)].map(([name, violates, ...texts]) => ({
     name,
     violates,
-    schedules: addStaggered(texts.map(parseSchedule)),
+    schedules: texts.map(parseSchedule),
   }))
-}
-
-/** Repeats the schedules that have overlapping steps with small offsets, to reach the gaps between the `await`s of an operation. */
-function addStaggered(schedules: readonly SystemSchedule[]): readonly SystemSchedule[] {
-  const overlapping = schedules.filter(({ steps }) => steps.some(({ overlapsNext }) => overlapsNext))
-  return [...schedules, ...[1, 2, 3, 4, 6, 8].flatMap((stagger) => overlapping.map((schedule) => ({ ...schedule, stagger })))]
 }
 
 function parseSchedule(text: string): SystemSchedule {
   const steps = text.split(', ').map((step): SystemStep => {
-    const [operation = '', client, overlap] = step.split(' ')
-    return { operation, ...(client !== undefined && { client }), overlapsNext: overlap !== undefined }
+    const [operation = '', client, mark] = step.split(' ')
+    return {
+      operation,
+      ...(client !== undefined && { client }),
+      overlapsNext: mark === '&',
+      ...(mark?.startsWith('~') && { span: Number(mark.slice(1)) }),
+    }
   })
   return { steps }
 }

@@ -40,6 +40,12 @@ describe('the guarantees of a lock', () => {
     }
   })
 
+  it('forbid a renewal after another client has held the lock', async () => {
+    const late = await runSchedule(lax, 'A acquire, - expire, B acquire, B release, A renew')
+    expect(late.findViolation('mutual-exclusion')).toContain('A renewed its lease after another client had held the lock')
+    expect((await runSchedule(lax, 'A acquire, - expire, A renew')).findViolation('mutual-exclusion')).toBeNull()
+  })
+
   it('forbid serving an earlier holder after a later one only under fencing', async () => {
     const late = await runSchedule(lax, 'A acquire, - expire, B acquire, B use, A use')
     expect(late.findViolation('fencing')).toBe('fencing violated: the resource was used by B as holder 2, then by A as holder 1')
@@ -93,7 +99,7 @@ describe('a schedule on a lock', () => {
     const hooks = Object.fromEntries(['use', 'renew', 'release', 'expire'].map((name) => [name, note(name)]))
     const spec = { ...lax, ...hooks, start: () => received.splice(0), acquire: (_: unknown, client: string) => client.toLowerCase() }
     await runSchedule(spec, 'A acquire, - expire, B acquire, - expire, - expire, A use, B renew, A release')
-    expect(received).toEqual(['expire A a', 'expire B b', 'expire B b', 'use A a', 'renew B b', 'release A a'])
+    expect(received).toEqual(['expire A a', 'expire B b', 'use A a', 'renew B b', 'release A a'])
   })
 
   it('leaves out the steps that a correct client would not take, and faults that do not apply', async () => {
@@ -141,17 +147,6 @@ describe('a schedule on a lock', () => {
   ])('fails if a call of %s blocks without a reason', async (operation, steps) => {
     const block = (_: unknown, client: string) => client !== 'C' || new Promise(() => {})
     expect((await runSchedule({ ...lax, [operation]: block }, steps)).failure).toBe(`"C: ${operation}" never returned`)
-  })
-
-  it('staggers overlapping calls by microtasks', async () => {
-    const acquire = async (state: { owner: number | null }) => {
-      if (state.owner !== null) return false
-      for (let tick = 0; tick < 3; tick++) await Promise.resolve()
-      state.owner = 0
-      return true
-    }
-    const race = async (stagger: number) => listEvents(await runSchedule({ ...lock, acquire }, 'A acquire &, B acquire', { stagger }))
-    expect([await race(0), await race(2), await race(8)]).toEqual(['A acquire, B acquire', 'A acquire, B acquire', 'A acquire'])
   })
 
   it('lets weeks pass while the lock is free', async () => {

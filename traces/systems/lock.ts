@@ -14,8 +14,10 @@ type UntypedSpec = LockSpec<unknown, unknown>
 
 /** The behaviour of a lock, as observed in the control runs. */
 interface LockProfile {
-  /** By operation, its first result, which is a success. */
-  readonly successes: Map<string, unknown>
+  /** The first result of each operation, which is a success. It is kept as text if it is falsy, and as `true` otherwise. */
+  readonly successes: Record<string, string>
+  /** Whether the lock of a holder that has crashed becomes free as virtual time passes. */
+  outlastsCrash: boolean
   /** The time for which a lease can be trusted: half of what `expire` takes, if it sleeps. */
   safeLeaseMs: number
   /** A quarter of the measured lease, or 0 if it is unknown. */
@@ -32,6 +34,7 @@ interface Grant {
 /** The shortest plausible lease. If `expire` returns sooner, it has ended the lease by other means than sleeping. */
 const minLeaseMs = 20
 const maxJitterMs = 500
+const unknownLeaseMs = Number.MAX_SAFE_INTEGER
 /** The number of probes that measure a lease. They may all wait at once, and an `EventEmitter` warns above 10 listeners. */
 const leaseProbes = 9
 /** The time for which a lease of unknown length is trusted. */
@@ -39,14 +42,22 @@ const assumedLeaseMs = 1000
 /** The duration of an `idle` step. It outlasts the usual TTLs, unless periodic timers use up its rounds first. */
 const idleMs = 40 * 24 * 3_600_000
 const idleRounds = 300
+/** The clients that try to take the lock after a crash, one after another. The first may only repair it, for example by adding an expiry. */
+const successors = ['B', 'C', 'D']
+const successorRounds = 20
 
 export function createLockKind(spec: UntypedSpec): SystemKind {
-  const profile: LockProfile = { successes: new Map(), safeLeaseMs: Number.POSITIVE_INFINITY, holdMs: 0 }
+  const profile: LockProfile = { successes: {}, outlastsCrash: false, safeLeaseMs: unknownLeaseMs, holdMs: 0 }
   let latest: LockRun
   return {
     guarantees: ['mutual-exclusion', 'fencing'],
     hooks: ['use', 'renew', 'expire', 'expireWaiter', 'restart'],
     controls: lockControls,
+    profile,
+    listWarnings: () =>
+      profile.successes['renew'] === 'undefined'
+        ? ['"renew" returns nothing, so a renewal that wrongly succeeds goes unnoticed; return true if it succeeds.']
+        : [],
     implies: (stronger, weaker) => stronger === weaker || stronger === 'fencing',
     listAnomalies: () => listLockAnomalies(spec.expire === null),
     createGenerator: createLockGenerator,
@@ -65,6 +76,7 @@ class LockRun implements Observation {
    * The history of the run. A client holds the lock from the return of `acquire` until it calls `release` or its lease starts to expire.
    */
   readonly history: HistoryEvent<Value>[] = []
+  skipReason: string | undefined
   readonly #spec: UntypedSpec
   readonly #profile: LockProfile
   readonly #execution: SystemExecution
@@ -72,6 +84,16 @@ class LockRun implements Observation {
   readonly #grants = new Map<string, Grant>()
   /** The clients that may rely on the lock, each with the time of its grant. */
   readonly #holders = new Map<string, number>()
+  /** The clients that may still occupy the lock although they cannot rely on it, as after a renewal that an expiry has overlapped. */
+  readonly #doubtful = new Set<string>()
+  /** The clients whose lease has expired during their current call. Its result may be from before or after that. */
+  readonly #interrupted = new Set<string>()
+  /** The client that held the lock when it began a release that has not returned, with its grant. */
+  #releasing: { readonly client: string; readonly grant: Grant } | undefined
+  /** A description of the first renewal that succeeded although the lock had passed to another client. */
+  #staleRenewal: string | undefined
+  /** Whether a waiter may be stuck for a reason other than the lock: its own lease has ended, or the holder's release has failed. */
+  #mayStrandWaiters = false
   #lock: unknown
   #generations = 0
   #firstGrantMs: number | undefined
@@ -86,16 +108,16 @@ class LockRun implements Observation {
     this.#execution = execution
   }
 
-  async run({ steps, stagger = 0, isRandom }: SystemSchedule): Promise<void> {
+  async run({ steps, isRandom }: SystemSchedule): Promise<void> {
     try {
       this.#lock = await this.#execution.start(() => this.#spec.start())
+      this.#execution.cleanUp = () => this.#releaseAll()
       for (const [i, step] of steps.entries()) {
         if (isRandom && this.#isLeaseAtRisk()) break
         // A hook cannot stop the calls in progress, as a real crash would.
         if (step.operation === 'restart' && !this.#execution.isIdle()) continue
         if (step.overlapsNext) {
           this.#submit(step)
-          if (stagger > 0) await this.#execution.giveHeadStart(step, stagger)
           continue
         }
         const beganMs = this.#execution.nowMs
@@ -103,6 +125,7 @@ class LockRun implements Observation {
         if (this.#execution.isControl && step.operation === 'acquire')
           this.#requirePromptGrant(this.#execution.nowMs - beganMs, steps[i - 1])
       }
+      if (await this.#execution.resume()) await this.#settle()
     } finally {
       this.#isOver = true
     }
@@ -115,7 +138,8 @@ class LockRun implements Observation {
       ...(this.#generations > 0 ? [checkMutex(this.history.filter(({ f }) => f !== 'use'))] : []),
       ...(guarantee === 'fencing' && this.history.some(({ f }) => f === 'use') ? [checkFencedLock(this.history)] : []),
     ]
-    return findings.find(({ violated }) => violated)?.text.replace(/^\S+/, guarantee) ?? null
+    const renewal = this.#staleRenewal === undefined ? null : `${guarantee} violated: ${this.#staleRenewal}`
+    return findings.find(({ violated }) => violated)?.text.replace(/^\S+/, guarantee) ?? renewal
   }
 
   /** Tests whether a lease might run out by itself during another step. */
@@ -127,6 +151,10 @@ class LockRun implements Observation {
 
   async #takeStep(step: SystemStep): Promise<void> {
     const execution = this.#execution
+    if (step.operation === 'crash') return this.#crash(step)
+    // A paused call may get a lease that nobody knows of yet, which neither a fault nor time must end unnoticed.
+    const mayStayPaused = step.client !== undefined || (step.operation === 'expire' && execution.pausedCall?.step.operation !== 'acquire')
+    if (!mayStayPaused && (await execution.resume())) await this.#settle()
     if (step.operation === 'expire') await this.#expire(step)
     else if (step.operation === 'expireWaiter') await this.#expireWaiter(step)
     else if (step.operation === 'idle') await this.#idle(step)
@@ -135,11 +163,59 @@ class LockRun implements Observation {
     else if (step.operation === 'hold') await this.#hold(step)
     else if (step.operation === 'measure') await this.#measureLease()
     else this.#submit(step)
-    await execution.waitBriefly(() => execution.pendingCalls.length === 0)
+    await this.#settle()
+    if (await execution.endStep()) await this.#settle()
+  }
+
+  /** Waits until the pending calls have returned or have a reason to wait. */
+  async #settle(): Promise<void> {
+    const execution = this.#execution
+    await execution.waitBriefly(() => execution.pendingCalls.every((call) => call === execution.pausedCall))
     // Only an `acquire` has a reason to wait, and only while the lock is held. More time would let the holder's lease run out.
-    const isSettled = (): boolean => execution.pendingCalls.every((call) => call.step.operation === 'acquire' && this.#holders.size > 0)
-    if (!isSettled()) await execution.waitForTimeouts(isSettled)
-    if (!isSettled()) execution.requireIdle()
+    const mayBeHeld = (): boolean => this.#holders.size + this.#doubtful.size > 0 || execution.pausedCall !== undefined
+    const isSettled = (): boolean =>
+      execution.pendingCalls.every((call) => call === execution.pausedCall || (call.step.operation === 'acquire' && mayBeHeld()))
+    if (!isSettled()) await execution.resume()
+    if (!isSettled()) await execution.requireProgress(isSettled, mayBeHeld() || this.#mayStrandWaiters ? undefined : 'nobody held the lock')
+  }
+
+  /** Releases every grant, until no waiter is left. Holders and waiters may occupy connections, for which `stop` would wait. */
+  async #releaseAll(): Promise<void> {
+    const execution = this.#execution
+    if (this.#spec.stop === undefined && !execution.hasOperations) return
+    // A call that was paused finishes first.
+    await execution.waitForBackground(() => true)
+    for (const [client, { token }] of this.#grants) {
+      this.#grants.delete(client)
+      await execution.runUnrecorded('release', () => this.#spec.release(this.#lock, client, token))
+      await execution.waitForTimeouts(() => this.#grants.size > 0 || execution.isIdle())
+    }
+  }
+
+  /**
+   * Crashes the client that is acquiring the lock, or else its holder, and lets other clients try much later. The crash of a holder shows
+   * whether time frees the lock at all. `expire` is not called, because it may delete a lock that would never have expired.
+   */
+  async #crash(step: SystemStep): Promise<void> {
+    const execution = this.#execution
+    const [holder] = this.#holders.keys()
+    const client = holder ?? execution.pausedCall?.step.client
+    if (!execution.hasOperations) this.skipReason = 'no commands between which a client could crash'
+    if (client === undefined || this.skipReason !== undefined) return
+    await execution.crash(step, client)
+    this.#endHolding(client)
+    for (const successor of successors) {
+      if (this.#holders.size > 0) break
+      await execution.call({ operation: 'idle' }, 'a long time passes', async () => null)
+      execution.leap(idleMs)
+      await execution.waitForBackground(() => true)
+      if (this.#holders.size === 0) this.#submit({ operation: 'acquire', client: successor })
+      await execution.waitForBackground(() => this.#holders.size > 0 || execution.isIdle(), successorRounds)
+    }
+    const isFreed = this.#holders.size > 0
+    if (holder !== undefined) this.#profile.outlastsCrash = isFreed
+    if (!this.#profile.outlastsCrash) this.skipReason = 'virtual time does not end the lease of a crashed client'
+    else if (!isFreed) execution.deadlock = `the lock stays taken forever after ${client} crashed within "acquire"`
   }
 
   /**
@@ -169,22 +245,44 @@ class LockRun implements Observation {
       if (token === null) throw new RefusalError('returned null')
       this.#requireSuccess(operation, token)
       this.#grants.set(client, { token, generation: ++this.#generations })
+      this.#releasing = undefined
       this.#beginHolding(client)
       return token === undefined ? 'granted' : `granted: ${clip(formatResult(token), 40)}`
     }
-    const { token, generation } = this.#grants.get(client) as Grant
-    if (operation === 'release') {
-      this.#grants.delete(client)
-      this.#endHolding(client)
-      await this.#spec.release(this.#lock, client, token)
-      return null
-    }
-    const result = await this.#spec[operation as 'use' | 'renew']?.(this.#lock, client, token)
+    const grant = this.#grants.get(client) as Grant
+    if (operation === 'release') return this.#release(client, grant)
+    const isSuperseded = this.#generations > grant.generation
+    this.#interrupted.delete(client)
+    const result = await this.#spec[operation as 'use' | 'renew']?.(this.#lock, client, grant.token)
     this.#requireSuccess(operation, result)
-    if (operation === 'use') this.#record(client, 'use', generation)
-    // A renewal that returns nothing, whether or not it works, promises nothing.
-    else if (result !== undefined) this.#beginHolding(client)
+    const isInterrupted = this.#interrupted.has(client)
+    if (operation === 'use') {
+      if (!isInterrupted) this.#record(client, 'use', grant.generation)
+    } else if (result === undefined || isInterrupted) {
+      // A renewal that returns nothing, whether or not it works, promises nothing.
+      if (!this.#holders.has(client)) this.#doubtful.add(client)
+    } else {
+      if (isSuperseded && !this.#isOver) this.#staleRenewal ??= `${client} renewed its lease after another client had held the lock`
+      this.#beginHolding(client)
+    }
     return null
+  }
+
+  async #release(client: string, grant: Grant): Promise<null> {
+    const wasHolder = this.#holders.has(client)
+    if (wasHolder) this.#releasing = { client, grant }
+    this.#grants.delete(client)
+    this.#doubtful.delete(client)
+    this.#endHolding(client)
+    try {
+      await this.#spec.release(this.#lock, client, grant.token)
+      return null
+    } catch (error) {
+      this.#mayStrandWaiters ||= wasHolder
+      throw error
+    } finally {
+      if (this.#releasing?.client === client) this.#releasing = undefined
+    }
   }
 
   /**
@@ -194,21 +292,26 @@ class LockRun implements Observation {
   #requireSuccess(operation: string, result: unknown): void {
     requireAccepted(result)
     const { successes } = this.#profile
-    if (!successes.has(operation)) successes.set(operation, result)
-    if (!result && result !== successes.get(operation)) throw new RefusalError(`returned ${result}`)
+    successes[operation] ??= String(result ? true : result)
+    if (!result && String(result) !== successes[operation]) throw new RefusalError(`returned ${result}`)
   }
 
   async #expire(step: SystemStep): Promise<void> {
     const execution = this.#execution
-    const latest = [...this.#holders.keys()].at(-1) ?? [...this.#grants.keys()].at(-1)
+    const latest = [...this.#holders.keys()].at(-1) ?? this.#releasing?.client
     if (latest === undefined) return
+    const releasing = this.#releasing
+    this.#releasing = undefined
     for (const holder of this.#holders.keys()) this.#endHolding(holder)
     const beganMs = execution.nowMs
     this.#expiring = [latest]
     for (const client of this.#expiring) {
-      await execution.injectFault(step, `the lease of ${client} expires`, () =>
-        this.#spec.expire?.(this.#lock, client, this.#grants.get(client)?.token),
-      )
+      const grant = this.#grants.get(client)
+      const expire = async (): Promise<unknown> => this.#spec.expire?.(this.#lock, client, (grant ?? releasing?.grant)?.token)
+      const paused = execution.pausedCall?.step.client
+      if (paused !== undefined) this.#interrupted.add(paused)
+      // A paused release may have ended the lease already, which the hook may report as an error.
+      await execution.injectFault(step, `the lease of ${client} expires`, grant === undefined ? () => expire().catch(() => {}) : expire)
     }
     this.#expiring = null
     const tookMs = execution.nowMs - beganMs
@@ -216,15 +319,16 @@ class LockRun implements Observation {
   }
 
   async #expireWaiter(step: SystemStep): Promise<void> {
-    const client = this.#execution.pendingCalls[0]?.step.client
+    const client = this.#execution.pendingCalls.find((call) => call.step.operation === 'acquire')?.step.client
     if (client === undefined) return
+    this.#mayStrandWaiters = true
     await this.#execution.injectFault(step, `the lease of ${client} expires while it waits`, () =>
       this.#spec.expireWaiter?.(this.#lock, client),
     )
   }
 
   async #idle(step: SystemStep): Promise<void> {
-    if (this.#holders.size > 0 || this.#execution.isRealTime) return
+    if (this.#holders.size > 0 || this.#execution.isRealTime || !this.#execution.isIdle()) return
     await this.#execution.call(step, 'a long time passes', async () => null)
     await this.#execution.sleep(idleMs, idleRounds)
   }
@@ -245,7 +349,7 @@ class LockRun implements Observation {
   async #measureLease(): Promise<void> {
     const execution = this.#execution
     const { safeLeaseMs } = this.#profile
-    if (execution.isRealTime || !Number.isFinite(safeLeaseMs)) return
+    if (execution.isRealTime || execution.hasOperations || safeLeaseMs === unknownLeaseMs) return
     const beganMs = execution.nowMs
     const generations = this.#generations
     for (let probe = 0; probe < leaseProbes; probe++) {

@@ -57,7 +57,7 @@ export function createStoreGenerator(hooks: readonly string[]): ScheduleGenerato
         if (program.operations.length === 0) programs.splice(programs.indexOf(program), 1)
         if (drawBelow(20) === 0) steps.push({ operation: 'idle' })
       }
-      return { steps, existingKeys, stagger: pick(drawBelow, [0, 0, 1, 2, 4, 8]) }
+      return { steps, existingKeys }
     },
     repair: completeTransactions,
   }
@@ -118,9 +118,10 @@ export function createLockGenerator(hooks: readonly string[]): ScheduleGenerator
         // Two rounds try every pair of tokens in both orders.
         if (operation === 'use') return [...clients, ...clients].map((client) => ({ operation, client }))
         if (!canOverlap({ operation })) return { operation }
-        return { operation, client: pick(drawBelow, clients), overlapsNext: drawBelow(3) === 0 }
+        const step = { operation, client: pick(drawBelow, clients), overlapsNext: drawBelow(3) === 0 }
+        return step.overlapsNext || drawBelow(4) > 0 ? step : { ...step, pauseAt: drawBelow(3), span: 1 + drawBelow(3) }
       })
-      return { steps, stagger: drawBelow(6) }
+      return { steps }
     },
     // Clients cannot tell in which order a call and an overlapping fault or `use` took effect.
     repair: (steps) => steps.map((step, i) => (canOverlap(step) && canOverlap(steps[i + 1]) ? step : { ...step, overlapsNext: false })),

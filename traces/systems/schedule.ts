@@ -20,6 +20,10 @@ export interface SystemStep {
   readonly overlapsNext?: boolean
   /** With `overlapsNext`: the rounds of timers before the next step. If absent, both start at the same moment. */
   readonly headStart?: number
+  /** The number of following steps that may fall within this call. It is 1 by default if the call overlaps the next step. */
+  readonly span?: number
+  /** The number of its commands and sleeps after which the call pauses for its `span`. If absent, it does not pause. */
+  readonly pauseAt?: number
   /** The 1-based number of the trace's step. */
   readonly of?: number
   /** The result of a read in the model, if it is known. */
@@ -31,8 +35,6 @@ export interface SystemSchedule {
   readonly steps: readonly SystemStep[]
   /** For a store: the keys that exist at the start. */
   readonly existingKeys?: readonly string[]
-  /** The number of microtasks between the starts of overlapping steps. */
-  readonly stagger?: number
   /** For a replica set: its size. */
   readonly nodes?: number
   /** Whether it was generated. If so, a run leaves out the steps whose outcome could not be judged. */
@@ -56,6 +58,8 @@ export interface SystemCall {
   /** The position of the return; infinite while the call is pending. */
   ended: number
   outcome: OperationResult
+  /** The number of points at which the call could have paused. */
+  points?: number
 }
 
 /** An anomaly of the catalogue or of a trace, with the schedules that may provoke it. */
@@ -72,6 +76,8 @@ export interface KnownAnomaly {
 /** The results that the clients saw in one run. */
 export interface Observation {
   readonly history: readonly HistoryEvent<Value>[]
+  /** The reason why the schedule does not apply to this system, if the run has shown that. */
+  readonly skipReason?: string | undefined
   /** Describes a violation of the guarantee, or returns null. Sound for a run that was cut short. */
   findViolation(guarantee: string): string | null
 }
@@ -85,6 +91,28 @@ export interface Control {
   readonly allowsRefusals?: boolean
   /** Describes a mistake in the adapter that the calls show, or returns null. */
   readonly diagnose?: (calls: readonly SystemCall[]) => string | null
+}
+
+/** The most points of one call at which it is paused. A call with more probably polls. */
+const maxPausePoints = 8
+
+/** Lists the variants of a schedule in which one call pauses between two of its commands, given the calls of a run without pauses. */
+export function listInterruptions(schedule: SystemSchedule, calls: readonly SystemCall[]): SystemSchedule[] {
+  const unmatched = [...calls]
+  return schedule.steps.flatMap((step, index) => {
+    const { client, operation, span, overlapsNext } = step
+    // A replica set records copies of its steps.
+    const position = unmatched.findIndex(
+      (call) =>
+        call.step === step || (!schedule.steps.includes(call.step) && call.step.client === client && call.step.operation === operation),
+    )
+    const points = position < 0 ? 0 : (unmatched.splice(position, 1)[0]?.points ?? 0)
+    if (span === undefined && !overlapsNext) return []
+    // A pause before the first command only swaps two overlapping steps, but it lets a fault follow a check in the client's memory.
+    return [...Array(Math.min(points, maxPausePoints)).keys()]
+      .slice(span === undefined ? 1 : 0)
+      .map((pauseAt) => ({ ...schedule, steps: schedule.steps.with(index, { ...step, overlapsNext: false, pauseAt }) }))
+  })
 }
 
 /** Returns the values that a client has read. */

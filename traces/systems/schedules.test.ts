@@ -152,7 +152,6 @@ describe('the schedules of stores', () => {
       expect(measureShare(statements, ({ overlapsNext }) => overlapsNext)).toBeCloseTo(1 / 8, 1)
       const overlapping = steps.filter(({ overlapsNext }) => overlapsNext)
       expect(measureShare(overlapping, ({ headStart }) => headStart !== undefined)).toBeCloseTo(1 / 3, 1)
-      expect(collect(schedules, ({ stagger }) => stagger)).toBe('0 1 2 4 8')
     })
 
     it('range from nearly serial to finely interleaved', () => {
@@ -303,7 +302,10 @@ describe('the schedules of replica sets', () => {
 describe('the schedules of locks', () => {
   it('cover the anomalies of each guarantee, with waiters that give up only if there are no leases', () => {
     const exclusion = 'double-grant acquire-race handover-race takeover-race late-release late-renewal waiter-expired grant-forgotten'
-    expect(listNames(listLockAnomalies(false))).toEqual({ 'mutual-exclusion': exclusion, fencing: 'late-write token-reused' })
+    expect(listNames(listLockAnomalies(false))).toEqual({
+      'mutual-exclusion': `${exclusion} lock-orphaned`,
+      fencing: 'late-write token-reused',
+    })
     expect(listNames(listLockAnomalies(true))['mutual-exclusion']).toBe(`${exclusion} waiter-timeout`)
   })
 
@@ -311,12 +313,6 @@ describe('the schedules of locks', () => {
     expect(collectForms(listSchedules(listLockAnomalies(true)))).toBe(
       'acquire(client) expire() expireWaiter() hold() idle() release(client) renew(client) restart() use(client) wait()',
     )
-  })
-
-  it('are repeated with small offsets only if steps overlap', () => {
-    const schedules = listSchedules(listLockAnomalies(false), 'takeover-race')
-    expect(schedules.map(({ stagger = 0 }) => stagger)).toEqual([0, 0, 1, 2, 3, 4, 6, 8])
-    expect(formatSteps(schedules.at(-1)?.steps ?? [])).toBe('A acquire, - expire, B acquire &, C acquire &, D acquire')
   })
 
   describe('that are random', () => {
@@ -341,7 +337,6 @@ describe('the schedules of locks', () => {
       const schedules = draw(generator, 100)
       const acquires = listSteps(schedules).filter(({ operation }) => operation === 'acquire')
       expect(measureShare(acquires, ({ overlapsNext }) => overlapsNext)).toBeCloseTo(1 / 3, 1)
-      expect(collect(schedules, ({ stagger }) => stagger)).toBe('0 1 2 3 4 5')
       expect(
         formatSteps(generator.repair(parseSteps('A acquire &, B renew &, A release &, - expire &, A acquire &, A use &, B acquire &'))),
       ).toBe('A acquire &, B renew &, A release, - expire, A acquire, A use, B acquire')

@@ -12,7 +12,10 @@ function createRow(name: string, verdict: AnomalyResult['verdict'], changes: Par
 }
 
 function show(verdict: SystemResult['verdict'], rows: readonly AnomalyResult[], { width = 80, colours = false } = {}): string[] {
-  return showSystem({ name: 'locker', guarantees: ['a', 'b'], verdict, anomalies: rows }, { width, colours })
+  return showSystem(
+    { name: 'locker', guarantees: ['a', 'b'], verdict, anomalies: rows, warnings: [], untested: [], summary: '' },
+    { width, colours },
+  )
     .trimEnd()
     .split('\n')
 }

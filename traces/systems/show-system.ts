@@ -1,13 +1,15 @@
 /** Formats the check of a system for a terminal or an assertion. */
+import { labelCaveats, type SharedCheckResult } from '../../core/caveats.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { clip, renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { recordedRun } from '../replay/recorded-run.ts'
 import type { RealRun } from '../replay/replayer.ts'
 import type { RunTextOptions } from '../replay/show-run.ts'
+import type { SystemCommand } from './execution.ts'
 import type { AnomalyResult } from './system-check.ts'
 
 /** The result of replaying the catalogue, or a trace, on a system. */
-export interface SystemResult {
+export interface SystemResult extends SharedCheckResult {
   /** The system's name. */
   readonly name: string
   /** The guarantees that were claimed. */
@@ -19,6 +21,11 @@ export interface SystemResult {
   /** The table of anomalies, and the steps of the first failure. */
   readonly text: string
 }
+
+const verdictMarks = { holds: span('✓ ', 'green'), violated: span('✗ ', 'red'), inconclusive: span('? ', 'yellow') }
+/** The most commands that are shown below one step. A client that polls can send hundreds. */
+const maxCommands = 12
+const maxCommandWidth = 160
 
 export function isViolation({ verdict, isForbidden }: AnomalyResult): boolean {
   return verdict === 'reproduced' && isForbidden
@@ -36,13 +43,17 @@ export function showSystem(result: Omit<SystemResult, 'text'>, { width, colours 
     const [mark, style, text] = describeVerdict(anomaly, anomalies[i - 1])
     return layOut([span(`${mark} `, style), span(anomaly.name.padEnd(nameWidth + 2))], nameWidth + 4, text, width)
   })
+  // The rows already show the anomalies that were left out.
+  const untested = result.untested.filter((text) => !anomalies.some((anomaly) => text.startsWith(`${anomaly.name}: `)))
+  const caveats = result.verdict === 'holds' ? labelCaveats({ untested, warnings: result.warnings }) : []
   const lines = [
     [span(visible(name), 'bold'), span(` · claims ${guarantees.join(', ')}`)],
     [],
     ...rows,
-    ...(shown?.run?.steps.length ? [[], [span(`${shown.name}:`, 'bold')], ...listSteps(shown.run, width)] : []),
+    ...(shown?.run?.steps.length ? [[], [span(`${shown.name}:`, 'bold')], ...listSteps(shown.run, shown.commands ?? [], width)] : []),
     [],
-    ...wrap(summarize(result), { width, indent: 2 }),
+    ...wrap([verdictMarks[result.verdict], span(visible(describeOutcome(result)))], { width, indent: 2 }),
+    ...caveats.flatMap(({ label, text }) => wrap([span(`${label}: `, 'yellow'), span(text)], { width, indent: 2 })),
   ]
   return renderLines(lines, colours)
 }
@@ -56,10 +67,20 @@ function describeVerdict(anomaly: AnomalyResult, previous: AnomalyResult | undef
   return ['?', 'yellow', `not run: ${reason === previous?.reason ? 'as above' : reason}`]
 }
 
-function listSteps(run: RealRun, width: number): readonly StyledText[] {
+function listSteps(run: RealRun, commands: readonly SystemCommand[], width: number): readonly StyledText[] {
   const { rows } = recordedRun(run, { steps: [] })
   const indent = Math.max(...rows.map(({ text }) => text.length)) + 4
-  return rows.flatMap(({ text, real }) => layOut([span(`  ${visible(text)}`.padEnd(indent))], indent, real ?? '', width))
+  return rows.flatMap(({ text, real }, index) => [
+    ...layOut([span(`  ${visible(text)}`.padEnd(indent))], indent, real ?? '', width),
+    ...formatCommands(commands.filter(({ step }) => step === index)).map((line) => [span(`      ${visible(line)}`, 'dim')]),
+  ])
+}
+
+function formatCommands(commands: readonly SystemCommand[]): string[] {
+  const lines = commands.map(
+    ({ client, text, location }) => `${client}  ${clip(text, maxCommandWidth)}${location === undefined ? '' : `  at ${location}`}`,
+  )
+  return lines.length > maxCommands ? [...lines.slice(0, maxCommands), `and ${plural(lines.length - maxCommands, 'more command')}`] : lines
 }
 
 /** Wraps text beside a label that is `indent` columns wide. */
@@ -68,14 +89,12 @@ function layOut(label: StyledText, indent: number, text: string, width: number):
   return lines.map((line, i) => [...(i === 0 ? label : [span(' '.repeat(indent))]), ...line])
 }
 
-function summarize({ verdict, anomalies }: Omit<SystemResult, 'text'>): StyledText {
+/** Returns the verdict as a line of text. */
+export function describeOutcome({ verdict, anomalies }: Pick<SystemResult, 'verdict' | 'anomalies'>): string {
   const violation = anomalies.find(isViolation)
-  if (violation !== undefined) return [span('✗ ', 'red'), span(visible(violation.reason))]
+  if (violation !== undefined) return violation.reason
   const schedules = anomalies.reduce((sum, anomaly) => sum + anomaly.schedules, 0)
-  if (verdict === 'holds') return [span('✓ ', 'green'), span(`no forbidden anomaly in ${plural(schedules, 'schedule')}`)]
+  if (verdict === 'holds') return `no forbidden anomaly in ${plural(schedules, 'schedule')}`
   const gaps = anomalies.filter(isGap).length
-  return [
-    span('? ', 'yellow'),
-    span(`inconclusive: ${gaps === 0 ? 'nothing was run' : `${plural(gaps, 'anomaly', 'anomalies')} could not be run`}`),
-  ]
+  return `inconclusive: ${gaps === 0 ? 'nothing was run' : `${plural(gaps, 'anomaly', 'anomalies')} could not be run`}`
 }

@@ -4,7 +4,7 @@ import type { IsolationLevel } from '../../properties/index.ts'
 import type { SystemSpec } from './contract.ts'
 import type { SystemExecution } from './execution.ts'
 import type { Observation } from './schedule.ts'
-import { createKind } from './system-check.ts'
+import { createKind } from './schedule-runner.ts'
 import { recordCalls, runSchedule } from './testing/calls.ts'
 import { connectStore, createLockingStore, createOptimisticStore, type TestStore, type TestTransaction } from './testing/stores.ts'
 
@@ -185,11 +185,10 @@ describe('a schedule on a store', () => {
   })
 
   it.each([
-    ['', {}, 'written'],
-    [' &', {}, 'started'],
-    [' &', { stagger: 20 }, 'yielded'],
-    [' &1', {}, 'slept'],
-  ])('starts the step after "write%s" with %j once the write has %s', async (overlap, settings, expected) => {
+    ['', 'written'],
+    [' &', 'started'],
+    [' &1', 'slept'],
+  ])('starts the step after "write%s" once the write has %s', async (overlap, expected) => {
     let progress = ''
     let seen = ''
     const write = async (...[tx, key, value]: Parameters<typeof store.write>): Promise<void> => {
@@ -206,7 +205,7 @@ describe('a schedule on a store', () => {
       seen = progress
       return []
     }
-    await runSchedule({ ...store, write, scan }, `T1 begin, T2 begin, T1 write x 1${overlap}, T2 scan, T1 commit, T2 commit`, settings)
+    await runSchedule({ ...store, write, scan }, `T1 begin, T2 begin, T1 write x 1${overlap}, T2 scan, T1 commit, T2 commit`)
     expect(seen).toBe(expected)
   })
 

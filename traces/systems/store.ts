@@ -24,6 +24,7 @@ const setupClient = 'setup'
 const deleted = 'deleted'
 /** The rounds of timers in an `idle` step, for background work such as garbage collection. */
 const idleRounds = 10
+const aloneCircumstance = 'no other transaction was open'
 
 export function createStoreKind(spec: UntypedSpec): SystemKind {
   /** By level and history. Many interleavings have the same history. */
@@ -47,11 +48,7 @@ export function createStoreKind(spec: UntypedSpec): SystemKind {
   }
 }
 
-async function runSchedule(
-  spec: UntypedSpec,
-  { steps, existingKeys = [], stagger = 0 }: SystemSchedule,
-  execution: SystemExecution,
-): Promise<void> {
+async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: SystemSchedule, execution: SystemExecution): Promise<void> {
   const store = await execution.start(() => spec.start())
   const open = new Map<string, OpenTransaction>()
 
@@ -93,8 +90,7 @@ async function runSchedule(
   const runAlone = async (client: string, statements: readonly SystemStep[]): Promise<void> => {
     for (const step of [{ operation: 'begin' }, ...statements, { operation: 'commit' }]) {
       submit({ ...step, client })
-      await execution.waitForTimeouts(() => execution.isIdle())
-      execution.requireIdle()
+      await execution.requireProgress(() => execution.isIdle(), aloneCircumstance)
     }
     if (!open.has(client)) throw new Error(`the store aborted the ${client} transaction, although no other was open`)
   }
@@ -113,13 +109,16 @@ async function runSchedule(
     const isBlocked = execution.pendingCalls.some((call) => call.step.client === step.client)
     const mayUnblock = step.operation === 'commit' || step.operation === 'rollback'
     submit(step)
-    if (!step.overlapsNext) await execution.waitBriefly(() => isBlocked || execution.isIdle(mayUnblock ? undefined : step.client))
-    else if (stagger > 0 || step.headStart !== undefined) await execution.giveHeadStart(step, stagger)
+    if (!step.overlapsNext) {
+      await execution.waitBriefly(() => isBlocked || execution.isIdle(mayUnblock ? undefined : step.client))
+      await execution.endStep()
+    } else if (step.headStart !== undefined) await execution.giveHeadStart(step)
   }
+  await execution.resume()
   await execution.waitForTimeouts(() => execution.isIdle())
   // A store without deadlock detection prevents an anomaly by blocking forever. That takes two transactions that have begun.
   if (execution.pendingCalls.filter(({ step }) => step.operation !== 'begin').length > 1) return
-  execution.requireIdle()
+  if (!execution.isIdle()) await execution.requireProgress(() => execution.isIdle(), aloneCircumstance)
   const keys = new Set(steps.flatMap(({ key }) => key ?? []))
   await runAlone(
     observer,

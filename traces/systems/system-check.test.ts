@@ -1,7 +1,7 @@
 // @module-tag slow
-import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { Worker } from 'node:worker_threads'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import type { SystemSpec } from './contract.ts'
 import { defineSystem, type SystemCheckOptions } from './define-system.ts'
 import type { AnomalyResult } from './system-check.ts'
@@ -42,7 +42,16 @@ describe('the verdict of an anomaly', () => {
     const reason = 'fencing violated: the resource was used by B as holder 2, then by A as holder 1'
     expect(result).toMatchObject({ name: 'locker', guarantees: ['mutual-exclusion', 'fencing'], verdict: 'violated' })
     expect(result.anomalies).toEqual([
-      { name: 'late-write', verdict: 'reproduced', isForbidden: true, reason, schedules: 1, run: expect.anything() },
+      {
+        name: 'late-write',
+        verdict: 'reproduced',
+        isForbidden: true,
+        reason,
+        schedules: 1,
+        run: expect.anything(),
+        replay: expect.any(String),
+        commands: [],
+      },
     ])
     const run = result.anomalies[0]?.run
     const finding = { violated: true, text: reason }
@@ -54,7 +63,7 @@ describe('the verdict of an anomaly', () => {
   it('is "prevented" after every schedule, or as many as the limit allows', async () => {
     const prevented = await checkOne(lock, 'late-write')
     const reason = 'fencing holds; A: use: error refused: returned false'
-    expect(prevented).toMatchObject({ verdict: 'prevented', isForbidden: true, reason, schedules: 5 })
+    expect(prevented).toMatchObject({ verdict: 'prevented', isForbidden: true, reason, schedules: 6 })
     expect(prevented.run).toMatchObject({ target: 'the system', verdict: 'prevented', at: 4, finding: { violated: false, text: reason } })
     expect(await checkOne(lock, 'late-write', { schedules: 2 })).toMatchObject({ schedules: 2 })
   })
@@ -71,7 +80,7 @@ describe('the verdict of an anomaly', () => {
     const options = { only: 'late-write', guarantee: 'mutual-exclusion' }
     expect(await check(connectLock('no fencing'), options)).toMatchObject({
       verdict: 'holds',
-      anomalies: [{ verdict: 'reproduced', isForbidden: false, schedules: 5, run: { steps: { length: 5 } } }],
+      anomalies: [{ verdict: 'reproduced', isForbidden: false, schedules: 6, run: { steps: { length: 5 } } }],
     })
     expect((await check(lock, options)).anomalies).toMatchObject([{ verdict: 'prevented', isForbidden: false }])
     expect((await check(lock, { ...options, skip: 'late-write' })).anomalies).toEqual([
@@ -118,7 +127,7 @@ describe('the verdict of an anomaly', () => {
 
   it('is "not-run" if a schedule fails, unless another reproduces it', async () => {
     const failed = await checkOne(interceptC(lock, crash), 'late-write')
-    expect(failed).toMatchObject({ verdict: 'not-run', schedules: 5, run: { verdict: 'inconclusive', finding: null, at: null } })
+    expect(failed).toMatchObject({ verdict: 'not-run', schedules: 6, run: { verdict: 'inconclusive', finding: null, at: null } })
     expect(failed.reason).toMatch(/^"C: acquire" threw TypeError: crash(?!.*secret)/)
     expect(await checkOne(interceptC(connectLock('tokens compared as text'), crash), 'late-write')).toMatchObject({ verdict: 'reproduced' })
   })
@@ -148,14 +157,18 @@ describe('the verdict of an anomaly', () => {
   })
 
   it('rests on six schedules by default if they take real time, and on none after a failure', async () => {
-    const useFile: typeof lock = {
+    const worker = new Worker('', { eval: true })
+    onTestFinished(async () => void (await worker.terminate()))
+    const useThread: typeof lock = {
+      blockedAfterMs: 5,
       ...lock,
       expire: null,
-      release: (...args) => stat(import.meta.dirname).then(() => lock.release(...args)),
+      release: (...args) => Promise.resolve(worker.postMessage(0)).then(() => lock.release(...args)),
     }
-    const { anomalies } = await check(useFile, { only: ['handover-race', random] })
+    const { anomalies, text } = await check(useThread, { only: ['handover-race', random] })
+    expect(text).toMatch(/not tested: Operations were not interrupted .*worker\s+thread/s)
     expect(anomalies.map(({ verdict, schedules }) => `${verdict} ${schedules}`)).toEqual(['prevented 6', 'prevented 6'])
-    expect(await checkOne(interceptC(useFile, crash), 'handover-race')).toMatchObject({ verdict: 'not-run', schedules: 1 })
+    expect(await checkOne(interceptC(useThread, crash), 'handover-race')).toMatchObject({ verdict: 'not-run', schedules: 1 })
   })
 
   it('is "not-run" once the check is interrupted', async () => {

@@ -1,22 +1,19 @@
 /** Replays anomalies on a user's system, and decides their verdicts from what its clients observed. */
+import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
-import { badOption, thrownText } from '../../core/errors.ts'
+import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { seeded } from '../../core/random.ts'
-import { redactText } from '../../core/redact.ts'
 import { removalCandidates } from '../../core/shrink.ts'
-import { joinWithAnd } from '../../core/text/quantities.ts'
+import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import type { Replay } from '../document/replay.ts'
-import { auditor } from '../replay/quorum/check-siblings.ts'
-import { findLastStepMismatch, outcomeText, type RealRun } from '../replay/replayer.ts'
-import type { ReplayedStep } from '../replay/scenario.ts'
+import { findLastStepMismatch, type RealRun } from '../replay/replayer.ts'
 import type { SystemSpec } from './contract.ts'
-import { SystemExecution, type SystemProfile } from './execution.ts'
-import { createLockKind } from './lock.ts'
-import { createReplicaSetKind } from './replica-set.ts'
-import type { KnownAnomaly, Observation, ScheduleGenerator, SystemCall, SystemSchedule } from './schedule.ts'
-import { createStoreKind } from './store.ts'
+import type { SystemCommand } from './execution.ts'
+import type { SavedSchedule } from './replay-string.ts'
+import { type KnownAnomaly, listInterruptions, type ScheduleGenerator, type SystemSchedule } from './schedule.ts'
+import { ScheduleRunner, type Trial } from './schedule-runner.ts'
 import type { SystemKind } from './system-kind.ts'
 import { unobservableError } from './trace-errors.ts'
 
@@ -36,6 +33,10 @@ export interface AnomalyResult {
   readonly schedules: number
   /** The run that shows the verdict, with its steps and history. Null if there is none. */
   readonly run: RealRun | null
+  /** For a violation in the catalogue: the value of the option `replay` that runs only its schedule. */
+  readonly replay?: string
+  /** For a violation in the catalogue: the commands that its run sent to servers. */
+  readonly commands?: readonly SystemCommand[]
 }
 
 /** The settings with which the schedules of an anomaly are run and judged. */
@@ -46,20 +47,8 @@ interface AnomalyPlan {
   readonly excused?: readonly string[]
   /** The maximum number of schedules. */
   readonly limit?: number | undefined
-}
-
-/** The run of one schedule. */
-interface Trial {
-  readonly steps: readonly ReplayedStep[]
-  readonly calls: readonly SystemCall[]
-  readonly observation: Observation
-  /** The reason why the schedule could not be completed, or null. */
-  readonly failure: string | null
-  readonly seconds: number
-}
-
-interface FailedTrial extends Trial {
-  readonly failure: string
+  /** Whether a failure keeps all its steps, because they are those of a trace or a replay string. */
+  readonly isExact?: boolean
 }
 
 interface ClaimViolation {
@@ -69,16 +58,16 @@ interface ClaimViolation {
 
 /** The operations whose anomalies are skipped if a system lacks them. A fault, in contrast, can happen whether or not it has a hook. */
 const optionalOperations = ['scan', 'delete', 'renew', 'expireWaiter']
-/** The default number of schedules per anomaly if they take real time. */
-const realTimeSchedules = 6
+/** The default number of schedules per anomaly if each blocked call takes real time. */
+const fallbackSchedules = 6
+/**
+ * The default budgets of a system with servers or files, in the units of `Trial.cost`. The first `schedules` of an entry run regardless,
+ * and include the textbook schedules of an anomaly.
+ */
+const budgets = { anomaly: { schedules: 12, cost: 400 }, random: { schedules: 6, cost: 3000 } } as const
 
 /** The name of the last entry of every catalogue. */
 export const randomSchedules = 'random-schedules'
-
-export function createKind(spec: SystemSpec): SystemKind {
-  if (spec.model === 'transactions') return createStoreKind(spec)
-  return spec.model === 'chubby' ? createLockKind(spec) : createReplicaSetKind(spec)
-}
 
 /**
  * Returns the claimed guarantees as a list.
@@ -93,25 +82,26 @@ export function resolveGuarantees({ guarantees }: SystemKind, claimed: string | 
   return names
 }
 
-/** One check of a system. Its methods must be called within `withVirtualTime`, one at a time. */
+/** One check of a system. Its methods must be called within `runner.open`, one at a time. */
 export class SystemCheck {
   readonly name: string
-  readonly kind: SystemKind
   readonly claims: readonly string[]
-  readonly #spec: SystemSpec
-  readonly #signal: AbortSignal | undefined
-  readonly #profile: SystemProfile = { latencyMs: 0, usesFiles: false, isRemote: false }
-  /** By hook, the run of its control if that failed. Null until the controls have run. */
-  #failedControls: Map<string | null, FailedTrial> | null = null
+  readonly runner: ScheduleRunner
+  readonly #options: SharedCheckOptions
   /** Violations of the claims in schedules that did not show their own anomaly. */
-  readonly #incidental = new Map<string, AnomalyResult>()
+  readonly #incidental = new Map<string, () => Promise<AnomalyResult>>()
+  #deadlineMs: number | undefined
+  #schedules = 0
 
-  constructor(spec: SystemSpec, claimed: string | readonly string[], signal?: AbortSignal) {
+  constructor(spec: SystemSpec, claimed: string | readonly string[], options: SharedCheckOptions) {
     this.name = spec.name ?? 'the system'
-    this.kind = createKind(spec)
+    this.runner = new ScheduleRunner(spec, options.signal)
     this.claims = resolveGuarantees(this.kind, claimed)
-    this.#spec = spec
-    this.#signal = signal
+    this.#options = options
+  }
+
+  get kind(): SystemKind {
+    return this.runner.kind
   }
 
   /**
@@ -135,7 +125,8 @@ export class SystemCheck {
         results.push(this.#toResult(randomSchedules, 'skipped', 'the claim is already violated'))
       else results.push(await this.#runRandomSchedules(plan))
     }
-    return isExplained ? results : results.map((result) => this.#incidental.get(result.name) ?? result)
+    if (!isExplained) for (const [i, result] of results.entries()) results[i] = (await this.#incidental.get(result.name)?.()) ?? result
+    return results
   }
 
   /** Replays a counterexample. It is reproduced if the run violates the trace's property or the claims. */
@@ -143,18 +134,50 @@ export class SystemCheck {
     const { trace } = replayed
     if (trace.kind === 'path' || trace.kind === 'sometimes' || trace.loop !== undefined) throw unobservableError(trace)
     const anomaly = { ...this.kind.planTrace(replayed), name: `${trace.property} of ${trace.model}` }
-    const own = await this.#runAnomaly(anomaly, { claims: [anomaly.violates, ...this.claims] })
-    const result = own.verdict === 'reproduced' ? own : (this.#incidental.get(anomaly.name) ?? own)
+    const own = await this.#runAnomaly(anomaly, { claims: [anomaly.violates, ...this.claims], isExact: true })
+    const result = own.verdict === 'reproduced' ? own : ((await this.#incidental.get(anomaly.name)?.()) ?? own)
     const run = result.run ?? this.#toRun(anomaly.name, 'not-run', result.reason, null)
     return { ...result, run }
   }
 
-  #forbids(claims: readonly string[], guarantee: string): boolean {
-    return claims.some((claim) => this.kind.implies(claim, guarantee))
+  /**
+   * Runs the schedule of a replay string. If it fails again, nothing else runs. Otherwise the controls must show that the adapter works,
+   * and the schedule is repeated with their measurements.
+   */
+  async runSaved(saved: SavedSchedule): Promise<AnomalyResult> {
+    const { anomaly: name, schedule } = saved
+    const plan = { claims: this.claims, isExact: true }
+    if (this.#findMissingHook(schedule) === null) {
+      await this.runner.restore(saved)
+      const trial = await this.#run(name, schedule, true)
+      if (findViolatedClaim(trial, plan) !== null) return this.#toViolation(name, trial, plan, 1)
+    }
+    const own = await this.#runAnomaly({ name, violates: this.claims[0] as string, schedules: [schedule] }, plan)
+    return (await this.#incidental.get(name)?.()) ?? own
   }
 
-  get #isRealTime(): boolean {
-    return this.#profile.usesFiles || this.#profile.isRemote
+  /** Returns why no further schedule may start, or null. The time limit counts from the first call. */
+  #findStopReason(): string | null {
+    const { signal, timeMs = Number.POSITIVE_INFINITY } = this.#options
+    this.#deadlineMs ??= clock.now() + timeMs
+    if (signal?.aborted) return 'the run was interrupted'
+    return clock.now() > this.#deadlineMs ? 'the time limit was reached' : null
+  }
+
+  /** Returns whether an entry has had its default share of schedules. A system in memory has no budget. */
+  #isSpent(schedules: number, cost: number, budget: (typeof budgets)[keyof typeof budgets]): boolean {
+    const { remote, hasRealClock, hasOperations } = this.runner.profile
+    if (remote !== undefined || (hasRealClock && !hasOperations)) return schedules >= fallbackSchedules
+    return schedules >= budget.schedules && cost >= budget.cost
+  }
+
+  #run(name: string, schedule: SystemSchedule, locates = false): Promise<Trial> {
+    this.#options.onProgress?.(`${name}, after ${plural(this.#schedules++, 'schedule')}`)
+    return this.runner.run(schedule, locates)
+  }
+
+  #forbids(claims: readonly string[], guarantee: string): boolean {
+    return claims.some((claim) => this.kind.implies(claim, guarantee))
   }
 
   async #runAnomaly({ name, violates, schedules, omits }: KnownAnomaly, plan: AnomalyPlan): Promise<AnomalyResult> {
@@ -163,14 +186,18 @@ export class SystemCheck {
     const conclude = (verdict: AnomalyResult['verdict'], reason: string, trial: Trial | null = null): AnomalyResult => {
       return { ...this.#toResult(name, verdict, reason, trial, count), isForbidden }
     }
-    const failedControls = await this.#runControls()
     let allowed: AnomalyResult | undefined
     let prevented: AnomalyResult | undefined
     let failed: AnomalyResult | undefined
     let skipped: AnomalyResult | undefined
-    for (const schedule of schedules) {
-      if (count === (plan.limit ?? (this.#isRealTime ? realTimeSchedules : undefined))) break
-      if (this.#signal?.aborted) return conclude('not-run', 'the run was interrupted')
+    const spent = { schedules: 0, cost: 0 }
+    const queue = [...schedules]
+    for (let schedule = queue.shift(); schedule !== undefined && count !== plan.limit; schedule = queue.shift()) {
+      // The interruptions of a schedule follow it directly, and the budget does not end among them.
+      const isListed = schedules.includes(schedule)
+      if (isListed && plan.limit === undefined && this.#isSpent(spent.schedules, spent.cost, budgets.anomaly)) break
+      const stopReason = this.#findStopReason()
+      if (stopReason !== null) return conclude('not-run', stopReason)
       const missing = this.#findMissingHook(schedule)
       if (missing !== null) {
         if (missing[0] === 'skipped') skipped ??= conclude(...missing)
@@ -178,23 +205,30 @@ export class SystemCheck {
         else skipped ??= conclude('skipped', 'the claim allows it')
         continue
       }
+      const failedControls = await this.runner.runControls()
       const control = failedControls.get(null) ?? schedule.steps.map(({ operation }) => failedControls.get(operation)).find(Boolean)
       if (control !== undefined) return conclude('not-run', control.failure, control)
 
-      const trial = await this.#runSchedule(schedule, false)
+      const trial = await this.#run(name, schedule)
+      if (trial.observation.skipReason !== undefined) return conclude('skipped', trial.observation.skipReason)
       count++
+      spent.schedules += Number(isListed)
+      spent.cost += trial.cost
+      if (isListed && !plan.isExact) queue.unshift(...listInterruptions(schedule, trial.calls))
       const own = trial.observation.findViolation(violates)
       const violation = findViolatedClaim(trial, own === null ? plan : { claims: plan.claims })
       if (violation !== null) {
-        const result = this.#toResult(name, 'reproduced', violation.reason, trial, count)
-        const explained = { ...result, violatedClaim: violation.claim }
-        if (own !== null) return isForbidden ? result : explained
-        if (!this.#incidental.has(name)) this.#incidental.set(name, explained)
+        const schedulesRun = count
+        const report = (): Promise<AnomalyResult> => this.#report(name, trial, { ...plan, excused: [] }, schedulesRun, true)
+        const explain = async (): Promise<AnomalyResult> => ({ ...(await report()), violatedClaim: violation.claim })
+        if (own !== null) return isForbidden ? report() : explain()
+        if (trial.deadlock !== null) return trial.failure === null ? report() : explain()
+        if (!this.#incidental.has(name)) this.#incidental.set(name, explain)
       }
       if (trial.failure !== null) {
         failed ??= conclude('not-run', trial.failure, trial)
         // Another schedule may still show the anomaly, but each might take until a timeout.
-        if (this.#isRealTime) break
+        if (this.runner.profile.remote !== undefined || this.runner.profile.hasRealClock || trial.cost > 0) break
       } else if (own !== null) allowed ??= { ...conclude('reproduced', own, trial), isForbidden: false }
       else if (omits !== undefined)
         failed ??= conclude('not-run', `the trace has ${omits}, which an adapter cannot cause; use a node driver`, trial)
@@ -208,84 +242,70 @@ export class SystemCheck {
    * more.
    */
   async #runRandomSchedules(plan: AnomalyPlan): Promise<AnomalyResult> {
-    const [control] = (await this.#runControls()).values()
+    const [control] = this.#findStopReason() === null ? (await this.runner.runControls()).values() : []
     if (control !== undefined) return this.#toResult(randomSchedules, 'not-run', control.failure, control)
-    const generator = this.kind.createGenerator(this.kind.hooks.filter((name) => this.#getHook(name)))
-    const total = plan.limit ?? (this.#isRealTime ? realTimeSchedules : generator.count)
+    const generator = this.#createGenerator()
     const drawBelow = seeded(1)
-    for (let count = 1; count <= total; count++) {
+    let [count, cost] = [0, 0]
+    while (plan.limit === undefined ? count < generator.count && !this.#isSpent(count, cost, budgets.random) : count < plan.limit) {
+      const stopReason = this.#findStopReason()
+      if (stopReason !== null) return this.#toResult(randomSchedules, 'not-run', stopReason, null, count)
       const drawn = generator.draw(drawBelow)
-      const trial = await this.#runDrawn(drawn, generator)
-      if (findViolatedClaim(trial, plan) !== null) {
-        const shrunk = (await this.#shrink(drawn, generator, plan)) ?? trial
-        const { reason } = findViolatedClaim(shrunk, plan) as ClaimViolation
-        return this.#toResult(randomSchedules, 'reproduced', reason, shrunk, count)
-      }
+      const trial = await this.#run(randomSchedules, { ...drawn, steps: generator.repair(drawn.steps), isRandom: true })
+      count++
+      cost += trial.cost
+      if (findViolatedClaim(trial, plan) !== null) return this.#report(randomSchedules, trial, plan, count, false)
       if (trial.failure !== null) return this.#toResult(randomSchedules, 'not-run', trial.failure, trial, count)
     }
-    return this.#toResult(randomSchedules, 'prevented', `no schedule violated ${joinWithAnd(plan.claims)}`, null, total)
+    return this.#toResult(randomSchedules, 'prevented', `no schedule violated ${joinWithAnd(plan.claims)}`, null, count)
   }
 
-  #runDrawn(drawn: SystemSchedule, generator: ScheduleGenerator): Promise<Trial> {
-    return this.#runSchedule({ ...drawn, steps: generator.repair(drawn.steps), isRandom: true }, false)
+  #createGenerator(): ScheduleGenerator {
+    return this.kind.createGenerator(this.kind.hooks.filter((name) => this.runner.getHook(name)))
   }
 
-  /** Removes steps for as long as a claim stays violated. Returns the last such run, or null if every step is needed. */
-  async #shrink(drawn: SystemSchedule, generator: ScheduleGenerator, plan: AnomalyPlan): Promise<Trial | null> {
-    let { steps } = drawn
-    let shrunk: Trial | null = null
+  /**
+   * Shrinks a run that violates a claim, repeats it to find the source lines of its commands, and returns its result.
+   * @param keepsReason whether the shrunk run must fail in the same way, so that it still shows the anomaly of its row
+   */
+  async #report(name: string, found: Trial, plan: AnomalyPlan, schedules: number, keepsReason: boolean): Promise<AnomalyResult> {
+    const describe = (trial: Trial): string | undefined => findViolatedClaim(trial, plan)?.reason
+    if (plan.isExact) return this.#toResult(name, 'reproduced', describe(found) as string, found, schedules)
+    const maskNames = (reason = ''): string => reason.replace(/\d+|\b[A-Z]\b/g, '')
+    const fails = (trial: Trial): boolean =>
+      keepsReason ? maskNames(describe(trial)) === maskNames(describe(found)) : describe(trial) !== undefined
+    const generator = this.#createGenerator()
+    let shrunk = found
+    let { steps } = found.schedule
     const ranges = removalCandidates(steps.length)
-    for (let range = ranges.next(); !range.done && !this.#signal?.aborted; range = ranges.next(steps.length)) {
+    for (let range = ranges.next(); !range.done && this.#findStopReason() === null; range = ranges.next(steps.length)) {
       const kept = [...steps.slice(0, range.value.from), ...steps.slice(range.value.to)]
-      const trial = await this.#runDrawn({ ...drawn, steps: kept }, generator)
-      if (findViolatedClaim(trial, plan) === null) continue
+      const repaired = generator.repair(kept)
+      if (repaired.length >= shrunk.schedule.steps.length) continue
+      const trial = await this.#run(name, { ...found.schedule, steps: repaired, isRandom: true })
+      if (!fails(trial)) continue
       steps = kept
       shrunk = trial
     }
-    return shrunk
+    const located = this.runner.profile.hasOperations ? await this.#run(name, shrunk.schedule, true) : shrunk
+    return this.#toViolation(name, fails(located) ? located : shrunk, plan, schedules)
+  }
+
+  #toViolation(name: string, trial: Trial, plan: AnomalyPlan, schedules: number): AnomalyResult {
+    const { reason } = findViolatedClaim(trial, plan) as ClaimViolation
+    const replay = this.runner.save(name, trial.schedule)
+    return { ...this.#toResult(name, 'reproduced', reason, trial, schedules), replay, commands: trial.commands }
   }
 
   #findMissingHook({ steps }: SystemSchedule): readonly [verdict: 'skipped' | 'not-run', reason: string] | null {
-    const needs = steps.filter(({ operation }) => this.kind.hooks.includes(operation) && !this.#getHook(operation))
-    const excluded = needs.find(({ operation }) => this.#getHook(operation) === null || optionalOperations.includes(operation))
+    const needs = steps.filter(({ operation }) => this.kind.hooks.includes(operation) && !this.runner.getHook(operation))
+    const excluded = needs.find(({ operation }) => this.runner.getHook(operation) === null || optionalOperations.includes(operation))
     const step = excluded ?? needs[0]
     if (step === undefined) return null
     if (excluded !== undefined && step.of === undefined) return ['skipped', `the system has no "${step.operation}"`]
     const hooks = step.operation === 'cut' ? ['"cut"', '"heal"'] : [`"${step.operation}"`]
     const remedy = step.of === undefined && step.client === undefined ? `; if that cannot happen, set ${step.operation}: null` : ''
     return ['not-run', `step ${step.of ?? steps.indexOf(step) + 1} needs ${joinWithAnd(hooks)} in the adapter${remedy}`]
-  }
-
-  #getHook(name: string): unknown {
-    return Reflect.get(this.#spec, name)
-  }
-
-  /** Runs the controls on the first call, and returns those that failed. */
-  async #runControls(): Promise<ReadonlyMap<string | null, FailedTrial>> {
-    if (this.#failedControls !== null) return this.#failedControls
-    const failed = new Map<string | null, FailedTrial>()
-    for (const { hook, schedule, allowsRefusals, diagnose } of this.kind.controls) {
-      if (failed.has(null) || failed.has(hook) || this.#findMissingHook(schedule) !== null) continue
-      const trial = await this.#runSchedule(schedule, !allowsRefusals)
-      const symptom = allowsRefusals ? null : (trial.calls.map(findControlFailure).find((text) => text !== null) ?? trial.failure)
-      const failure = diagnose?.(trial.calls) ?? (symptom === null ? null : `even without contention, ${symptom}`)
-      if (failure !== null) failed.set(hook, { ...trial, failure })
-    }
-    this.#failedControls = failed
-    return failed
-  }
-
-  async #runSchedule(schedule: SystemSchedule, isControl: boolean): Promise<Trial> {
-    const started = clock.now()
-    const execution = new SystemExecution(this.#spec, this.#profile, isControl, this.#signal)
-    let failure: string | null = null
-    const recordFailure = (error: unknown): void => {
-      failure ??= redactText(thrownText(error))
-    }
-    await this.kind.run(schedule, execution).catch(recordFailure)
-    await execution.stop().catch(recordFailure)
-    const { steps, calls } = execution
-    return { steps, calls, observation: this.kind.observe(schedule, execution), failure, seconds: (clock.now() - started) / 1000 }
   }
 
   #toResult(name: string, verdict: AnomalyResult['verdict'], reason: string, trial: Trial | null = null, schedules = 0): AnomalyResult {
@@ -311,26 +331,12 @@ export class SystemCheck {
 }
 
 /** Returns the first claim that a run violates, or null if there is none or a skipped anomaly accounts for it. */
-function findViolatedClaim({ observation }: Trial, { claims, excused = [] }: AnomalyPlan): ClaimViolation | null {
+function findViolatedClaim({ observation, deadlock }: Trial, { claims, excused = [] }: AnomalyPlan): ClaimViolation | null {
   for (const claim of claims) {
     const reason = observation.findViolation(claim)
     if (reason !== null) return excused.some((guarantee) => observation.findViolation(guarantee) !== null) ? null : { claim, reason }
   }
-  return null
-}
-
-/**
- * Describes what went wrong with a call of a control run, or returns null. Replicas may refuse the final reads. An error that is no
- * refusal is already the run's failure.
- */
-function findControlFailure({ step, text, outcome }: SystemCall): string | null {
-  if (step.client?.startsWith(auditor)) return null
-  if (outcome.kind === 'error') return outcome.definite ? `"${text}" failed with ${outcomeText(outcome)}` : null
-  if (outcome.kind !== 'ok') return `"${text}" never returned`
-  if (step.operation === 'scan' && !['p', 'q'].every((key) => key in Object(outcome.value)))
-    return `"${text}" missed a row; both bounds are inclusive`
-  const isWrong = step.predicted !== undefined && String(outcome.value) !== String(step.predicted)
-  return isWrong ? `"${text}" returned ${JSON.stringify(outcome.value)} after ${step.predicted} was written` : null
+  return deadlock === null ? null : { claim: claims[0] as string, reason: deadlock }
 }
 
 function describePrevention({ steps, calls }: Trial, guarantee: string): string {

@@ -9,6 +9,10 @@ export interface SystemKind {
   /** The operations and faults that steps may need, and that an adapter may lack. */
   readonly hooks: readonly string[]
   readonly controls: readonly Control[]
+  /** The facts that the kind has learned about the system, as JSON data. A replay string restores them. */
+  readonly profile?: object
+  /** Lists the ways in which the adapter keeps schedules from showing an anomaly, as far as the controls have shown. */
+  listWarnings?(): readonly string[]
   implies(stronger: string, weaker: string): boolean
   listAnomalies(): readonly KnownAnomaly[]
   /**

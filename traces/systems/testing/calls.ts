@@ -2,10 +2,8 @@
 import type { Json } from '../../../core/json.ts'
 import type { OperationResult } from '../../../servers/operation-result.ts'
 import type { SystemSpec } from '../contract.ts'
-import { SystemExecution, type SystemProfile } from '../execution.ts'
 import type { Observation, SystemCall, SystemSchedule, SystemStep } from '../schedule.ts'
-import { createKind } from '../system-check.ts'
-import { withVirtualTime } from '../system-runtime.ts'
+import { ScheduleRunner } from '../schedule-runner.ts'
 
 /**
  * Parses steps that are separated by commas. A step is a client, or `-` for a fault, followed by an operation and any of these words:
@@ -94,23 +92,16 @@ export interface ScheduleRun extends Observation {
 
 /** Runs one schedule on a system. As in a check, the controls of the system's hooks run first and measure it. */
 export function runSchedule(spec: object, steps: string, settings: Omit<SystemSchedule, 'steps'> = {}): Promise<ScheduleRun> {
-  const kind = createKind(spec as SystemSpec)
-  const profile: SystemProfile = { latencyMs: 0, usesFiles: false, isRemote: false }
-  const run = async (schedule: SystemSchedule, isControl: boolean): Promise<ScheduleRun> => {
-    const execution = new SystemExecution(spec as SystemSpec, profile, isControl)
-    const failure = await kind.run(schedule, execution).then(
-      () => null,
-      (error: Error) => error.message,
-    )
-    await execution.stop()
-    const observation = kind.observe(schedule, execution)
-    const findViolation = (guarantee: string): string | null => observation.findViolation(guarantee)
-    return { calls: execution.calls.map(formatCall), failure, history: observation.history, findViolation }
-  }
-  return withVirtualTime(async () => {
-    for (const { hook, schedule, allowsRefusals } of kind.controls)
-      if (!allowsRefusals && (hook === null || Reflect.get(spec, hook))) await run(schedule, true)
-    return run({ ...settings, steps: parseSteps(steps) }, false)
+  const runner = new ScheduleRunner(spec as SystemSpec)
+  return runner.open([], async () => {
+    await runner.runControls()
+    const { calls, failure, observation } = await runner.run({ ...settings, steps: parseSteps(steps) })
+    return {
+      calls: calls.map(formatCall),
+      failure,
+      history: observation.history,
+      findViolation: (guarantee) => observation.findViolation(guarantee),
+    }
   })
 }
 

@@ -1,0 +1,184 @@
+/**
+ * Runs single schedules on a user's system, and the controls that test and measure it.
+ *
+ * Its client libraries are put under the control of the race scheduler. Some systems cannot run that way, such as one behind a connection
+ * pooler, or one whose server has a clock that the scheduler does not know. The runner then removes the adapters, and waits in real time.
+ */
+import { clock } from '../../core/clock.ts'
+import { thrownText } from '../../core/errors.ts'
+import { redactText } from '../../core/redact.ts'
+import { AdapterSet } from '../../races/adapters/adapter-set.ts'
+import { clientAdapters, lowLevelAdapters } from '../../races/adapters/adapters.ts'
+import { adaptNodeRedisReplies } from '../../races/adapters/redis/node-redis.ts'
+import { runExclusively } from '../../races/search-queue.ts'
+import { auditor } from '../replay/quorum/check-siblings.ts'
+import { outcomeText } from '../replay/replayer.ts'
+import type { ReplayedStep } from '../replay/scenario.ts'
+import type { SystemSpec } from './contract.ts'
+import { type SystemCommand, SystemExecution, type SystemProfile } from './execution.ts'
+import { createLockKind } from './lock.ts'
+import { encodeSchedule, type SavedSchedule } from './replay-string.ts'
+import { createReplicaSetKind } from './replica-set.ts'
+import type { Observation, SystemCall, SystemSchedule } from './schedule.ts'
+import { createStoreKind } from './store.ts'
+import type { SystemKind } from './system-kind.ts'
+
+/** The run of one schedule. */
+export interface Trial {
+  readonly schedule: SystemSchedule
+  readonly steps: readonly ReplayedStep[]
+  readonly calls: readonly SystemCall[]
+  readonly observation: Observation
+  /** The reason why the schedule could not be completed, or null. */
+  readonly failure: string | null
+  /** See `SystemExecution.deadlock`. */
+  readonly deadlock: string | null
+  /** The commands, if the run has recorded their locations. */
+  readonly commands: readonly SystemCommand[]
+  /** See `SteppedRun.cost`. */
+  readonly cost: number
+  readonly seconds: number
+}
+
+interface FailedTrial extends Trial {
+  readonly failure: string
+}
+
+export function createKind(spec: SystemSpec): SystemKind {
+  if (spec.model === 'transactions') return createStoreKind(spec)
+  return spec.model === 'chubby' ? createLockKind(spec) : createReplicaSetKind(spec)
+}
+
+export class ScheduleRunner {
+  kind: SystemKind
+  profile: SystemProfile = { latencyMs: 0 }
+  /** The failure with which the adapters were given up, if they were. */
+  fallbackReason: string | undefined
+  readonly #spec: SystemSpec
+  readonly #signal: AbortSignal | undefined
+  #adapters: AdapterSet | undefined
+  /** The runs of the controls that failed, keyed by their hooks. It is null until the controls have run. */
+  #failedControls: Map<string | null, FailedTrial> | null = null
+
+  constructor(spec: SystemSpec, signal?: AbortSignal) {
+    this.kind = createKind(spec)
+    this.#spec = spec
+    this.#signal = signal
+  }
+
+  /**
+   * Calls `body`, within which the other methods may be used, one at a time.
+   * @param callerFiles the files from which the project's packages are resolved
+   */
+  open<T>(callerFiles: readonly string[], body: () => Promise<T>): Promise<T> {
+    return runExclusively(async () => {
+      this.#adapters = new AdapterSet(callerFiles)
+      try {
+        // Only `expire` and the passing of time end a lease.
+        this.#adapters.open([...lowLevelAdapters, ...clientAdapters, adaptNodeRedisReplies], 0)
+        return await body()
+      } finally {
+        await this.#closeAdapters()
+      }
+    })
+  }
+
+  /** Returns an optional function of the adapter, or null if its fault cannot happen. */
+  getHook(name: string): unknown {
+    return Reflect.get(this.#spec, name)
+  }
+
+  /** Runs the controls on the first call, and returns those that failed. */
+  async runControls(): Promise<ReadonlyMap<string | null, FailedTrial>> {
+    if (this.#failedControls !== null) return this.#failedControls
+    this.kind = createKind(this.#spec)
+    this.profile = { latencyMs: 0 }
+    const failed = new Map<string | null, FailedTrial>()
+    for (const { hook, schedule, allowsRefusals, diagnose } of this.kind.controls) {
+      const lacksHook = schedule.steps.some(({ operation }) => this.kind.hooks.includes(operation) && !this.getHook(operation))
+      if (failed.has(null) || failed.has(hook) || lacksHook) continue
+      const [trial, error] = await this.#execute(schedule, !allowsRefusals)
+      const symptom = allowsRefusals ? null : (trial.calls.map(findControlFailure).find((text) => text !== null) ?? trial.failure)
+      const failure = diagnose?.(trial.calls) ?? (symptom === null ? null : `even without contention, ${symptom}`)
+      if (await this.#fallBack(error?.message ?? (this.profile.hasOperations ? failure : null))) return this.runControls()
+      if (failure !== null) failed.set(hook, { ...trial, failure })
+    }
+    this.#failedControls = failed
+    return failed
+  }
+
+  /** @param locates whether to record the commands with their source lines */
+  async run(schedule: SystemSchedule, locates = false): Promise<Trial> {
+    const [trial, error] = await this.#execute(schedule, false, locates)
+    if (!(await this.#fallBack(error?.message ?? null))) return trial
+    const [control] = (await this.runControls()).values()
+    return control === undefined ? this.run(schedule, locates) : { ...control, deadlock: null }
+  }
+
+  /** Returns the replay string of a schedule. */
+  save(anomaly: string, schedule: SystemSchedule): string {
+    const { profile, kind } = this
+    return encodeSchedule({
+      model: this.#spec.model,
+      anomaly,
+      schedule,
+      profile,
+      kindProfile: kind.profile,
+      hasAdapters: this.#adapters !== undefined,
+    })
+  }
+
+  /** Adopts the measurements of a replay string, until the controls run. */
+  async restore({ profile, kindProfile, hasAdapters }: SavedSchedule): Promise<void> {
+    this.profile = profile
+    Object.assign(this.kind.profile ?? {}, kindProfile)
+    if (!hasAdapters) await this.#closeAdapters()
+  }
+
+  /** Returns the run of a schedule, and the scheduler's own error, if any. */
+  async #execute(schedule: SystemSchedule, isControl: boolean, locates = false): Promise<readonly [Trial, Error | undefined]> {
+    const started = clock.now()
+    const execution = new SystemExecution(this.#spec, this.profile, { isControl, locates, signal: this.#signal, adapters: this.#adapters })
+    let failure: string | null = null
+    const recordFailure = (error: unknown): void => {
+      failure ??= redactText(thrownText(error))
+    }
+    await execution.begin().catch(recordFailure)
+    await this.kind.run(schedule, execution).catch(recordFailure)
+    await execution.stop().catch(recordFailure)
+    const { steps, calls, deadlock, scheduler } = execution
+    const observation = this.kind.observe(schedule, execution)
+    const commands = locates ? execution.commands : []
+    const seconds = (clock.now() - started) / 1000
+    return [{ schedule, steps, calls, observation, failure, deadlock, commands, cost: scheduler.cost, seconds }, scheduler.failure]
+  }
+
+  /** Removes the adapters if there is a reason and they are still installed. Returns whether it did. */
+  async #fallBack(reason: string | null): Promise<boolean> {
+    if (reason === null || this.#adapters === undefined || this.#signal?.aborted) return false
+    this.fallbackReason = redactText(reason)
+    this.#failedControls = null
+    await this.#closeAdapters()
+    return true
+  }
+
+  async #closeAdapters(): Promise<void> {
+    // The adapter's `stop` may have shut down the servers to which the sessions are connected.
+    await this.#adapters?.close().catch(() => {})
+    this.#adapters = undefined
+  }
+}
+
+/**
+ * Describes what went wrong with a call of a control run, or returns null. Replicas may refuse the final reads. An error that is no
+ * refusal is already the run's failure.
+ */
+function findControlFailure({ step, text, outcome }: SystemCall): string | null {
+  if (step.client?.startsWith(auditor)) return null
+  if (outcome.kind === 'error') return outcome.definite ? `"${text}" failed with ${outcomeText(outcome)}` : null
+  if (outcome.kind !== 'ok') return `"${text}" never returned`
+  if (step.operation === 'scan' && !['p', 'q'].every((key) => key in Object(outcome.value)))
+    return `"${text}" missed a row; both bounds are inclusive`
+  const isWrong = step.predicted !== undefined && String(outcome.value) !== String(step.predicted)
+  return isWrong ? `"${text}" returned ${JSON.stringify(outcome.value)} after ${step.predicted} was written` : null
+}
