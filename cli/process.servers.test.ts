@@ -187,6 +187,25 @@ describe('the process', () => {
     expect((await start(['check', './hasty.mjs', '--bug', 'no-guard'], folder)).status).toBe(1)
   })
 
+  it('exits after its verdict and runs exit handlers if the model leaves a timer open', async () => {
+    const prelude = "setInterval(() => {}, 1000); process.on('exit', () => console.error('cleaned up'))"
+    writeFileSync(join(folder, 'open.mjs'), `${prelude}\n${javascript}`)
+    expect(await start(['check', './open.mjs', '--bug', 'no-guard'], folder)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('cleaned up'),
+    })
+  })
+
+  it.each([
+    ['leaves a timer open', ''],
+    ['throws after the verdict', "if (process.exitCode !== undefined) throw new Error('late')"],
+  ])('writes all of a large output to a slow pipe if the model %s', (_, statement) => {
+    const prelude = `setInterval(() => { ${statement} }, 100); process.stdout.write('x'.repeat(500_000))`
+    writeFileSync(join(folder, 'large.mjs'), `${prelude}\n${javascript}`)
+    const { stdout } = shell('$COUNTERPOINT check ./large.mjs --json | { read -rn 1; sleep 4; cat; }', folder)
+    expect(JSON.parse(stdout.slice(499_999))).toMatchObject({ verdict: 'holds' })
+  })
+
   it('stops at the same state in every run, on the clock of the tests', async () => {
     const runToLimit = async (): Promise<unknown> => {
       const { stdout } = await start([...long, '--time', '200ms', '--workers', '1', '--json'], folder)

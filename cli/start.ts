@@ -10,5 +10,4 @@ globalThis.console = new Console(process.stderr, process.stderr)
 
 const io: Io = { ...processIo(), tuneCompiler: inlineLess }
 const end = guardExit(io)
-// Set the exit code instead of calling `process.exit`, so that buffered output is flushed.
 void run(process.argv.slice(2), io).then(end)

@@ -4,6 +4,7 @@
  */
 
 import { relative, sep } from 'node:path'
+import { setTimeout } from 'node:timers'
 import { isUserError, UserError } from '../core/errors.ts'
 import { sourceFolders } from '../core/package-folders.ts'
 import { framesOf } from '../core/stack-frames.ts'
@@ -14,16 +15,28 @@ import { userFiles } from './loading/user-files.ts'
 import { packageFolder } from './package.ts'
 import { reportError } from './run.ts'
 
-/** Installs the process handlers. Returns a function that records the command's exit status, which a later `process.exit` cannot change. */
+/** The time after a command in which a user's module can finish work that nothing awaits, such as writing a log. */
+const exitGraceMs = 1000
+
+/**
+ * Installs the process handlers. Returns the function to call once the command has finished and cleaned up. It records the exit status,
+ * which a later `process.exit` cannot change, and ends the process even if a user's module has left a connection or a timer open.
+ */
 export function guardExit(io: Io): (status: number) => void {
   let finalStatus: number | null = null
+  let hasCrashed = false
   const setStatus = (status: number): void => {
     finalStatus = status
     process.exitCode = status
   }
   const crash = (error: unknown): void => {
+    if (hasCrashed) return
+    hasCrashed = true
+    const isRunning = finalStatus === null
     setStatus(reportError(attributeToUserFile(error), io))
-    process.exit()
+    // A command that is still running must not go on to print a verdict.
+    if (isRunning) process.exit()
+    void flushAndExit()
   }
   process.on('uncaughtException', crash)
   process.on('unhandledRejection', crash)
@@ -41,7 +54,18 @@ export function guardExit(io: Io): (status: number) => void {
       ),
     )
   })
-  return setStatus
+  return (status) => {
+    setStatus(status)
+    // The timer fires only if something else keeps the process alive.
+    setTimeout(flushAndExit, exitGraceMs).unref()
+  }
+}
+
+/** Exits once the output so far has been written or has failed. `process.exit` alone would discard what a slow pipe has yet to accept. */
+async function flushAndExit(): Promise<void> {
+  const pending = [process.stdout, process.stderr].filter(({ writableLength }) => writableLength > 0)
+  await Promise.all(pending.map((stream) => new Promise((resolve) => stream.write('', resolve))))
+  process.exit()
 }
 
 /** Converts an error to a `UserError` about a user's file, unless this package threw it or no such file is loaded. */
