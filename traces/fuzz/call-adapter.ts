@@ -1,7 +1,12 @@
 /** An adapter for in-process implementations, which executes each step by calling a function. */
-import { type Json, UserError } from '../../checker/index.ts'
+import { relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { isUserError, type Json, UserError } from '../../checker/index.ts'
 import { type CanonicalKey, createCanonicalKey, isPlainContainer } from '../../core/canonical-key.ts'
+import { thrownText } from '../../core/errors.ts'
 import { plain } from '../../core/json.ts'
+import { locateFrameFolders } from '../../core/package-folders.ts'
+import { type Frame, framesOf } from '../../core/stack-frames.ts'
 import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
 import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
 
@@ -30,7 +35,7 @@ export class CallAdapter implements Adapter {
   }
 
   async setup(): Promise<void> {
-    this.#running = { system: await this.#called.start() }
+    this.#running = { system: await callWithLocation(() => this.#called.start()) }
   }
 
   async step(step: RealStep): Promise<StepResult> {
@@ -49,7 +54,7 @@ export class CallAdapter implements Adapter {
   async teardown(): Promise<void> {
     const running = this.#running
     this.#running = null
-    if (running !== null) await this.#called.stop?.(running.system)
+    if (running !== null) await callWithLocation(() => this.#called.stop?.(running.system))
   }
 
   async #call(system: unknown, operation: string, args: readonly never[]): Promise<OperationResult> {
@@ -62,16 +67,42 @@ export class CallAdapter implements Adapter {
     } catch (error) {
       const { code, name, message } =
         error instanceof Error ? (error as Error & { code?: unknown }) : { code: null, name: 'thrown', message: String(error) }
-      return { kind: 'error', code: typeof code === 'string' ? code : name, message, definite: isRefusal?.(error) ?? false }
+      const definite = await callWithLocation(() => isRefusal?.(error) ?? false)
+      const location = definite ? null : locateError(error)
+      return { kind: 'error', code: typeof code === 'string' ? code : name, message, definite, ...(location !== null && { location }) }
     }
     return {
       kind: 'ok',
       value: {
         ...(call.isCompared && { returned: toPlainJson(returned, `${this.name}: the result of ${operation}`) }),
-        ...(see !== undefined && { seen: toPlainJson(await see(system), `${this.name}: the result of see.real`) }),
+        ...(see !== undefined && { seen: toPlainJson(await callWithLocation(() => see(system)), `${this.name}: the result of see.real`) }),
       },
     }
   }
+}
+
+/** Calls a user's function, and adds the location to the message of its error. */
+async function callWithLocation<T>(call: () => T | Promise<T>): Promise<T> {
+  try {
+    return await call()
+  } catch (error) {
+    const location = isUserError(error) ? null : locateError(error)
+    throw location === null ? error : new Error(`${thrownText(error)} (at ${location})`, { cause: error })
+  }
+}
+
+const ownFolders: readonly string[] = locateFrameFolders('checker').map((url) => fileURLToPath(url))
+
+/**
+ * Returns `file:line:column` of the innermost frame of the user's code, or null if there is none. Unlike the error of a model, this one may
+ * have been created in a callback, with no frame of this package below it.
+ */
+function locateError(error: unknown): string | null {
+  const isOwn = ({ file }: Frame): boolean => ownFolders.some((folder) => file.startsWith(folder))
+  const frame = (error instanceof Error ? framesOf(error) : []).find((one) => isOwn(one) || !/[\\/]node_modules[\\/]/.test(one.file))
+  if (frame === undefined || isOwn(frame)) return null
+  const path = relative(process.cwd(), frame.file)
+  return `${path.startsWith('..') ? frame.file : path}:${frame.line}:${frame.column}`
 }
 
 /** A `Map` or `Set` is not converted, because only the user knows whether its order matters. */
