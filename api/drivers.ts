@@ -1,5 +1,5 @@
 /**
- * Compares an implementation with a model: `fuzz` runs random walks on it, `replayOn` runs one counterexample, and `validate` checks its
+ * Compares an implementation with a model: `fuzz` runs random walks on it, `replayOnTarget` runs one counterexample, and `validate` checks its
  * log. `defineSystem` replays known anomalies on a store, a replica set or a lock.
  * The functions with `Driver` or `Maelstrom` in their names test programs in any language.
  *
@@ -47,6 +47,7 @@ export { type FuzzTextOptions, showFuzz } from '../traces/fuzz/show-fuzz.ts'
 export { readTrace } from '../traces/document/read-trace.ts'
 export type { RealVerdict } from '../traces/document/recorded-run.ts'
 export { type Replay, replay } from '../traces/document/replay.ts'
+export { replayOnTarget, type TargetReplayOptions } from '../traces/fuzz/walked-target.ts'
 export {
   type QuorumAnswer,
   type QuorumOperation,

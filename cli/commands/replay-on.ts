@@ -1,6 +1,7 @@
 /** `counterpoint replay --on`, or with an implementation driver: executes the steps of a trace on a real system. */
 
 import { dirname, resolve } from 'node:path'
+import { modelForTrace } from '../../checker/internal.ts'
 import { countBy } from '../../core/collections.ts'
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -9,8 +10,10 @@ import { writeHistory } from '../../histories/formats/write.ts'
 import { saveHistory } from '../../histories/recording/save-history.ts'
 import { reportHtml } from '../../reports/html/report.ts'
 import { traceReport } from '../../reports/html/trace-report.ts'
+import { adaptTrace } from '../../traces/document/adapt-trace.ts'
+import { writeTrace } from '../../traces/document/format.ts'
 import type { RealVerdict, RecordedRun } from '../../traces/document/recorded-run.ts'
-import type { Replay } from '../../traces/document/replay.ts'
+import { type Replay, replay } from '../../traces/document/replay.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { replayWalk, withMappingNote } from '../../traces/fuzz/walked-target.ts'
@@ -34,7 +37,7 @@ import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
-import { type OpenedTrace, saveTrace } from './trace-file.ts'
+import { type LoadedTrace, linkModel, type OpenedTrace, replayLoaded, saveTrace } from './trace-file.ts'
 
 export interface TargetFlags extends TargetChoice, DriverFlags, WarningFlags {
   readonly model?: string
@@ -54,8 +57,7 @@ const statuses: Readonly<Record<RealVerdict, number>> = {
 }
 
 export interface TargetReplayRequest {
-  /** The path of the trace, as the user wrote it. */
-  readonly file: string
+  readonly loaded: LoadedTrace
   readonly replayed: OpenedTrace
   readonly flags: TargetFlags
   readonly json: boolean
@@ -74,14 +76,16 @@ interface ReplayOutcome {
   readonly details?: object
 }
 
-export async function replayOnTarget(request: TargetReplayRequest, printing: TextOutputOptions, baseIo: Io): Promise<number> {
-  const { replayed, flags, json, process } = request
+export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, printing: TextOutputOptions, baseIo: Io): Promise<number> {
+  const { loaded, flags, json, process } = given
   const { level, target: url, keep, on = '' } = flags
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
   const io = redirectForOutputs(baseIo, writes, json)
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
-  const driver = process === undefined ? null : new DriverTarget(process, replayed.program.model)
+  const driver = process === undefined ? null : new DriverTarget(process, modelForTrace(loaded.model, loaded.trace))
   const target = driver ?? (await loadTarget(on, options, io.cwd))
+  const replayed = replayLoaded(loaded, !isSystem(target) && target.isImplementation ? adaptTrace : replay)
+  const request: TargetReplayRequest = { ...given, replayed }
   if (!isSystem(target) && !target.models.includes(replayed.trace.model))
     throw new UserError(
       'bad-option',
@@ -220,7 +224,7 @@ export function toJsonDocument({ target, scenario, verdict, reason, at, steps, h
 
 /** Writes the files of `--out`, `--record` and `--html`, and returns a line of output for each. */
 function saveOutputs(
-  { file, replayed, flags }: TargetReplayRequest,
+  { loaded: { file }, replayed, flags }: TargetReplayRequest,
   run: RealRun,
   recorded: RecordedRun,
   warnings: readonly string[],
@@ -235,10 +239,10 @@ function saveOutputs(
     notes.push(`client history: ${out}`)
   }
   if (record !== undefined) {
-    saveTrace(trace, record, io, {
-      model: replayed.program.model,
-      file: trace.file === undefined ? null : resolve(io.cwd, dirname(file), trace.file),
-    })
+    const modelFile = trace.file === undefined ? null : resolve(io.cwd, dirname(file), trace.file)
+    // An adapted trace is recorded as it was saved, so that the record tests the same steps when it is replayed.
+    if (replayed.saved === undefined) saveTrace(trace, record, io, { model: replayed.program.model, file: modelFile })
+    else saveText(writeTrace(linkModel({ ...replayed.saved, real: recorded }, resolve(io.cwd, record), modelFile)), record, io)
     notes.push(`trace with observed outcomes: counterpoint show ${shellQuote(record)}`)
   }
   if (html !== undefined) {

@@ -22,8 +22,8 @@ import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts
 import { targetChoiceOptions } from './load-target.ts'
 import type { CatalogueFlags } from './replay-catalogue.ts'
 import type { NodeReplayFlags } from './replay-nodes.ts'
-import { replayOnTarget, type TargetFlags } from './replay-on.ts'
-import { openTrace, readDocument } from './trace-file.ts'
+import { runOnTarget, type TargetFlags } from './replay-on.ts'
+import { loadTrace, readDocument, replayLoaded } from './trace-file.ts'
 
 interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags {}
 
@@ -72,9 +72,10 @@ export const defineReplay: Command = (command, io, end) => {
       rejectOptions(command, catalogueOptions, 'cannot be combined with a trace')
       if (flags.driver !== undefined) return end(await replayWithDriver(command, file, flags, io))
       rejectOptions(command, guidedSearchOptions, 'requires a node driver (--driver)')
-      const replayed = await openTrace(file, io.cwd, flags.model)
+      const loaded = await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model)
       const printing = textOptionsFor(io)
-      if (flags.on !== undefined) return end(await replayOnTarget({ file, replayed, flags, json: flags.json === true }, printing, io))
+      if (flags.on !== undefined) return end(await runOnTarget({ loaded, flags, json: flags.json === true }, printing, io))
+      const replayed = replayLoaded(loaded)
       const targetOnlyFlag = (['level', 'target', 'runs', 'keep', 'out', 'record', 'html'] as const).find(
         (name) => flags[name] !== undefined,
       )
@@ -122,8 +123,8 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
         `${file} was found on real nodes of ${trace.driver.name}, but the driver is an implementation driver; give that node driver`,
       )
     rejectOptions(command, [...guidedSearchOptions, 'out'], 'cannot be combined with an implementation driver')
-    const replayed = await openTrace(file, io.cwd, flags.model)
-    return replayOnTarget({ file, replayed, flags, json: flags.json === true, process }, textOptionsFor(io), io)
+    const loaded = await loadTrace(trace, file, io.cwd, flags.model)
+    return runOnTarget({ loaded, flags, json: flags.json === true, process }, textOptionsFor(io), io)
   }
   return withDriver(flags, io, replayOnProcess)
 }

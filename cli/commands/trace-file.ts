@@ -1,10 +1,11 @@
 /** Reads trace files together with their models, and writes them atomically. */
 import { existsSync } from 'node:fs'
 import { dirname, relative, resolve, sep } from 'node:path'
-import type { Replay, TraceDocument } from '../../api/traces.ts'
-import type { CheckResult } from '../../checker/index.ts'
+import type { TraceDocument } from '../../api/traces.ts'
+import type { CheckResult, Model } from '../../checker/index.ts'
 import { reportedFindings } from '../../checker/internal.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
+import type { AdaptedReplay } from '../../traces/document/adapt-trace.ts'
 import { writeTrace } from '../../traces/document/format.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
@@ -20,19 +21,14 @@ interface TraceInputs {
   readonly reads: readonly InputFile[]
 }
 
-export type OpenedTrace = Replay & TraceInputs
+export type OpenedTrace = AdaptedReplay & TraceInputs
 export type OpenedDrawing = Drawable & TraceInputs
 
 /**
- * Reads a trace, loads its model, and re-executes it.
+ * Reads a trace, loads its model, and re-executes it. Falls back to the drawing data stored in the trace if its model is missing or no
+ * longer allows it.
  * @param override the model to use instead of the one that the trace names
- * @throws UserError if the file or the model is invalid, or the model does not allow the trace
  */
-export async function openTrace(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace> {
-  return replayDocument(readDocument(file, cwd), file, cwd, override)
-}
-
-/** Like `openTrace`, but falls back to the drawing data stored in the trace if its model is missing or no longer allows it. */
 export async function openDrawing(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace | OpenedDrawing> {
   const trace = readDocument(file, cwd)
   if (trace.driver !== undefined && override !== undefined)
@@ -43,7 +39,7 @@ export async function openDrawing(file: string, cwd: string, override: string | 
   const ofRealNodes = trace.driver === undefined ? null : storedDrawable(trace)
   if (ofRealNodes !== null) return { ...ofRealNodes, reads: [['trace', file]] }
   try {
-    return await replayDocument(trace, file, cwd, override)
+    return replayLoaded(await loadTrace(trace, file, cwd, override))
   } catch (error) {
     const prefix = `${file}: `
     const recorded = override === undefined && isUserError(error) ? storedDrawable(trace, error.message.replace(prefix, '')) : null
@@ -56,14 +52,28 @@ export function readDocument(file: string, cwd: string): TraceDocument {
   return readTrace(readText(file, cwd, 'the path of a trace saved with counterpoint check --out'), file)
 }
 
-async function replayDocument(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<OpenedTrace> {
+/** A trace and its model, before the steps are executed. */
+export interface LoadedTrace extends TraceInputs {
+  /** The path of the trace, as the user wrote it. */
+  readonly file: string
+  readonly trace: TraceDocument
+  readonly model: Model
+}
+
+/** Loads the model of a trace that was read from `file`, or else `override`. */
+export async function loadTrace(trace: TraceDocument, file: string, cwd: string, override: string | undefined): Promise<LoadedTrace> {
   const { model, file: modelFile } = await loadModelOfTrace(trace, file, cwd, override)
   const reads: readonly InputFile[] = [
     ['trace', file],
     ['model', modelFile],
   ]
+  return { file, trace, model, reads }
+}
+
+/** Executes a trace in its model, and names the file in errors. */
+export function replayLoaded({ file, trace, model, reads }: LoadedTrace, execute: typeof replay = replay): OpenedTrace {
   try {
-    return { ...replay(model, trace), reads }
+    return { ...execute(model, trace), reads }
   } catch (error) {
     throw isUserError(error) ? new UserError(error.code, `${file}: ${error.message}`) : error
   }
@@ -84,17 +94,14 @@ export function saveTrace(
   io: Io,
   { model, file: modelFile }: Pick<LoadedModel, 'model' | 'file'>,
 ): void {
-  const folder = dirname(resolve(io.cwd, file))
-  const located =
-    modelFile === null
-      ? trace
-      : {
-          ...trace,
-          file: mapModelPath(modelFile, (path) => relative(folder, path))
-            .split(sep)
-            .join('/'),
-        }
-  saveText(writeTrace(selfContained(replay(model, located))), file, io)
+  saveText(writeTrace(selfContained(replay(model, linkModel(trace, resolve(io.cwd, file), modelFile)))), file, io)
+}
+
+/** Returns the trace with the path of its model, relative to the absolute path `file`. `modelFile` is null for a bundled model. */
+export function linkModel(trace: TraceDocument, file: string, modelFile: string | null): TraceDocument {
+  if (modelFile === null) return trace
+  const path = mapModelPath(modelFile, (absolute) => relative(dirname(file), absolute))
+  return { ...trace, file: path.split(sep).join('/') }
 }
 
 /**

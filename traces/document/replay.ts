@@ -131,7 +131,12 @@ export function stepText({ action, args }: Pick<TraceStep, 'action' | 'args'>, m
   return `${action}(${clip(args.map((arg) => literal(arg)).join(', '), max)})`
 }
 
-function programOf(model: Model, trace: TraceDocument): Program {
+/**
+ * Instantiates a model with the constants, bugs and property of a trace.
+ *
+ * @throws UserError `bad-trace` if they do not fit the model
+ */
+export function programOf(model: Model, trace: TraceDocument): Program {
   if (trace.model !== model.name) throw new UserError('bad-trace', `the trace belongs to model ${trace.model}, not ${model.name}`)
   const { constants, bugs, property, kind, fairness = true, boundary = true, loop, steps } = trace
   const instance = withMismatchError(trace, () => program(model, { constants, bugs, properties: propertiesOf(trace), fairness, boundary }))
@@ -186,7 +191,8 @@ function describeMismatch(sim: Simulation, states: readonly State[], initial: Re
   return ''
 }
 
-function mismatchError(trace: TraceDocument, what: string): UserError {
+/** Creates the error for a trace that its model no longer allows. */
+export function mismatchError(trace: TraceDocument, what: string): UserError {
   return new UserError(
     'bad-trace',
     `model ${trace.model} no longer allows this trace: ${what}; run counterpoint check --out to write a new one`,

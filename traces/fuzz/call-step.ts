@@ -1,6 +1,8 @@
 /** The planned steps of a user's implementation, on which each model step is one call or none. */
 import type { Json } from '../../checker/index.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
+import type { AdaptedTransition } from '../document/adapt-trace.ts'
+import { stepText } from '../document/replay.ts'
 import { findLastStepMismatch, type StepMismatch } from '../replay/replayer.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
 
@@ -9,6 +11,11 @@ export interface CallStep extends PlannedStep {
   readonly hasCall: boolean
   /** Compares an observed value with the model, if the two can match without being equal. It replaces `allowed` and `refusals`. */
   readonly compare?: (observed: Json) => StepMismatch | null
+  /**
+   * Present if the model now disables this call of a counterexample. It tests whether an observed value shows that the system declined
+   * the call, because it differs from the value in the counterexample.
+   */
+  readonly isDeclined?: (observed: Json) => boolean
 }
 
 export function isCallStep(planned: PlannedStep | undefined): planned is CallStep {
@@ -31,6 +38,17 @@ export function findLastMismatch(steps: readonly ReplayedStep[]): StepMismatch |
 /** Returns `undefined` if the step has no `compare`, or no value to apply it to. */
 function compareValue({ planned, outcome }: ReplayedStep): StepMismatch | null | undefined {
   return isCallStep(planned) && outcome.kind === 'ok' ? planned.compare?.(outcome.value) : undefined
+}
+
+/** Tests whether the model disables an executed call, and the system either refused it or visibly did not do what it used to. */
+export function wasDeclined({ planned, outcome, isAllowed: isExpected }: ReplayedStep): boolean {
+  if (!isCallStep(planned) || planned.isDeclined === undefined) return false
+  return outcome.kind === 'ok' ? isExpected && planned.isDeclined(outcome.value) : outcome.kind === 'error' && outcome.definite
+}
+
+/** Formats a step for reports, and marks it if the model now disables it. */
+export function describeStep(step: Pick<AdaptedTransition, 'action' | 'args' | 'disabled'>): string {
+  return `${stepText(step)}${step.disabled === undefined ? '' : ' (now disabled)'}`
 }
 
 /** Tests whether an executed step tested the system: it belongs to the model, and was neither mapped to no call nor a rejected call. */

@@ -5,14 +5,15 @@ import { blameModel } from '../../checker/internal.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { sameJson } from '../../core/json.ts'
 import { validateOptions } from '../../core/options.ts'
-import { findDecisiveSlots, type Replay, stepText } from '../document/replay.ts'
+import { type AdaptedTransition, isWalk } from '../document/adapt-trace.ts'
+import { findDecisiveSlots, type Replay } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
 import { removeTags } from '../drawing/tagged-values.ts'
 import { correctStates, findCorrectDesigns } from '../replay/correct-model.ts'
 import type { Scenario } from '../replay/scenario.ts'
 import { openInProcess, type Target } from '../replay/target.ts'
 import { CallAdapter, type CalledSystem, toPlainJson } from './call-adapter.ts'
-import type { CallStep } from './call-step.ts'
+import { type CallStep, describeStep } from './call-step.ts'
 import { assessMatchingRun } from './matching-run.ts'
 
 /** A model step, as passed to `returns`. `before` and `after` have the same form as the states that the model's functions receive. */
@@ -105,6 +106,7 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
     models: [model.name],
     levels: [],
     isInProcess: true,
+    isImplementation: true,
     isSilent: spec.see === undefined && [...actions.values()].every(({ returns }) => returns === null),
     missing: () => null,
     plan: (replay) => planOf(spec as UntypedSpec, actions, replay),
@@ -174,8 +176,10 @@ function callsOf(actions: ReadonlyMap<string, ResolvedAction>): CalledSystem['ca
 
 function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>, replayed: Replay): Scenario {
   const { trace, simulation: sim, states, transitions } = replayed
-  const correct = trace.kind === 'path' || trace.bugs.length === 0 ? [] : correctStates(spec.model, replayed)
-  const designs = findCorrectDesigns(spec.model, replayed)
+  // A system without the bugs may prevent a witness too.
+  const isPreventable = trace.kind === 'sometimes' || !isWalk(replayed)
+  const correct = isPreventable && trace.bugs.length > 0 ? correctStates(spec.model, replayed) : []
+  const designs = isPreventable ? findCorrectDesigns(spec.model, replayed) : []
   /** The correct designs that the observations cannot tell from the trace. */
   const lookalikes = new Set(designs)
   let differs = false
@@ -185,7 +189,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
   }
   return {
     name: `${trace.property} of ${trace.model}`,
-    steps: transitions.map(({ action, args: labels, process }, i): CallStep => {
+    steps: transitions.map(({ action, args: labels, process, disabled }: AdaptedTransition, i): CallStep => {
       const args: readonly Json[] = labels.map((label) => removeTags(label))
       const resolvedAction = actions.get(action)
       if (resolvedAction === undefined)
@@ -194,7 +198,8 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
           `${spec.name}: action ${action} of ${trace.model} is missing; add it to "actions", as null if it needs no call`,
         )
       const step = { before: viewAt(sim, states[i]), after: viewAt(sim, states[i + 1]), args }
-      const value = expectedValue(spec, resolvedAction, step)
+      // The model predicts no result for a call that it disables.
+      const value = expectedValue(spec, disabled ? { ...resolvedAction, returns: null } : resolvedAction, step)
       // Compute what a correct implementation could return, both after running the whole prefix without the bugs and from the trace's
       // current state.
       const [alone, fromHere] = correct[i] ?? []
@@ -211,7 +216,15 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         lookalikes.delete(design)
         if (other !== undefined) refusals.push(other)
       }
-      const argumentList = toPlainJson(resolvedAction.with?.(...(args as readonly never[])) ?? args, `${spec.name}: "with" of ${action}`)
+      const argumentList = callUserFunction(
+        `${spec.name}: "with" of ${action}`,
+        () => resolvedAction.with?.(...(args as readonly never[])) ?? args,
+      )
+      const text = describeStep({ action, args: labels, ...(disabled && { disabled }) })
+      const hasCall = spec.actions[action] !== null
+      const [former] = disabled?.former
+        ? tryExpectedValue(spec, resolvedAction, { before: viewAt(sim, disabled.former[0]), after: viewAt(sim, disabled.former[1]), args })
+        : []
       return {
         step: {
           kind: 'operation',
@@ -219,17 +232,40 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
           operation: resolvedAction.call,
           argument: argumentList,
         },
-        text: stepText({ action, args: labels }),
+        text,
         of: i + 1,
         allowed: [{ kind: 'ok', value }],
         refusals: refusals.map((other) => ({ kind: 'ok', value: other })),
         show: formatObservation,
-        hasCall: spec.actions[action] !== null,
+        hasCall,
+        ...(disabled && hasCall && expectNoEffect(text, value, former)),
       }
     }),
     history: () => [],
-    // A witness trace has no violation to confirm.
-    judge: trace.kind === 'sometimes' ? null : () => assessMatchingRun(trace, isShown(), 'expose more state in "see"'),
+    judge: isWalk(replayed) ? null : () => assessMatchingRun(trace, isShown(), 'expose more state in "see"'),
+  }
+}
+
+/** What is compared after a call: its result if the action has `returns`, and the state if there is a `see`. */
+type Observation = { readonly returned?: Json; readonly seen?: Json }
+
+/**
+ * Returns the comparisons for a call that the model disables. It must leave the state as in `expected`, and not answer as it did before.
+ *
+ * @param former The observation in the counterexample, if it is known.
+ */
+function expectNoEffect(text: string, expected: Json, former: Json | undefined): Pick<CallStep, 'compare' | 'isDeclined'> {
+  return {
+    compare: (observed) => {
+      const { returned, seen } = observed as Observation
+      const prefix = `${text}: observed ${formatObservation(observed)}`
+      if (!sameJson(seen, (expected as Observation).seen))
+        return { verdict: 'diverged', reason: `${prefix}, but the model predicts ${formatObservation(expected)}` }
+      return returned !== undefined && sameJson(observed, former)
+        ? { verdict: 'diverged', reason: `${prefix}, as in the counterexample` }
+        : null
+    },
+    isDeclined: (observed) => former !== undefined && !sameJson(observed, former),
   }
 }
 
@@ -278,7 +314,7 @@ function callUserFunction(where: string, callback: () => unknown): Json {
 }
 
 function formatObservation(value: unknown): string {
-  const { returned, seen } = value as { readonly returned?: Json; readonly seen?: Json }
+  const { returned, seen } = value as Observation
   const parts = [...(returned === undefined ? [] : [literal(returned)]), ...(seen === undefined ? [] : [`state ${literal(seen)}`])]
   return parts.join(', ') || 'ok'
 }

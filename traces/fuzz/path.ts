@@ -1,11 +1,12 @@
 /** Building and shrinking paths through a model. */
 import type { Json, Simulation, State, Transition } from '../../checker/index.ts'
 import { canonicalKey } from '../../core/json.ts'
+import type { AdaptedTransition } from '../document/adapt-trace.ts'
 
 export interface StatePath {
   /** The initial state, followed by the state after each step. */
   readonly states: readonly State[]
-  readonly transitions: readonly Transition[]
+  readonly transitions: readonly AdaptedTransition[]
 }
 
 export function initialPaths(sim: Simulation): readonly StatePath[] {
@@ -32,9 +33,14 @@ function applySteps(sim: Simulation, path: StatePath, steps: readonly Transition
   return follow(sim, path, steps, () => null)
 }
 
-/** Like `applySteps`, but replaces an impossible step with another of the same action and process if there is one. */
+/**
+ * Like `applySteps`, but replaces an impossible step with another of the same action and process if there is one. A step that is
+ * marked as disabled stays in the path.
+ */
 export function applySimilarSteps(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
-  return follow(sim, path, steps, (before, { action, process }) => {
+  return follow(sim, path, steps, (before, step) => {
+    const { action, process, disabled } = step
+    if (disabled !== undefined) return appendStep(before, { ...step, after: lastStateOf(before) })
     const similar = continuations(sim, before).find(({ transitions }) => {
       const last = transitions.at(-1)
       return last?.action === action && last.process === process
@@ -47,7 +53,7 @@ function follow(
   sim: Simulation,
   path: StatePath,
   steps: readonly Transition[],
-  fallback: (before: StatePath, step: Transition) => StatePath | null,
+  fallback: (before: StatePath, step: AdaptedTransition) => StatePath | null,
 ): StatePath {
   return steps.reduce((before, step) => {
     const taken = sim.take(lastStateOf(before), step)

@@ -28,7 +28,14 @@ export interface RunCounts {
 }
 
 export class Tally {
-  readonly #walks: Record<WalkResult['verdict'], number> = { conforms: 0, diverged: 0, prevented: 0, 'not-comparable': 0, stopped: 0 }
+  readonly #walks: Record<WalkResult['verdict'], number> = {
+    conforms: 0,
+    declined: 0,
+    diverged: 0,
+    prevented: 0,
+    'not-comparable': 0,
+    stopped: 0,
+  }
   readonly #actions: Map<string, number>
   readonly #prevented = new Map<string, number>()
   readonly #notComparable = new Map<string, number>()

@@ -48,6 +48,11 @@ export interface Target {
   readonly acceptsUrl?: true
   /** True if the target exposes no results or state, so that only errors can be detected. */
   readonly isSilent?: boolean
+  /**
+   * Set if the target has no client history and is compared only with the model. Its `plan` then accepts the results of `adaptTrace`.
+   * @hidden
+   */
+  readonly isImplementation?: true
   /** Returns installation instructions, or null if the target is installed. */
   readonly missing: () => string | null
   /** Translates a replayed trace into the system's operations. */

@@ -4,8 +4,9 @@ import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { suggest } from '../../../core/names.ts'
 import { plural } from '../../../core/text/quantities.ts'
+import { type AdaptedTransition, isWalk } from '../../document/adapt-trace.ts'
 import { findDecisiveSlots, type Replay, stepText } from '../../document/replay.ts'
-import type { CallStep } from '../../fuzz/call-step.ts'
+import { type CallStep, describeStep } from '../../fuzz/call-step.ts'
 import { assessMatchingRun } from '../../fuzz/matching-run.ts'
 import { correctStates, findCorrectDesigns } from '../../replay/correct-model.ts'
 import type { HistoryFinding, Scenario } from '../../replay/scenario.ts'
@@ -25,6 +26,7 @@ export class DriverTarget implements Target {
   readonly about: string
   readonly models: readonly string[]
   readonly levels: readonly string[] = []
+  readonly isImplementation = true
   readonly adapter: DriverAdapter
   readonly #model: Model
   /** The search for another branch plans many paths with a common prefix, so states and the steps that lead to them are cached. */
@@ -76,8 +78,7 @@ export class DriverTarget implements Target {
       name: `${trace.property} of ${trace.model}`,
       steps: [getOrMake(this.#starts, initial, () => this.#planStart(sim, initial)), ...steps],
       history: () => [],
-      // A witness trace has no violation to confirm.
-      judge: trace.kind === 'sometimes' ? null : () => this.#assess(replayed, withoutBugs()),
+      judge: isWalk(replayed) ? null : () => this.#assess(replayed, withoutBugs()),
     }
   }
 
@@ -103,15 +104,19 @@ export class DriverTarget implements Target {
     return { step: createDriverStep('start', input), of: 0, hasCall: true, ...this.#expect('start', variables, variables, () => []) }
   }
 
-  #planStep(sim: Simulation, before: State, transition: Transition, of: number, withoutBugs: CorrectOutcomes): CallStep {
-    const { action, after } = transition
+  #planStep(sim: Simulation, before: State, transition: AdaptedTransition, of: number, withoutBugs: CorrectOutcomes): CallStep {
+    const { action, after, disabled } = transition
     const args = encodeArguments(sim, before, transition)
     const input = this.#mapStep(action, args)
+    const former = disabled?.former?.[1]
+    const isDeclined = (observed: Json): boolean =>
+      former !== undefined && this.#describeDifference(this.#variablesOf(sim, former), observed as JsonObject) !== null
     return {
       step: createDriverStep(input?.action ?? action, input),
       of,
       hasCall: input !== null,
-      ...this.#expect(stepText({ action, args }), this.#variablesOf(sim, before), this.#variablesOf(sim, after), withoutBugs),
+      ...(disabled && input !== null && { isDeclined }),
+      ...this.#expect(describeStep({ ...transition, args }), this.#variablesOf(sim, before), this.#variablesOf(sim, after), withoutBugs),
     }
   }
 
@@ -150,7 +155,7 @@ export class DriverTarget implements Target {
         const isUnchanged = (name: string): boolean =>
           [before, after].every((variables) => matches(variables.get(name) as ExpectedValue, state[name] as Json))
         const shown = this.adapter.variables.compared.filter((name) => !isUnchanged(name))
-        return shown.map((name) => `${name}=${formatJson(state[name] as Json)}`).join(' ') || (before === after ? 'ok' : 'unchanged')
+        return shown.map((name) => `${name}=${formatJson(state[name] as Json)}`).join(' ') || (text === 'start' ? 'ok' : 'unchanged')
       },
     }
   }

@@ -1,8 +1,8 @@
 /** Fuzzing and replay on an implementation in any language, through a driver. */
 import type { Model } from '../../../checker/index.ts'
 import { validateOptions } from '../../../core/options.ts'
+import { adaptTrace } from '../../document/adapt-trace.ts'
 import type { TraceDocument } from '../../document/format.ts'
-import { replay } from '../../document/replay.ts'
 import { concludeFuzz, type FuzzOptions, type FuzzResult, runWalks, walkOptionRules } from '../../fuzz/fuzz.ts'
 import { replayWalk, withMappingNote } from '../../fuzz/walked-target.ts'
 import type { RealRun } from '../../replay/replayer.ts'
@@ -54,8 +54,9 @@ export async function fuzzProcess(model: Model, process: DriverProcess, options:
 }
 
 /**
- * Executes a trace of a model on an implementation behind a driver, and compares the state after each step.
- * @throws UserError `bad-driver` if the driver misbehaves, `bad-trace` if the model does not allow the trace
+ * Executes a trace of a model on an implementation behind a driver, and compares the state after each step. A counterexample
+ * that the edited model no longer has is a walk, to which the implementation conforms or from which it diverges.
+ * @throws UserError `bad-driver` if the driver misbehaves, `bad-trace` if the trace does not fit the model
  * @example
  * const [{ trace }] = check(queue, { bugs: ['loses-job'] }).violations
  * const { verdict, reason } = await replayOnImplementation(queue, trace, { driver: 'python3 driver.py' })
@@ -66,7 +67,7 @@ export async function replayOnImplementation(
   options: ImplementationReplayOptions,
 ): Promise<ImplementationReplay> {
   validateOptions('replayOnImplementation', options, [...commandOptions, 'signal'])
-  const replayed = replay(model, trace)
+  const replayed = adaptTrace(model, trace)
   return withDriverProcess(options, async (process) => {
     const target = new DriverTarget(process, replayed.program.model)
     const { adapter } = await target.open({}, scenarioOf(target, replayed), replayed)
