@@ -3,9 +3,10 @@ import { inspect } from 'node:util'
 import { isPromise } from 'node:util/types'
 import { badOption } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
+import { isRefusalValue } from '../../core/refusal.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { InjectedFault } from '../scheduler/faults.ts'
-import { errorOf, isJsonObject } from './outcome.ts'
+import { errorOf } from './outcome.ts'
 
 /** A shorter start of a server's message could occur in any text. */
 const minMessageLength = 8
@@ -14,10 +15,7 @@ const conflictStatuses: readonly unknown[] = [409, 423, 429]
 
 /** Whether the copy of a result says that the call was turned down: an error, a 4xx response, or an object such as `{ ok: false }`. */
 export function isRejection(result: Json | undefined): boolean {
-  if (!isJsonObject(result)) return false
-  const { statusCode, status = statusCode, body, ok, success, error, errorCode } = result
-  if (typeof status === 'number' && status >= 400) return status < 500
-  return errorOf(result) !== undefined || ok === false || success === false || Boolean(error ?? errorCode) || isRejection(body)
+  return errorOf(result) !== undefined || isRefusalValue(result)
 }
 
 /** Whether a result or an error is an HTTP response with at least this status, or holds one. */
