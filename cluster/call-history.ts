@@ -1,9 +1,11 @@
 /** Makes the client calls of one run, records their history, and checks it against a specification. */
 import { badOption, thrownText } from '../core/errors.ts'
+import { isRefusalValue } from '../core/refusal.ts'
 import { showValue, type Value } from '../core/value.ts'
 import { showConsistency } from '../histories/drawing/show-history.ts'
 import type { Completion } from '../properties/history.ts'
 import { describeMissingPartition } from '../properties/partition.ts'
+import { prescribesResult } from '../properties/returned-refusals.ts'
 import { acknowledgement, noArgument } from '../properties/signature.ts'
 import type { Spec } from '../properties/spec.ts'
 import { verify } from '../properties/verify.ts'
@@ -22,6 +24,8 @@ export interface CallRecord {
   /** How the call ended, for reports. Absent while it is pending. */
   describeEnd?: () => string
   error?: unknown
+  /** Whether the call returned a refusal, such as `{ error }`. Its outcome is `ok` nevertheless. */
+  isRefused?: boolean
 }
 
 /** Deciding linearizability is exponential in the number of updates whose outcome is unknown. */
@@ -36,8 +40,10 @@ export class CallHistory {
   warnings: readonly string[] = []
   readonly #options: AnyClusterOptions
   readonly #simulator: ClusterSimulator
+  readonly #doubtsRefusals: boolean
 
-  constructor(options: AnyClusterOptions, simulator: ClusterSimulator) {
+  constructor(options: AnyClusterOptions, simulator: ClusterSimulator, doubtsRefusals = false) {
+    this.#doubtsRefusals = doubtsRefusals
     this.#options = options
     this.#simulator = simulator
   }
@@ -68,7 +74,7 @@ export class CallHistory {
     }
     const complete = (outcome: Completion, value: unknown, describeEnd: () => string): void => {
       Object.assign(record, { outcome, describeEnd })
-      append(outcome, value)
+      append(record.isRefused && this.#doubtsRefusals ? 'info' : outcome, value)
       if (this.#simulator.log !== null) this.#simulator.logOutput('result', `${record.text} ${describeEnd()}`)
     }
 
@@ -80,9 +86,11 @@ export class CallHistory {
       if (record.describeEnd === undefined) complete('info', null, () => end)
     })
     try {
-      const result = copyResult(await call.run(instance, argument, key))
-      if (node.beginEffect())
-        complete('ok', result, () => (result === undefined ? 'returns' : `returns ${showValue(snapshotValue(result))}`))
+      const returned = await call.run(instance, argument, key)
+      const result = copyResult(returned)
+      if (!node.beginEffect()) return
+      record.isRefused = isRefusalValue(returned) && !this.#expectsRefusalValues(name, input as Value, key as Value)
+      complete('ok', result, () => (result === undefined ? 'returns' : `returns ${showValue(snapshotValue(result))}`))
     } catch (error) {
       if (!node.isAlive) return
       if (errors === undefined && isAssertionError(error)) failNode(node, error)
@@ -92,6 +100,13 @@ export class CallHistory {
       record.error = error
       complete(outcome, null, () => `${outcome === 'fail' ? 'fails without effect' : 'throws'}: ${thrownText(error).split('\n')[0]}`)
     }
+  }
+
+  /** Returns whether a result that looks like a refusal may be stored data, or a result that the specification prescribes. */
+  #expectsRefusalValues(f: string, input: Value, key: Value): boolean {
+    const spec = this.#options.linearizable
+    if (spec !== undefined && prescribesResult(spec, { f, input, key })) return true
+    return this.events.some(({ type, value }) => type === 'invoke' && [value].flat().some(isRefusalValue))
   }
 
   /** Reports a violation to the simulator. Returns `untested` if no result could have revealed one. */

@@ -320,3 +320,31 @@ it('lets an invariant change the values that it reads from a disk', async () => 
   })
   expect(warnings).toEqual([])
 })
+
+describe('a call that returns a refusal', () => {
+  const options: ClusterOptions<number[]> = {
+    nodes: 1,
+    faults: [],
+    start: () => [],
+    calls: { book: (seats) => (seats.length > 0 ? { error: 'sold out' } : seats.push(1)) },
+  }
+
+  it('is named in the report if the violation depends on its success', async () => {
+    const { message } = await findFailure({
+      ...options,
+      always: { once: (_, calls) => calls.filter(({ type }) => type === 'ok').length < 2 },
+    })
+    expect(message).toMatch(/sold out.*counts as a success/)
+  })
+
+  it('causes no warning if the verdict does not depend on it', async () => {
+    const { message } = await findFailure({ ...options, always: { short: (_, calls) => calls.length < 6 } })
+    expect(message).not.toContain('counts as a success')
+    expect((await checkBriefly(options)).warnings).toEqual([])
+  })
+
+  it('causes a warning if it never returns anything else', async () => {
+    const { warnings } = await checkBriefly({ ...options, start: () => [1] })
+    expect(warnings).toEqual([expect.stringContaining('Every result of book looks like a refusal')])
+  })
+})

@@ -6,6 +6,7 @@ import { badOption, UserError } from '../core/errors.ts'
 import { RandomStream } from '../core/random-stream.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
+import { describeCountedRefusal } from '../properties/returned-refusals.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { formatMs, type LoggedStep } from './engine/log.ts'
 import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan, selectableFaults } from './engine/plan.ts'
@@ -79,6 +80,8 @@ class ClusterSearch {
   /** Whether every run is exact; see `RunMode`. Otherwise only audits and reports are. */
   #isExact: boolean
   readonly #warnings: Set<string>
+  /** The names of the calls that have returned something other than a refusal. */
+  readonly #acceptedCalls: Set<string> = new Set()
   /** By call, its last error. */
   readonly #errors: Map<string, unknown> = new Map()
   #hasTestedHistory = false
@@ -149,7 +152,7 @@ class ClusterSearch {
     }
     const run = await this.#run(plan, reporting)
     this.#count(run)
-    if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings] }
+    if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings, ...(await this.#explainRefusals(run))] }
     this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
     return this.#createResult(this.#explainUntested([]))
   }
@@ -206,7 +209,19 @@ class ClusterSearch {
     this.#hasStartedTimer ||= simulator.timersMs.length > 0
     if (simulator.isCutShort) this.#runsCutShort++
     addRun(this.#sample, simulator, history.records.values())
-    for (const { name, error } of history.records.values()) if (error !== undefined) this.#errors.set(name, error)
+    for (const { name, error, outcome, isRefused } of history.records.values()) {
+      if (error !== undefined) this.#errors.set(name, error)
+      if (outcome === 'ok' && !isRefused) this.#acceptedCalls.add(name)
+    }
+  }
+
+  /** Returns a warning if the violation of a run disappears once its returned refusals no longer count as successes. */
+  async #explainRefusals({ simulator, history }: UserWorkload): Promise<string[]> {
+    const refused = [...history.records.values()].find(({ isRefused }) => isRefused)
+    if (refused === undefined) return []
+    // This run goes on past the violation, and an error that it meets there must not replace the report.
+    const run = await this.#run(simulator.plan, { ...reporting, doubtsRefusals: true }).catch(() => undefined)
+    return run?.simulator.violation === null ? [describeCountedRefusal(`${refused.text} ${refused.describeEnd?.()}`)] : []
   }
 
   async #shrink(found: UserWorkload): Promise<FailedRun> {
@@ -230,7 +245,7 @@ class ClusterSearch {
       const run = await this.#run(simulator.plan, reporting)
       if (run.simulator.violation === null) continue
       this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
-      return { run, runs: this.#sample.runs, notes: [...this.#warnings] }
+      return { run, runs: this.#sample.runs, notes: [...this.#warnings, ...(await this.#explainRefusals(run))] }
     }
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
@@ -277,6 +292,8 @@ class ClusterSearch {
   #requireSuccessfulCalls(): void {
     for (const { name } of this.#calls) {
       const { ok = 0, fail = 0, info = 0 } = this.#sample.calls[name] ?? {}
+      if (ok > 0 && !this.#acceptedCalls.has(name))
+        this.#warnings.add(`Every result of ${name} looks like a refusal, but counts as a success. If it is one, the call was not tested.`)
       if (ok > 0) continue
       const cause = this.#errors.get(name)
       const reason = cause === undefined ? 'it never returned' : `its last error was ${String(cause)}`

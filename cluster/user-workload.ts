@@ -30,6 +30,8 @@ export interface RunMode {
   readonly isExact?: boolean
   /** Whether the event loop turns after every event. That is slow, but only then does Node report an unhandled rejection at its step. */
   readonly turnsAfterEvents?: boolean
+  /** Whether a call that returns a refusal ends with `info` in the history, to test whether a violation depends on its success. */
+  readonly doubtsRefusals?: boolean
   /** If present, properties are only observed, and their verdicts are ignored. */
   readonly probe?: PropertyProbe
 }
@@ -72,7 +74,7 @@ export class UserWorkload implements ClusterWorkload {
   constructor(test: ClusterTest, simulator: ClusterSimulator, mode: RunMode) {
     const { always = {}, eventually = {}, loseUnsyncedWrites = false } = test.options
     this.simulator = simulator
-    this.history = new CallHistory(test.options, simulator)
+    this.history = new CallHistory(test.options, simulator, mode.doubtsRefusals)
     this.#test = test
     this.#mode = mode
     this.#disks = Array.from({ length: simulator.plan.nodes }, () => new DiskDevice(loseUnsyncedWrites, this.#frozenReads))
