@@ -118,6 +118,42 @@ testRules('leaderless', 'no-lost-writes', [
   ['orders a write after the value that its client has read', `A write x 1, B read x =1, B write x 2, ${audit('x', 1)}`],
 ])
 
+const conflict = 'A write x 1, B write x 2 @1'
+const agreement = 'witness0 read x =2, witness1 read x @1 =2'
+const deletion = 'C read x =2, C delete x 3'
+
+testRules('leaderless', 'no-lost-writes', [
+  [
+    'forbids the loser of a conflict to return once all nodes have settled on the winner',
+    `${conflict}, ${agreement}, ${deletion}, ${audit('x', 1, 1)}`,
+    `${conflict}, ${agreement}, ${deletion}, ${audit('x', '', '')}`,
+    `${conflict}, ${agreement}, ${deletion} refused, ${audit('x', 2, 2)}`,
+    `${conflict}, ${deletion}, ${audit('x', 1, 1)}`,
+    `${conflict}, witness0 read x =2, witness1 read x @1 =1, ${deletion}, ${audit('x', 1, 1)}`,
+    `${conflict}, witness0 read x =2, witness1 read x @1 refused, ${deletion}, ${audit('x', 1, 1)}`,
+    `${conflict}, ${agreement}, D write x 4 @1, ${deletion}, ${audit('x', 4, 4)}`,
+  ],
+])
+
+testRules('siblings', 'no-lost-writes', [
+  [
+    'requires a deletion to remove only the siblings that its client has read',
+    `${conflict}, C read x =1+2, C delete x 3, ${audit('x', 1, 1)}`,
+    `${conflict}, ${deletion}, ${audit('x', 1, 1)}`,
+  ],
+])
+
+for (const design of ['leaderless', 'siblings'] as const) {
+  const writes = 'A write x 1, A read x =1, A write x 2, A write y 3'
+  testRules(design, 'monotonic-writes', [
+    ['forbids an older value of an earlier write', `${writes}, B read y =3, B read x =1`, `${writes}, B read y =3, B read x =2`],
+  ])
+  const effect = 'A write x 1, B read x =1, B write y 2'
+  testRules(design, 'writes-follow-reads', [
+    ['lets a client move to a lagging node', `${effect}, B read y =2, B read x =`, `${effect}, B read y =2, B read x @1 =`],
+  ])
+}
+
 testRules('primary', 'eventual', [
   ['includes convergence', `A write x 1, ${audit('x', 1, '')}`, `A write x 1, B read x @1 =, ${audit('x', 1, 1)}`],
   ['includes no-lost-writes', `A write x 1, ${audit('x', '', '')}`],
@@ -254,7 +290,7 @@ testRules('siblings', 'linearizable', [['forbids siblings', `${concurrent}, C re
 
 describe('the observation of a replica set', () => {
   it.each<readonly [Design, ReplicaGuarantee, string, string]>([
-    ['siblings', 'convergence', audit('x', '1+2', ''), 'after all links have healed, node 0 returns 1 and 2, node 1 returns nothing for x'],
+    ['siblings', 'convergence', audit('x', '1+2', ''), 'in the end, node 0 returns 1 and 2, node 1 returns nothing for x'],
     [
       'primary',
       'no-lost-writes',
@@ -265,7 +301,7 @@ describe('the observation of a replica set', () => {
       'primary',
       'monotonic-writes',
       `${reordered}, B read y @2 =2, B read x @2 =`,
-      'node 2 shows "A write y 2", but not the value of the earlier "A write x 1"',
+      'reordered writes: process B (reading node 2) read null from x, the initial value, after it had read 2 from y, but process A wrote 1 to x, and then wrote 2 to y',
     ],
     ['siblings', 'regular', `${concurrent}, C read x =2`, 'C read 2, which misses write 1'],
   ])('explains a violation (%s, %s)', (design, guarantee, calls, problem) => {

@@ -7,9 +7,10 @@ import { badOption } from '../../core/errors.ts'
 import type { CoordinatedOperation } from '../../models/dynamo/coordinator.ts'
 import type { TraceDocument } from '../document/format.ts'
 import type { Replay } from '../document/replay.ts'
+import { guaranteeOfProperty } from '../replay/guarantees.ts'
 import { clientName } from '../replay/quorum/quorum-plan.ts'
 import { collectRequests } from '../replay/quorum/trace-requests.ts'
-import { guaranteeOfProperty } from './check-replica-set.ts'
+import { replicaGuarantees } from './check-replica-set.ts'
 import type { KnownAnomaly, SystemStep } from './schedule.ts'
 import { unobservableError, unsupportedActionError } from './trace-errors.ts'
 
@@ -22,7 +23,7 @@ export function planReplicaTrace(replayed: Replay, model: string, fixedNodes: nu
   const { property, constants } = trace
   // Clients see split brain, and the return of an overwritten value, as the loss of a write.
   const isLoss = property === 'onePrimary' || (property === 'noResurrection' && model === 'dynamo')
-  const violates = isLoss ? 'no-lost-writes' : guaranteeOfProperty.get(property)
+  const violates = isLoss ? 'no-lost-writes' : replicaGuarantees.find((name) => name === guaranteeOfProperty.get(property))
   // The models check the order of writes on logs, which clients cannot read.
   if (violates === undefined || violates === 'monotonic-writes' || violates === 'writes-follow-reads') throw unobservableError(trace)
   const needed = Number(constants['servers'] ?? constants['nodes'] ?? constants['N'])

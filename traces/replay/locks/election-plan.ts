@@ -6,11 +6,13 @@
  * The `ask` operation returns whether the server granted the lock. Delivering a reply, or discarding one, returns the number of grants that
  * the client then holds. The `read` and `write` operations are requests of the database's users to a client that has become the master.
  */
+
 import { type Envelope, type Json, type State, UserError } from '../../../checker/index.ts'
 import type { RegisterOperation } from '../../../models/parts/clients.ts'
 import type { LevelName } from '../../../properties/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
+import { selectLevels, sessionProperties } from '../guarantees.ts'
 import { checkRegister, formatRead } from '../registers/register-plan.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
 import { historyOfDatabase, historyOfElection } from './check-election.ts'
@@ -26,13 +28,7 @@ interface ModelReplica {
 }
 
 /** The consistency level that corresponds to each property of the database. */
-const levels: Readonly<Record<string, LevelName>> = {
-  linearizable: 'linearizable',
-  readYourWrites: 'read-your-writes',
-  monotonicReads: 'monotonic-reads',
-  monotonicWrites: 'monotonic-writes',
-  writesFollowReads: 'writes-follow-reads',
-}
+const levels: Readonly<Record<string, LevelName>> = selectLevels('linearizable', ...sessionProperties)
 
 export const serverName = (id: number): string => `server ${id}`
 

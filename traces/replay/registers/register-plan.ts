@@ -4,6 +4,7 @@
  * acknowledgements are held until the model delivers them. The servers run their own heartbeats. An election is one step,
  * in which all servers that are not partitioned catch up. A trace that depends on anything finer is rejected.
  */
+
 import { type Envelope, ids, type Json, UserError } from '../../../checker/index.ts'
 import { registerAt } from '../../../models/raft/clients/session.ts'
 import type { RegisterCommand } from '../../../models/raft/log.ts'
@@ -13,17 +14,14 @@ import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import { shortenClientNames } from '../client-names.ts'
 import { stopAtRefusal } from '../continuation.ts'
+import { selectLevels } from '../guarantees.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { allOtherServers, type ReadResult, type RegisterMessage, type Retry } from './register-adapter.ts'
 import { registerHistory } from './register-history.ts'
 import { appliedFactName } from './register-nodes.ts'
 
 /** The consistency level that corresponds to each model property. */
-const levels: Readonly<Record<string, LevelName>> = {
-  linearizable: 'linearizable',
-  readYourWrites: 'read-your-writes',
-  monotonicReads: 'monotonic-reads',
-}
+const levels: Readonly<Record<string, LevelName>> = selectLevels('linearizable', 'readYourWrites', 'monotonicReads')
 
 interface ModelClient {
   readonly answers: number

@@ -43,9 +43,9 @@ describe.skipIf(!hasYjs())(`yjs (if it is missing, ${yjsRemedy})`, () => {
 
 describe('replicas with an injected bug', () => {
   it.each([
-    ['ties-unbroken', 'at the end, the replicas return 1 and 2'],
-    ['last-message-wins', 'at the end, the replicas return 2 and 1'],
-    ['clock-not-advanced', 'at the end, the replicas return 2 again, although a later write had overwritten it'],
+    ['ties-unbroken', 'in the end, replica 0 returns 1, replica 1 returns 2'],
+    ['last-message-wins', 'in the end, replica 0 returns 2, replica 1 returns 1'],
+    ['clock-not-advanced', '"write 1" was acknowledged, but in the end replica 1 returns 2'],
     ['merge-by-sum', 'a replica counted 3 of 2 increments'],
     ['one-entry', 'at the end, the replicas count 1 and 1 of 2 increments'],
   ])('reproduce the counterexample for %s', async (bug, seen) => {
@@ -61,8 +61,10 @@ describe('replicas with an injected bug', () => {
 describe('checkReplicas', () => {
   it('finds no violation in a correct history', () => {
     const history = [
-      { index: 0, process: 'replica 0', type: 'ok', f: 'write', value: 1 },
-      { index: 1, process: 'replica 1', type: 'ok', f: 'read', value: 1 },
+      { index: 0, process: 'replica 0', type: 'invoke', f: 'write', value: 1 },
+      { index: 1, process: 'replica 0', type: 'ok', f: 'write', value: 1 },
+      { index: 2, process: 'replica 1', type: 'invoke', f: 'read', value: null },
+      { index: 3, process: 'replica 1', type: 'ok', f: 'read', value: 1 },
     ] as const
     for (const property of ['convergence', 'durability']) expect(checkReplicas(history, 'register', property).violated).toBe(false)
     const counted = history.map((event) => ({ ...event, f: event.f === 'write' ? 'increment' : 'read' }))

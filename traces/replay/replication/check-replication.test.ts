@@ -50,6 +50,18 @@ describe('checkReplication', () => {
     expect(isViolated('noResurrection', logAt('server 1'), write, logAt('server 2', 1))).toBe(false)
   })
 
+  it.each(['monotonicWrites', 'writesFollowReads'])('reports %s if a log lacks a dependency or has it too late', (property) => {
+    const calls = [
+      of('a', 'write', ok(), 1),
+      of('a', 'read', ok(1)),
+      of('a', 'write', blocked, 2),
+      of('b', 'read', ok(2)),
+      of('b', 'read', ok(1)),
+    ]
+    const logs = [[2], [2, 1], [1, 2], [1], []]
+    expect(logs.map((log) => isViolated(property, ...calls, logAt('server 1', ...log)))).toEqual([true, true, false, false, false])
+  })
+
   it('reports divergence if the last writes of the servers differ', () => {
     expect(isViolated('convergence', of('observer', 'compare', ok(['1', "1'"])))).toBe(true)
     expect(isViolated('convergence', of('observer', 'compare', ok(['1', '1'])))).toBe(false)

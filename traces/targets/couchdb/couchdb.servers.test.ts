@@ -19,9 +19,9 @@ describe.skipIf(program === null)(`CouchDB${program === null ? ` (skipped: ${add
 
   it.each([
     ['revision-not-checked', 'noLostUpdate', read, 'prevented', /^client 1: update at 0: error 409: /],
-    ['revision-not-checked', 'noLostUpdate', newest, 'reproduced', /^update 2 is lost$/],
+    ['revision-not-checked', 'noLostUpdate', newest, 'reproduced', /^acknowledged write 2 is lost$/],
     ['newest-arrival-wins', 'agree', read, 'prevented', /^somebody: read at \d: observed \d, but the model predicts \d$/],
-    ['losers-dropped', 'noLostUpdate', read, 'reproduced', /^update [23] is lost$/],
+    ['losers-dropped', 'noLostUpdate', read, 'reproduced', /^acknowledged write [23] is lost$/],
   ] as const)('%s: %s, %s: %s', async (bug, property, level, expected, why) => {
     const replayed = traceOf(revisionTree, property, { bugs: [bug] })
     const scenario = couchdbTarget.plan(replayed)

@@ -28,7 +28,7 @@ describe.skipIf(program === null)(`Garage${program === null ? ` (skipped: ${adde
     [ownWrite, 'consistent', /^prevented: client 0: write 1 to \d: error 503: no quorum of 2$/],
     ['reads=2', asInTrace, /^reproduced: linearizable violated: .* client 1 read 1, client 1 read null$/],
     ['reads=2', 'last writer wins', /^inconclusive: an S3 write first reads 2 replicas/],
-    ['--bug siblings-dropped', 'last writer wins', /^reproduced: durability violated: write 1 was acknowledged and is lost/],
+    ['--bug siblings-dropped', 'last writer wins', /^reproduced: durability violated: acknowledged write 1 is lost/],
     ['--bug siblings-dropped', asInTrace, /^prevented: .* observed 1 and 2, but the model predicts 2$/],
     ['--bug clock-without-dot', asInTrace, /^prevented: .* observed 1 and 2, but the model predicts 2$/],
     ['--bug clock-truncated', asInTrace, /^prevented: .* observed 2, but the model predicts 1 and 2$/],
