@@ -23,7 +23,7 @@ type ModelName = ReplicaSetSpec<unknown>['model']
  *
  *     A write x 0    client A writes, reads or deletes x at node 0, or at the current primary if there is no number
  *     cut 01 12      leaves only the links within these groups of nodes; `cut 012` heals everything
- *     settle         lets replication run
+ *     settle         lets replication run; `settle x` then reads x at every node, to see whether they agree
  *     failover 1     also `restart 1`
  *
  * `&` starts the next step at the same moment.
@@ -144,6 +144,7 @@ const catalogues: Readonly<Record<ModelName, readonly CatalogueEntry[]>> = {
       'cut 12, A write x 0 &, B write x 1',
       `${replicatedWrite}, cut 01, A write x 0, cut 12, B write x 2`,
     ],
+    ['conflict-loser-returns', 'no-lost-writes', 'cut 12, A write x 0, B write x 1, cut 012, settle x, C read x 0, C delete x 0'],
   ],
 }
 
@@ -218,7 +219,7 @@ function parseSchedule(text: string, nodes: number, order: readonly number[]): S
   let writes = 0
   const steps = text.split(', ').map((step): SystemStep => {
     const [first = '', ...rest] = step.split(' ')
-    if (first === 'settle') return { operation: first }
+    if (first === 'settle') return { operation: first, ...(rest[0] !== undefined && { key: rest[0] }) }
     if (first === 'cut') return { operation: first, groups: rest.map(toGroup) }
     if (first === 'failover' || first === 'restart') return { operation: first, node: toNode(rest[0] ?? '') }
     const [operation = '', key = '', digit, overlap] = rest

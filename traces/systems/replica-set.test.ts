@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { ReplicaSession } from './contract.ts'
 import { runSchedule } from './testing/calls.ts'
 import { connectMessagingQuorum } from './testing/messaging-quorum.ts'
-import { connectPrimaryBackup, connectQuorum, connectSiblings } from './testing/replica-sets.ts'
+import { connectPrimaryBackup, connectQuorum, connectRevisions, connectSiblings } from './testing/replica-sets.ts'
 
 const primary = connectPrimaryBackup()
 const quorum = connectQuorum()
@@ -198,6 +198,18 @@ describe('a schedule on a replica set', () => {
     expect([failure, calls.length]).toEqual([null, 4])
     const read = (_: unknown, _node: number, key: string, { client }: ReplicaSession) => (key === 'y' && client !== 'A' ? refuse() : null)
     expect((await runSchedule({ ...quorum, read }, 'A read x, A read y')).failure).toContain('no node answered a read of y')
+  })
+
+  it('reports the loser of a conflict that returns after a deletion, unless the nodes had not exchanged their writes', async () => {
+    const findLoss = async (spec: object, groups = '012/'): Promise<string | null> => {
+      const steps = `- cut 12/, A write x 1, B write x 2 @1, - cut ${groups}, - settle x, C read x, C delete x 3`
+      return (await runSchedule(spec, steps)).findViolation('no-lost-writes')
+    }
+    expect(await findLoss(connectRevisions('keeps losers'))).toContain(
+      '"C: delete x at node 0" was acknowledged, but in the end node 0 returns 1',
+    )
+    expect(await findLoss(connectRevisions())).toBeNull()
+    expect(await findLoss(connectRevisions(), '12/')).toBeNull()
   })
 
   it('fails if replication throws', async () => {

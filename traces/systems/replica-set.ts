@@ -3,7 +3,7 @@ import { ids } from '../../checker/index.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { auditor } from '../replay/quorum/check-siblings.ts'
-import { impliesGuarantee, observeReplicas, replicaGuarantees } from './check-replica-set.ts'
+import { impliesGuarantee, observeReplicas, replicaGuarantees, witness } from './check-replica-set.ts'
 import type { ReplicaSession, ReplicaSetSpec } from './contract.ts'
 import { parseValue, ResultError, requireAccepted, type SystemExecution } from './execution.ts'
 import { createReplicaGenerator } from './random-schedules.ts'
@@ -82,7 +82,7 @@ class ReplicaSetRun {
     // An overlapping request starts in a microtask, and a fault must not overtake it.
     if (step.client === undefined) await Promise.resolve()
     if (operation === 'cut') return this.#connect(step)
-    if (operation === 'settle') return this.#settle()
+    if (operation === 'settle') return step.key === undefined ? this.#settle() : this.#awaitAgreement(step.key)
     if (operation === 'restart')
       return this.#execution.injectFault(step, `node ${node} restarts`, () => this.#spec.restart?.(this.#cluster, node))
     const client = step.client ?? 'monitor'
@@ -199,17 +199,29 @@ class ReplicaSetRun {
     if (this.#spec.replicate !== undefined) await this.#execution.runHook('replicate', () => this.#spec.replicate?.(this.#cluster))
   }
 
+  /** Lets replication finish and, unless a link is cut, records whether the nodes then agree on a key. */
+  async #awaitAgreement(key: string): Promise<void> {
+    await this.#finishRequests()
+    await this.#settle()
+    if (this.#cut.size === 0) await this.#readEverywhere(key, witness)
+  }
+
   /** Reads a key at every node. While the results differ it tries again, because reads may repair, and a remote node may be slow. */
-  async #audit(key: string): Promise<void> {
+  async #readEverywhere(key: string, reader: string): Promise<void> {
     const execution = this.#execution
     for (let round = 0; round < (execution.isRealTime ? 20 : 2); round++) {
       if (round > 0) await this.#settle()
       const { length } = execution.calls
-      for (const node of this.#nodes) await this.#takeStep({ operation: 'read', client: `${auditor} ${node}`, node, key })
+      for (const node of this.#nodes) await this.#takeStep({ operation: 'read', client: `${reader} ${node}`, node, key })
       const results = execution.calls.slice(length).flatMap(({ outcome }) => (outcome.kind === 'ok' ? [JSON.stringify(outcome.value)] : []))
       if (new Set(results).size === 1) return
     }
-    if (!execution.calls.some(({ step, outcome }) => step.client?.startsWith(auditor) && step.key === key && outcome.kind === 'ok'))
+  }
+
+  /** Makes the final reads of a key. */
+  async #audit(key: string): Promise<void> {
+    await this.#readEverywhere(key, auditor)
+    if (!this.#execution.calls.some(({ step, outcome }) => step.client?.startsWith(auditor) && step.key === key && outcome.kind === 'ok'))
       throw new Error(`no node answered a read of ${key}, although no link was cut any more`)
   }
 }

@@ -151,3 +151,24 @@ export function connectSiblings(variant = ''): ReplicaSetSpec<Cluster> {
     },
   }
 }
+
+/** Keeps concurrent revisions, and reads only the winner, as PouchDB does. By default, an update replaces all of them. */
+export function connectRevisions(variant = ''): ReplicaSetSpec<Cluster> {
+  const listLeaves = (log: readonly Entry[], key: string): Entry[] =>
+    log
+      .filter((entry) => entry.key === key && entry.value !== null && !log.some(({ replaces }) => replaces?.includes(entry)))
+      .sort((a, b) => b.time - a.time)
+  const write = (cluster: Cluster, node: number, key: string, value: number | null): void => {
+    const leaves = listLeaves(cluster.getLog(node), key)
+    cluster.getLog(node).push({ key, value, time: ++cluster.writes, replaces: variant === 'keeps losers' ? leaves.slice(0, 1) : leaves })
+  }
+  return {
+    ...network,
+    model: 'dynamo',
+    guarantee: 'eventual',
+    replicate,
+    write,
+    delete: (cluster, node, key) => write(cluster, node, key, null),
+    read: (cluster, node, key) => listLeaves(cluster.getLog(node), key)[0]?.value,
+  }
+}
