@@ -334,6 +334,6 @@ describe('the catalogue of dynamo', () => {
   it('requires a store with siblings to keep concurrent writes', async () => {
     await expectPass(connectSiblings())
     const { anomalies } = await defineSystem(connectSiblings('context ignored')).check({ only: 'write-race' })
-    expect(anomalies[0]?.reason).toContain('write 1 was acknowledged and is lost')
+    expect(anomalies[0]?.reason).toContain('acknowledged write 1 is lost')
   })
 })

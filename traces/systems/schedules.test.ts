@@ -176,7 +176,11 @@ describe('the schedules of replica sets', () => {
   }
 
   it('cover the anomalies of each guarantee, with those of failover only for replication', () => {
-    expect(listNames(listReplicaAnomalies('dynamo', 3))).toEqual({ ...common, convergence: `${common.convergence} conflict-unresolved` })
+    expect(listNames(listReplicaAnomalies('dynamo', 3))).toEqual({
+      ...common,
+      convergence: `${common.convergence} conflict-unresolved`,
+      'no-lost-writes': `${common['no-lost-writes']} conflict-loser-returns`,
+    })
     expect(listNames(listReplicaAnomalies('replication', 3))).toEqual({
       ...common,
       regular: `${common.regular} deposed-read`,
@@ -191,7 +195,7 @@ describe('the schedules of replica sets', () => {
     const leaderless = listSchedules(listReplicaAnomalies('dynamo', nodes))
     const schedules = [...leaderless, ...listSchedules(listReplicaAnomalies('replication', nodes))]
     expect(collectForms(leaderless)).toBe(
-      'cut(groups) delete(client,node,key,value) read(client,node,key) restart(node) settle() write(client,node,key,value)',
+      'cut(groups) delete(client,node,key,value) read(client,node,key) restart(node) settle() settle(key) write(client,node,key,value)',
     )
     expect(collect(listSteps(schedules), ({ operation }) => operation)).toBe('cut delete failover read restart settle write')
     expect(
