@@ -12,7 +12,7 @@ import type { Operation, Spec } from './spec.ts'
 import { growOnlySet, log, register } from './specs/index.ts'
 import { verifyOperations } from './verify.ts'
 
-export type Guarantee = LevelName | 'convergence' | 'no-resurrection' | 'one-primary' | 'no-invented-count'
+export type ReplicaRule = LevelName | 'convergence' | 'no-resurrection' | 'one-primary' | 'no-invented-count'
 
 /** A successful `read`, or an update with any outcome. `isFinal` marks the reads that show what a replica stores. */
 export interface ReplicaAccess extends Operation {
@@ -43,7 +43,7 @@ type Accesses = readonly ReplicaAccess[]
 export const tombstone = 'deleted'
 
 /** Describes a violation of a guarantee, or returns undefined. The accesses must be in invocation order. */
-export function findReplicaViolation(accesses: Accesses, guarantee: Guarantee, design: ReplicaDesign): string | undefined {
+export function findReplicaViolation(accesses: Accesses, guarantee: ReplicaRule, design: ReplicaDesign): string | undefined {
   const findInKeys = (find: (ofKey: Accesses, design: ReplicaDesign) => string | undefined): string | undefined =>
     findFirst(groupsOf(accesses, ({ key }) => key).values(), (ofKey) => find(ofKey, design))
   if (guarantee === 'eventual') return findInKeys(findDivergence) ?? findInKeys(findLostWrite)

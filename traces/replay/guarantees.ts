@@ -1,9 +1,9 @@
 /** Translates the properties of models, and the histories of replays, for the checkers in `properties/`. */
 import type { HistoryEvent, LevelName, Value } from '../../properties/index.ts'
-import type { Guarantee, ReplicaAccess } from '../../properties/replica-guarantees.ts'
+import type { ReplicaAccess, ReplicaRule } from '../../properties/replica-guarantees.ts'
 
 /** The guarantee that each property of a model stands for. */
-export const guaranteeOfProperty: ReadonlyMap<string, Guarantee> = new Map([
+export const guaranteeOfProperty: ReadonlyMap<string, ReplicaRule> = new Map([
   ['linearizable', 'linearizable'],
   ['freshReads', 'regular'],
   ['readYourWrites', 'read-your-writes'],
