@@ -17,7 +17,8 @@ export function isRefusalValue(value: unknown): boolean {
     )
     const status = ownStatus === undefined ? statusCode : ownStatus
     if (typeof status === 'number' && status >= 400) return status < 500
-    if ((ok === false || success === false || error) ?? errorCode) return true
+    const hasError = Boolean(error ?? errorCode)
+    if (ok === false || success === false || hasError) return true
     current = readField(current, 'body')
   }
   return false

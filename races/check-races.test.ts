@@ -189,7 +189,7 @@ describe('virtual time', () => {
       setInterval(() => ++ticks && counter.store.count++, 5)
       return counter
     }
-    const { message } = await raceOf(checkRaces({ ...twice(async ({ get }) => (await get()) === (await get())), setup }))
+    const { message } = await raceOf(checkRaces({ ...twice(async ({ get }) => (await get()) - (await get())), setup }))
     expect(message).toMatch(/background +timer of 5 ms fires/)
     const seen = ticks
     await sleep(30)

@@ -125,7 +125,7 @@ export class SteppedRun {
   }
 
   /**
-   * Ends the run, and the transactions and locks that it has left on servers. Pending timers never fire.
+   * Ends the run, and the transactions and locks that it has left on servers. Pending timers never fire. An error only sets `failure`.
    * @param stopsTasks whether unfinished tasks must be kept from reaching the servers later
    */
   async end(stopsTasks: boolean): Promise<void> {
@@ -136,7 +136,7 @@ export class SteppedRun {
     await this.#guard(async () => {
       await this.#adapters?.forEachSession((session) => session.endRun?.(this.#run))
       await this.#adapters?.forEachSession((session) => session.restore?.())
-    })
+    }).catch(() => {})
   }
 
   /** Calls `task` as work of a client. */

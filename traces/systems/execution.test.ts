@@ -126,7 +126,9 @@ describe('the result of an operation', () => {
 
   it('is a refusal only if it says so', () => {
     for (const result of [false, { ok: false }, { success: false }]) expect(() => requireAccepted(result)).toThrow(/^returned .*false/)
-    for (const result of [undefined, null, 0, true, { ok: true }]) expect(requireAccepted(result)).toBeNull()
+    for (const result of [{ data: null, error: 'held' }, { status: 423 }, { status: 503 }])
+      expect(() => requireAccepted(result)).toThrow(RefusalError)
+    for (const result of [undefined, null, 0, true, { ok: true }, { error: null }]) expect(requireAccepted(result)).toBeNull()
   })
 })
 

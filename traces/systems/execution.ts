@@ -6,6 +6,8 @@ import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { locateFrameFolders } from '../../core/package-folders.ts'
 import { redactText } from '../../core/redact.ts'
+import { isRefusalValue } from '../../core/refusal.ts'
+import { hasStatus } from '../../races/oracle/refusal.ts'
 import { settlesWithin } from '../../races/scheduler/cancellation.ts'
 import { type IoUsage, type PauseCounter, SteppedRun, type SteppedRunSettings } from '../../races/stepped-run.ts'
 import type { CompletedOperation, OperationResult } from '../../servers/operation-result.ts'
@@ -204,8 +206,9 @@ export class SystemExecution {
       if (this.#spec.stop !== undefined) await this.#runLifecycleHook('stop', stopInstance)
     } finally {
       const stopsTasks = this.hasOperations && (!this.isIdle() || this.#crashed.size > 0)
+      await this.#run.end(stopsTasks)
       // If the scheduler has failed, the instance has yet to be stopped, with real timers.
-      await this.#run.end(stopsTasks).finally(() => this.#run.failure && settlesWithin(stopInstance(), this.#realTimeoutMs))
+      if (this.#run.failure !== undefined) await settlesWithin(stopInstance(), this.#realTimeoutMs)
     }
   }
 
@@ -474,10 +477,9 @@ export function parseValue(result: unknown): number | null {
 
 /**
  * Checks the result of an operation for a refusal.
- * @throws RefusalError if an operation returned false, or an object whose `ok` or `success` is false
+ * @throws RefusalError if an operation returned false, a refusal such as `{ error }`, or a response with a 5xx status
  */
 export function requireAccepted(result: unknown): null {
-  const { ok, success } = Object(result) as { readonly ok?: unknown; readonly success?: unknown }
-  if ([result, ok, success].includes(false)) throw new RefusalError(`returned ${formatResult(result)}`)
+  if (result === false || isRefusalValue(result) || hasStatus(result, 500)) throw new RefusalError(`returned ${formatResult(result)}`)
   return null
 }

@@ -70,7 +70,9 @@ class ReplicaSetRun {
       // A hook cannot stop the calls in progress, as a real crash would.
       if (isRandom && step.operation === 'restart' && !this.#execution.isIdle()) continue
       await this.#takeStep(step)
+      if (!step.overlapsNext) await this.#execution.endStep()
     }
+    await this.#execution.resume()
     await this.#connect({ operation: 'cut', groups: [this.#nodes] })
     await this.#finishRequests()
     await this.#settle()
