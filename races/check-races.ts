@@ -145,6 +145,7 @@ class RaceSearch {
   async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
     if (failure !== null) return this.#explain(failure, 1)
+    this.#count(null)
     if (this.#last?.replay !== replay)
       this.#coverage.assumptions.add('The replay string does not fit this code, so a similar schedule was run.')
     return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle)
@@ -176,6 +177,7 @@ class RaceSearch {
   /** Counts a schedule of the search. A failure ends the search, but after a minor one it looks a little further for damaged data. */
   #count(failure: FailedExecution | null): void {
     const schedules = ++this.#schedules
+    this.#coverage.add((this.#last as RaceExecution).run)
     if (failure === null) return
     this.#found = { ...failure, schedules }
     this.#maxSchedules = Math.min(this.#maxSchedules, schedules + (failure.problem.isMinor ? maxSchedulesAfterMinor : 0))
@@ -199,7 +201,6 @@ class RaceSearch {
     const meter = new CostMeter(strategy)
     const execution = await this.#executor.execute(meter, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
     const problem = await this.#oracle.findProblem(execution, ignoresMinor)
-    this.#coverage.add(execution.run)
     this.#last = execution
     return problem === null ? null : { execution: problem.followUp ?? execution, problem, cost: settings.startsTogether ? 0 : meter.cost }
   }

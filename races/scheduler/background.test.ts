@@ -69,6 +69,17 @@ describe('a polling worker', () => {
     expect((await raceOf(checkRaces({ setup: pollEvery(900, countJob), calls, observe }))).message).toContain('count: 1')
   })
 
+  it('is interrupted by a call in a large default search', { tags: 'slow' }, async () => {
+    const log = controlled(async () => {}, 'log')
+    const slowly = (call: (store: Store) => unknown) => async (store: Store) => {
+      for (let i = 0; i < 10; i++) await log()
+      await call(store)
+    }
+    const countJob = async (store: Store) => (await takeJob(store)) && (store.count += await log().then(() => 1))
+    const calls = { ann: slowly((store) => enqueue(store, 'ann')), bob: slowly((store) => store.count++) }
+    expect((await raceOf(checkRaces({ setup: pollEvery(2000, countJob), calls, observe }))).message).toContain('count: 1')
+  })
+
   it('is told from a second one in the cause of a race', async () => {
     const readJobs = controlled(async (store: Store) => store.jobs.length, 'readJobs')
     const deleteJobs = controlled(async (store: Store) => void store.jobs.splice(0), 'deleteJobs')

@@ -49,7 +49,7 @@ interface ScheduleEdge {
 }
 
 /** A reply that is held back costs more than a plain preemption, because the resulting schedule is harder to read. */
-export const scheduleCosts = { preemption: 2, lateReply: 3, question: 1 } as const
+export const scheduleCosts = { preemption: 2, lateReply: 3, question: 1, startWithinPoll: 1 } as const
 
 /**
  * Calls `attempt` with one strategy after another, until it returns a failure or the search ends.
@@ -202,12 +202,18 @@ export class CostMeter implements SchedulingStrategy {
   }
 }
 
-/** Switching calls is free if the last call cannot continue. A timer that overtakes any step is a preemption. */
+/**
+ * Switching calls is free if the last call cannot continue. A timer that overtakes any step is a preemption, and so is a poll that `setup`
+ * has left pending. A call that starts within such a poll costs less, so that the two together count as one switch.
+ */
 function costOf(steps: ChoicePoint['steps'], choice: number, lastCall: number | undefined): number {
   if (choice === 0) return 0
   if (steps === null) return scheduleCosts.question
   const [first, chosen] = [steps[0], steps[choice]] as [StepChoice, StepChoice]
-  if (first.call !== lastCall && chosen.kind !== 'timer') return 0
+  const isLeftBySetup = chosen.call < 0 && chosen.causes.length === 0 && !chosen.startsJob
+  if (first.call !== lastCall && chosen.kind !== 'timer' && !isLeftBySetup) return 0
+  if (chosen.kind === 'start' && first.call < 0 && steps.every(({ call, kind }) => call < 0 || kind === 'start'))
+    return scheduleCosts.startWithinPoll
   return first.kind === 'reply' ? scheduleCosts.lateReply : scheduleCosts.preemption
 }
 
