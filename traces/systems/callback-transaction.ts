@@ -1,6 +1,6 @@
 /** Drives a transaction of the form `db.transaction(async (tx) => ...)` one statement at a time. */
 import { AsyncResource } from 'node:async_hooks'
-import { RefusalError, ResultError } from './execution.ts'
+import { RefusalError, ResultError } from './results.ts'
 
 export interface OpenTransaction {
   /** Runs a statement with the store's own transaction object. */

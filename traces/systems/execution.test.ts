@@ -5,7 +5,8 @@ import type { Json } from '../../core/json.ts'
 import { runExclusively } from '../../races/search-queue.ts'
 import { startTimer } from '../../runtime/real-time.ts'
 import type { SystemSpec } from './contract.ts'
-import { parseValue, RefusalError, requireAccepted, SystemExecution, type SystemProfile } from './execution.ts'
+import { SystemExecution, type SystemProfile } from './execution.ts'
+import { parseValue, RefusalError, requireAccepted } from './results.ts'
 import type { SystemStep } from './schedule.ts'
 
 interface Setting {

@@ -1,18 +1,13 @@
 /** One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return. */
 
-import { fileURLToPath } from 'node:url'
-import { inspect } from 'node:util'
-import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
-import { locateFrameFolders } from '../../core/package-folders.ts'
 import { redactText } from '../../core/redact.ts'
-import { isRefusalValue } from '../../core/refusal.ts'
-import { hasStatus } from '../../races/oracle/refusal.ts'
 import { settlesWithin } from '../../races/scheduler/cancellation.ts'
 import { type IoUsage, type PauseCounter, SteppedRun, type SteppedRunSettings } from '../../races/stepped-run.ts'
 import type { CompletedOperation, OperationResult } from '../../servers/operation-result.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
 import type { SystemSpec } from './contract.ts'
+import { classifyError, describeFailure } from './results.ts'
 import type { SystemCall, SystemStep } from './schedule.ts'
 
 /** The timing of a system, as measured in the earlier runs of a check. */
@@ -51,24 +46,6 @@ interface CallEntry {
   /** The length of the scheduler's log when the call began. */
   readonly logLength: number
 }
-
-/** A refusal that the system expressed without throwing. */
-export class RefusalError extends Error {
-  override readonly name = 'refused'
-}
-
-/**
- * The names of the errors that are never refusals. They are compared by name, because a test runner may load the adapter in another
- * realm.
- */
-const programmingErrors = ['TypeError', 'ReferenceError', 'SyntaxError', 'RangeError', 'AssertionError']
-/** Errors of the environment, which say nothing about the schedule. */
-const environmentCodes = ['EMFILE', 'ENOSPC', 'ENOMEM', 'ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND']
-/**
- * The codes of connection errors, which leave an operation's outcome unknown. Only a replica set, whose nodes are cut off on purpose, is
- * expected to have them.
- */
-const connectionCodes = ['ECONNRESET', 'ECONNREFUSED', 'EPIPE']
 
 const blocked: OperationResult = { kind: 'blocked', on: 'a later step' }
 const defaultBlockedAfterMs = 100
@@ -251,7 +228,8 @@ export class SystemExecution {
     try {
       outcome = { kind: 'ok', value: await perform() }
     } catch (error) {
-      outcome = this.#crashed.has(step.client) ? blocked : this.#classifyError(text, error)
+      outcome = this.#crashed.has(step.client) ? blocked : classifyError(error, this.#spec)
+      if (outcome.kind === 'error' && !outcome.definite) this.#fail(`"${text}"`, error)
     }
     if (this.#pause?.call === call) this.#endPause()
     if (this.#isOver || this.#crashed.has(step.client)) return false
@@ -328,7 +306,7 @@ export class SystemExecution {
     const client = this.pausedCall?.step.client
     this.#endPause()
     if (client === undefined) return false
-    await this.call({ operation: 'resume' }, `${client} resumes`, async () => null)
+    await this.call({ operation: 'resume' }, `the pause of ${client} ends`, async () => null)
     await this.waitBriefly(() => this.isIdle(client))
     return true
   }
@@ -425,61 +403,7 @@ export class SystemExecution {
     Object.assign(this.#profile, { hasOperations, hasRealClock, remote })
   }
 
-  #classifyError(text: string, error: unknown): OperationResult {
-    const { name = 'thrown', code, message = String(error) } = Object(error) as Partial<NodeJS.ErrnoException>
-    const isUnexpected = programmingErrors.includes(name) || environmentCodes.includes(code ?? '')
-    const isDisconnected = ['transactions', 'chubby'].includes(this.#spec.model) && connectionCodes.includes(code ?? '')
-    const definite =
-      error instanceof RefusalError ||
-      (!isUnexpected && (this.#spec.isRefusal === undefined ? !isDisconnected : Boolean(this.#spec.isRefusal(error))))
-    if (!definite) this.#fail(`"${text}"`, error)
-    const className = name === 'Error' ? (error as Error).constructor.name : name
-    return { kind: 'error', code: String(code ?? className), message: redactText(String(message)), definite }
-  }
-
   #fail(where: string, error: unknown): void {
     if (!this.#isOver) this.#failure ??= describeFailure(where, error)
   }
-}
-
-function describeFailure(where: string, error: unknown): Error {
-  const { name, stack } = Object(error) as Partial<Error>
-  const location = error instanceof ResultError ? undefined : findUserFrame(stack ?? '')
-  const problem = error instanceof ResultError ? error.message : `threw ${name === undefined ? '' : `${name}: `}${thrownText(error)}`
-  return new Error(`${where} ${problem}${location === undefined ? '' : ` (${location})`}`, { cause: error })
-}
-
-/** Returns the file and line of the innermost frame outside Node and the virtual timers. */
-function findUserFrame(stack: string): string | undefined {
-  const folders = locateFrameFolders('scheduler').flatMap((url) => [url.href, fileURLToPath(url)])
-  const frames = [...stack.matchAll(/^\s+at (?:.*\()?([^\s()]+:\d+):\d+\)?$/gm)].map(([, frame = '']) => frame)
-  return frames.find((frame) => !['node:', ...folders].some((prefix) => frame.startsWith(prefix)))
-}
-
-/** A result of the adapter that the contract does not allow. */
-export class ResultError extends TypeError {
-  constructor(result: unknown, expected: string) {
-    super(`returned ${formatResult(result)}; return ${expected}`)
-  }
-}
-
-export function formatResult(result: unknown): string {
-  return inspect(result, { depth: 0, breakLength: Number.POSITIVE_INFINITY, compact: true })
-}
-
-/** Converts the result of a read. A store may hand a number back as text, bytes or a bigint. */
-export function parseValue(result: unknown): number | null {
-  if (result === null || result === undefined) return null
-  const value = ArrayBuffer.isView(result) ? new TextDecoder().decode(result as Uint8Array) : result
-  if (typeof value !== 'object' && /^[1-9]\d*$/.test(String(value))) return Number(value)
-  throw new ResultError(result, 'the number that was written, or null or undefined for a missing key')
-}
-
-/**
- * Checks the result of an operation for a refusal.
- * @throws RefusalError if an operation returned false, a refusal such as `{ error }`, or a response with a 5xx status
- */
-export function requireAccepted(result: unknown): null {
-  if (result === false || isRefusalValue(result) || hasStatus(result, 500)) throw new RefusalError(`returned ${formatResult(result)}`)
-  return null
 }

@@ -30,7 +30,7 @@ describe.each([
   it('loses its lease within a release', async () => {
     const racy = defineLock({ release: (server, client) => server.owner === client && travel().then(() => clear(server)) })
     const { verdict, text } = await racy.check({ only: 'late-release' })
-    expect([verdict, text]).toEqual(['violated', expect.stringMatching(/A: release, paused.*the lease of A expires.*A resumes/s)])
+    expect([verdict, text]).toEqual(['violated', expect.stringMatching(/A: release, paused.*the lease of A expires.*the pause of A ends/s)])
   })
 
   it('passes if each command is atomic, however late its reply', { tags: 'slow' }, async () => {
@@ -84,6 +84,12 @@ it('interrupts the commit of a store between its validation and its writes', asy
       rollback: () => {},
     }).check({ only: 'lost-update' })
   expect([(await check(false)).verdict, (await check(true)).verdict]).toEqual(['violated', 'holds'])
+})
+
+it('reports a free lock that refuses everyone after contention', async () => {
+  const acquire = (server: Server, client: string) => take(server, client) || !Object.assign(server, { owner: 'leaked' })
+  const { verdict, summary } = await defineLock({ acquire, expire: null }).check({ only: 'handover-race' })
+  expect([verdict, summary]).toEqual(['violated', 'no client could acquire the lock any more, although nobody held it'])
 })
 
 it('releases the holders before stop', async () => {

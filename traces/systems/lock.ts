@@ -4,9 +4,10 @@ import { clip } from '../../core/text/text.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import { checkFencedLock, checkMutex } from '../replay/locks/check-lock.ts'
 import type { LockSpec } from './contract.ts'
-import { formatResult, RefusalError, requireAccepted, type SystemExecution } from './execution.ts'
+import type { SystemExecution } from './execution.ts'
 import { listLockAnomalies, lockControls, planLockTrace } from './lock-schedules.ts'
 import { createLockGenerator } from './random-schedules.ts'
+import { formatResult, RefusalError, requireAccepted } from './results.ts'
 import type { Observation, SystemSchedule, SystemStep } from './schedule.ts'
 import type { SystemKind } from './system-kind.ts'
 
@@ -42,8 +43,8 @@ const assumedLeaseMs = 1000
 /** The duration of an `idle` step. It outlasts the usual TTLs, unless periodic timers use up its rounds first. */
 const idleMs = 40 * 24 * 3_600_000
 const idleRounds = 300
-/** The clients that try to take the lock after a crash, one after another. The first may only repair it, for example by adding an expiry. */
-const successors = ['B', 'C', 'D']
+const clients = ['A', 'B', 'C', 'D']
+/** The rounds of timers that a client gets to take a lock that has long been free. */
 const successorRounds = 20
 
 export function createLockKind(spec: UntypedSpec): SystemKind {
@@ -126,6 +127,7 @@ class LockRun implements Observation {
           this.#requirePromptGrant(this.#execution.nowMs - beganMs, steps[i - 1])
       }
       if (await this.#execution.resume()) await this.#settle()
+      await this.#detectLeak()
     } finally {
       this.#isOver = true
     }
@@ -200,10 +202,34 @@ class LockRun implements Observation {
     const execution = this.#execution
     const [holder] = this.#holders.keys()
     const client = holder ?? execution.pausedCall?.step.client
-    if (!execution.hasOperations) this.skipReason = 'no commands between which a client could crash'
+    if (!execution.hasOperations) this.skipReason = 'the scheduler controls no commands between which a client could crash'
     if (client === undefined || this.skipReason !== undefined) return
     await execution.crash(step, client)
     this.#endHolding(client)
+    const isFreed = await this.#tryMuchLater(clients.filter((other) => other !== client))
+    if (holder !== undefined) this.#profile.outlastsCrash = isFreed
+    if (!this.#profile.outlastsCrash) this.skipReason = 'virtual time does not end the lease of a crashed client'
+    else if (!isFreed) execution.deadlock = `the lock stays taken forever after ${client} crashed within "acquire"`
+  }
+
+  /** Reports a lock that stays taken although every grant has been released, as after a leaked permit. */
+  async #detectLeak(): Promise<void> {
+    const execution = this.#execution
+    const last = execution.calls.findLast(({ step }) => step.operation === 'acquire')
+    const isRefusedWhileFree =
+      last?.outcome.kind === 'error' && execution.calls.every((call) => call.step.operation !== 'release' || call.ended < last.ended)
+    const hasFault = execution.calls.some(({ step }) => ['expire', 'restart', 'crash'].includes(step.operation))
+    if (!isRefusedWhileFree || hasFault || this.#grants.size > 0 || this.#mayStrandWaiters || execution.isControl || execution.isRealTime)
+      return
+    if (!(await this.#tryMuchLater(clients))) execution.deadlock = 'no client could acquire the lock any more, although nobody held it'
+  }
+
+  /**
+   * Lets clients try to take the lock, each after a long time, and returns whether one succeeds. The first may only repair the lock, for
+   * example by adding an expiry.
+   */
+  async #tryMuchLater(successors: readonly string[]): Promise<boolean> {
+    const execution = this.#execution
     for (const successor of successors) {
       if (this.#holders.size > 0) break
       await execution.call({ operation: 'idle' }, 'a long time passes', async () => null)
@@ -212,10 +238,7 @@ class LockRun implements Observation {
       if (this.#holders.size === 0) this.#submit({ operation: 'acquire', client: successor })
       await execution.waitForBackground(() => this.#holders.size > 0 || execution.isIdle(), successorRounds)
     }
-    const isFreed = this.#holders.size > 0
-    if (holder !== undefined) this.#profile.outlastsCrash = isFreed
-    if (!this.#profile.outlastsCrash) this.skipReason = 'virtual time does not end the lease of a crashed client'
-    else if (!isFreed) execution.deadlock = `the lock stays taken forever after ${client} crashed within "acquire"`
+    return this.#holders.size > 0
   }
 
   /**

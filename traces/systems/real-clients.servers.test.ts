@@ -1,5 +1,7 @@
 /** Tests `defineSystem` through real clients, with each bug and its fix. */
+import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import pg from 'pg'
@@ -94,7 +96,8 @@ describe.skipIf(redisSkipNote !== '')(`a lock on Redis${redisSkipNote}`, () => {
   it('shows each command with its source line', async () => {
     const { text } = await defineLock(getThenDel).check({ only: 'late-release' })
     expect(text).toMatch(/A: release, paused.*\n +A {2}GET job .* at traces\/systems\/real-clients\.servers\.test\.ts:\d+\n/)
-    expect(text).toMatch(/A resumes.*\n +A {2}DEL job → 1 {2}at /)
+    expect(text).toMatch(/C: acquire.*\n +C {2}SET job/)
+    expect(text).toMatch(/the pause of A ends.*\n +A {2}DEL job → 1 {2}at /)
   })
 
   it('interrupts the operations of node-redis on a shared connection', async () => {
@@ -191,5 +194,35 @@ describe.skipIf(postgresSkipNote !== '')(`a system on PostgreSQL${postgresSkipNo
     )
     expectControlledPass(result)
     expect(listReproduced(result).sort()).toEqual(expected.sort())
+  })
+})
+
+it('falls back to real time, and says so, if a lease follows the clock of another process', async () => {
+  const program = `let owner, endsAt = 0
+    const server = require('node:http').createServer(({ url }, response) => {
+      const [, action, client] = url.split('/')
+      if (action === 'reset' || (action === 'release' && client === owner)) endsAt = 0
+      if (action === 'abandon') endsAt = Date.now() + 1000
+      if (action === 'acquire' && Date.now() < endsAt) response.statusCode = 423
+      else if (action === 'acquire') [owner, endsAt] = [client, Infinity]
+      response.end()
+    }).listen(0, '127.0.0.1', () => console.log(String(server.address().port)))`
+  const child = spawn(process.execPath, ['--input-type=commonjs', '-e', program])
+  onTestFinished(() => void child.kill())
+  const port = Number(String(await once(child.stdout, 'data')))
+  const post = (path: string) => fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST' })
+  const result = await defineSystem({
+    model: 'chubby',
+    guarantee: 'mutual-exclusion',
+    start: () => post('reset'),
+    acquire: (_, client) => post(`acquire/${client}`),
+    release: (_, client) => post(`release/${client}`),
+    expire: () => post('abandon').then(() => sleep(1100)),
+    restart: null,
+  }).check({ only: 'late-release', schedules: 1 })
+  expect(result, result.text).toMatchObject({
+    verdict: 'holds',
+    warnings: [expect.stringContaining('ran in real time')],
+    untested: [expect.stringContaining('were not interrupted')],
   })
 })

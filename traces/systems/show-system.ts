@@ -69,10 +69,12 @@ function describeVerdict(anomaly: AnomalyResult, previous: AnomalyResult | undef
 
 function listSteps(run: RealRun, commands: readonly SystemCommand[], width: number): readonly StyledText[] {
   const { rows } = recordedRun(run, { steps: [] })
+  // A step has a row of its own, followed by one for each call that it has unblocked.
+  const sent = run.steps.flatMap(({ completed }, index) => [commands.filter(({ step }) => step === index), ...completed.map(() => [])])
   const indent = Math.max(...rows.map(({ text }) => text.length)) + 4
-  return rows.flatMap(({ text, real }, index) => [
+  return rows.flatMap(({ text, real }, row) => [
     ...layOut([span(`  ${visible(text)}`.padEnd(indent))], indent, real ?? '', width),
-    ...formatCommands(commands.filter(({ step }) => step === index)).map((line) => [span(`      ${visible(line)}`, 'dim')]),
+    ...formatCommands(sent[row] ?? []).map((line) => [span(`      ${visible(line)}`, 'dim')]),
   ])
 }
 

@@ -222,7 +222,7 @@ export class SystemCheck {
         const report = (): Promise<AnomalyResult> => this.#report(name, trial, { ...plan, excused: [] }, schedulesRun, true)
         const explain = async (): Promise<AnomalyResult> => ({ ...(await report()), violatedClaim: violation.claim })
         if (own !== null) return isForbidden ? report() : explain()
-        if (trial.deadlock !== null) return trial.failure === null ? report() : explain()
+        if (trial.deadlock !== null) return isForbidden ? report() : explain()
         if (!this.#incidental.has(name)) this.#incidental.set(name, explain)
       }
       if (trial.failure !== null) {
