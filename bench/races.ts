@@ -1,5 +1,6 @@
 /** `npm run bench -- races`: the time to find each example race, and the speed of a search beside that of the same calls run serially. */
 import { parseArgs } from 'node:util'
+import { defineSystem } from 'counterpoint/drivers'
 import { checkRaces, RaceError } from 'counterpoint/races'
 import pg from 'pg'
 import type { ProgramOptions, RaceProgram } from '../races/programs/testing/program.ts'
@@ -30,7 +31,68 @@ try {
 } finally {
   await servers.stop()
 }
-if (postgresSkipNote === '') await measureCorrectCode()
+if (postgresSkipNote === '') {
+  await measureCorrectCode()
+  await measureDefaultPasses()
+}
+
+/** Measures the CPU time of two default passes, and that of as many plain queries as each has sent. */
+async function measureDefaultPasses(): Promise<void> {
+  const tables = ['sessions', 'carts', 'orders', 'payments', 'audit']
+  const server = await startTestPostgres(tables.map((table) => `create table ${table} (key text primary key, value bigint)`).join('; '))
+  const pool = new pg.Pool({ connectionString: server.url })
+  let queries = 0
+  const send = (target: pg.Pool | pg.PoolClient, sql: string, ...values: unknown[]): Promise<pg.QueryResult> => {
+    queries++
+    return target.query(sql, values)
+  }
+  const checkOut = async (user: string): Promise<void> => {
+    for (const table of tables) {
+      await send(pool, `select * from ${table} where key = $1`, user)
+      await send(pool, `insert into ${table} values ($1, $2)`, user, Date.now())
+    }
+  }
+  const setup = (): Promise<unknown> => send(pool, tables.map((table) => `delete from ${table}`).join('; '))
+  const store = defineSystem<unknown, pg.PoolClient>({
+    model: 'transactions',
+    guarantee: 'serializable',
+    start: setup,
+    begin: () => pool.connect().then((tx) => send(tx, 'begin isolation level serializable').then(() => tx)),
+    read: async (tx, key) => (await send(tx, 'select value from orders where key = $1', key)).rows[0]?.value,
+    write: (tx, key, value) => send(tx, 'insert into orders values ($1, $2) on conflict (key) do update set value = $2', key, value),
+    commit: (tx) => send(tx, 'commit').then(() => tx.release()),
+    rollback: (tx) => send(tx, 'rollback').then(() => tx.release()),
+  })
+  const limit = smoke ? { schedules: 1 } : {}
+  const passes = {
+    'two handlers of ten queries': () => checkRaces({ setup, calls: { ann: () => checkOut('ann'), bob: () => checkOut('bob') }, ...limit }),
+    'the catalogue of a store': () => store.assert(limit),
+  }
+  try {
+    const rows: string[][] = []
+    for (const [name, pass] of Object.entries(passes)) {
+      queries = 0
+      const seconds = await measureCpu(pass)
+      const plain = await measureCpu(async () => {
+        for (let i = 0; i < queries; i++) await pool.query('select * from orders where key = $1', ['ann'])
+      })
+      rows.push([name, formatCount(queries), seconds.toFixed(1), (seconds / plain).toFixed(1)])
+    }
+    console.log()
+    printTable(['default pass', 'queries', 'CPU, s', 'relative to plain queries'], rows)
+  } finally {
+    await pool.end()
+    await server.stop()
+  }
+}
+
+/** Returns the CPU seconds that this process spends during an action. */
+async function measureCpu(action: () => Promise<unknown>): Promise<number> {
+  const before = process.cpuUsage()
+  await action()
+  const { user, system } = process.cpuUsage(before)
+  return (user + system) / 1e6
+}
 
 /** Times a passing search of two serializable transactions with default options, on tables of two sizes. */
 async function measureCorrectCode(): Promise<void> {
