@@ -75,7 +75,9 @@ describe('a polling worker', () => {
       for (let i = 0; i < 10; i++) await log()
       await call(store)
     }
-    const countJob = async (store: Store) => (await takeJob(store)) && (store.count += await log().then(() => 1))
+    async function countJob(store: Store) {
+      if ((await takeJob(store)) !== null) store.count += await log().then(() => 1)
+    }
     const calls = { ann: slowly((store) => enqueue(store, 'ann')), bob: slowly((store) => store.count++) }
     expect((await raceOf(checkRaces({ setup: pollEvery(2000, countJob), calls, observe }))).message).toContain('count: 1')
   })

@@ -215,6 +215,8 @@ class LockRun implements Observation {
   /** Reports a lock that stays taken although every grant has been released, as after a leaked permit. */
   async #detectLeak(): Promise<void> {
     const execution = this.#execution
+    // A lock that has never been granted is for the controls to judge.
+    if (this.#generations === 0) return
     const last = execution.calls.findLast(({ step }) => step.operation === 'acquire')
     const isRefusedWhileFree =
       last?.outcome.kind === 'error' && execution.calls.every((call) => call.step.operation !== 'release' || call.ended < last.ended)
