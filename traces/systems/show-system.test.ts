@@ -58,6 +58,7 @@ describe('the report of a system', () => {
       '  B: acquire            granted: 1',
       '',
       '✗ fencing violated: A and B hold the lock at once',
+      expect.stringMatching(/^replay: 's1\.[\w-]+'$/),
     ])
   })
 
