@@ -55,6 +55,32 @@ describe('findCause', () => {
     expect(explain('postgres/', lines, ...serial)).toBe('bob read t at step 2, and ann changed it at step 4')
   })
 
+  it('follows a transaction on its own connection, and takes a write that finds no row for a read', () => {
+    const log = parseLog('postgres/', [
+      'ann: begin',
+      "ann: insert into users values ('ann') → 1 row",
+      'ann: insert into jobs default values → 1 row',
+      'worker: select * from jobs → [ { id: 1 } ]',
+      "worker: update users set welcomed = true where name = 'ann' → 0 rows",
+      'ann: commit',
+    ])
+    const transaction = {}
+    for (const [i, entry] of log.entries()) entry.connection = [0, 1, 5].includes(i) ? transaction : {}
+    expect(findCause(log, [], [])?.sentence).toBe(
+      'worker read users at step 5, after ann changed it at step 2 but before that took effect at step 6',
+    )
+  })
+
+  it('recognizes a row by the ID that a read has returned', () => {
+    const [read, write] = [
+      "select id from jobs where state = 'new' → [ { id: 7 } ]",
+      "update jobs set state = 'taken' where id = 7 → 1 row",
+    ]
+    expect(explain('postgres/', [`ann: ${read}`, `bob: ${read}`, `bob: ${write}`, `ann: ${write}`])).toBe(
+      'ann read jobs at step 1, and bob changed it at step 3',
+    )
+  })
+
   it('names a read of half-finished work', () => {
     const sum = (total: number): string => `ann: select sum(n) from accounts → [ { sum: ${total} } ]`
     const lines = ['bob: update accounts set n = 0 where id = 1', sum(0), 'bob: update accounts set n = 5 where id = 2']

@@ -84,7 +84,8 @@ export function findCause(log: readonly RaceLogEntry[], serial: readonly SerialL
       ...entry,
       entry,
       kind,
-      reads,
+      // A write that finds no row has only read the table.
+      reads: entry.result === '0 rows' ? [...reads, ...writes] : reads,
       writes,
       at: i + 1,
       committedAt: kind && writes.length > 0 ? findCommit(entries, i, kind) : undefined,
@@ -109,7 +110,8 @@ export function findDeadlockVictim<T extends RaceLogEntry>(log: readonly T[]): T
 /** Returns `Step.committedAt` for the write at an index. */
 function findCommit(entries: readonly RaceLogEntry[], index: number, kind: StepAccess['kind']): number | undefined {
   const write = entries[index] as RaceLogEntry
-  const selectOwn = (part: readonly RaceLogEntry[]): RaceLogEntry[] => part.filter(({ call }) => call === write.call)
+  const selectOwn = (part: readonly RaceLogEntry[]): RaceLogEntry[] =>
+    part.filter(({ call, connection = write.connection }) => call === write.call && connection === write.connection)
   const [earlier, later] = [selectOwn(entries.slice(0, index + 1)), selectOwn(entries.slice(index + 1))]
   const done = write.isBlocked ? later.find(({ text }) => text === 'stops waiting') : write
   // MongoDB does not count an upserted document as modified.
@@ -339,7 +341,8 @@ function findSubject(step: Step, write: Step): string | undefined {
 function isSameRow(step: Step, write: Step): boolean {
   if (step.kind !== 'table' && step.kind !== 'function') return true
   const [values = [], others = []] = [step, write].map(({ text }) => listValues(text.replace(/^(?!insert).*?\bwhere\b/i, '')))
-  return values.length === 0 || others.length === 0 || findShared(values, others) !== undefined
+  const returnedIds = listValues(String(step.result?.match(/\b_?id: [^,}]+/g) ?? ''))
+  return values.length === 0 || others.length === 0 || findShared([...values, ...returnedIds], others) !== undefined
 }
 
 /** Weighs the signs that a write changes what a step uses: above all the row, and then shared values, columns and words of names. */

@@ -111,4 +111,6 @@ export interface RaceLogEntry {
   readonly location?: string
   /** What the operation reads and writes, if it is a request to a server. */
   footprint?: Footprint
+  /** The connection of a SQL statement, which tells the statements of a transaction from others of the same call. */
+  connection?: object
 }

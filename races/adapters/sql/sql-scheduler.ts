@@ -310,6 +310,7 @@ export class SqlScheduler implements AdapterSession {
 
     const send = async (control: OperationControl): Promise<T> => {
       const { entry } = control.operation
+      if (call.run.settings.locate !== undefined) entry.connection = client
       const execute = <R>(body: () => Promise<R>): Promise<R> => this.#execute(control.operation, connection, request.text, body)
       // A pool can hand on a connection before the crashed attempt has unwound. In reality, this would be a new one.
       if (connection.owner?.hasCrashed && connection.owner !== call) await this.#release(connection)

@@ -24,9 +24,12 @@ export const requestCodes = { cancel: 80877102, tls: 80877103, gss: 80877104 } a
 
 const headerLength = 5
 const require = createRequire(import.meta.url)
+/** The modules of pg-protocol, which are loaded on first use. Resolving one again costs more than decoding a message. */
+const modules: { main?: { serialize: typeof serialize }; parser?: { Parser: typeof Parser } } = {}
 
 export function loadSerializer(): typeof serialize {
-  return (require('pg-protocol') as { serialize: typeof serialize }).serialize
+  modules.main ??= require('pg-protocol') as { serialize: typeof serialize }
+  return modules.main.serialize
 }
 
 /** Returns the complete messages at the start of `bytes`. */
@@ -88,9 +91,8 @@ function readValues(bytes: Buffer, start: number): (Buffer | null)[] {
 /** Decodes a message of the server. */
 export function decodeMessage<T extends BackendMessage>({ bytes }: PostgresMessage): T {
   let decoded: BackendMessage | undefined
-  // The bundler drops the parentheses of `new (require(…).Parser)()`.
-  const parsers = require('pg-protocol/dist/parser.js') as { Parser: typeof Parser }
-  new parsers.Parser().parse(bytes, (message) => {
+  modules.parser ??= require('pg-protocol/dist/parser.js') as { Parser: typeof Parser }
+  new modules.parser.Parser().parse(bytes, (message) => {
     decoded = message
   })
   return decoded as T
