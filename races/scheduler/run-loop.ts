@@ -104,7 +104,8 @@ class RunLoop implements ManagedRun {
 
   addStep(call: RunCall, spec: StepSpec): PendingStep {
     const id = spec.id ?? `${call.index}.${call.stepCount++}`
-    const step = { ...spec, id, call, sinceMs: this.nowMs, cause: this.trace.length - 1 }
+    // V8 adds members after a spread several times as slowly.
+    const step = { id, call, sinceMs: this.nowMs, cause: this.trace.length - 1, ...spec }
     if (this.settings.pollsEarly && call === this.background && this.nowMs === 0 && this.#isPollInReach(step))
       step.dueMs = Math.min(step.dueMs as number, this.settings.latencyMs)
     this.#pending.push(step)
@@ -635,13 +636,13 @@ class RunLoop implements ManagedRun {
     return {
       id,
       kind,
-      ...(label && { label }),
-      ...(step.startsJob && { startsJob: true }),
       call: call.index,
       isDetached: call.index < 0 || call.outcome !== undefined,
       causes: [cause, predecessor].filter((index) => index >= 0),
       reads,
       writes: this.settings.areCallsSeparate ? [...writes, ...this.memoryOf(call).writes] : writes,
+      ...(label && { label }),
+      ...(step.startsJob && { startsJob: true }),
     }
   }
 

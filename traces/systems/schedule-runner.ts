@@ -103,6 +103,8 @@ export class ScheduleRunner {
       if (await this.#fallBack(error?.message ?? (this.profile.hasOperations ? failure : null))) return this.runControls()
       if (failure !== null) failed.set(hook, { ...trial, failure })
     }
+    // The adapters would only slow down a system in memory.
+    if (!this.profile.hasOperations) await this.#closeAdapters()
     this.#failedControls = failed
     return failed
   }
