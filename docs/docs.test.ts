@@ -111,7 +111,8 @@ describe('the manual', () => {
     const lines: string[] = []
     if (before !== undefined) await run(words(before), io(folder, []))
     await run(words(command), io(folder, lines))
-    const printed = keepMeasurements(lines.join(''), output)
+    // The replay string of a system is long, and depends on the version of zlib.
+    const printed = keepMeasurements(lines.join('').replace(/ s1\.[\w-]+/, ' s1.…'), output)
     if (isWriting) {
       const path = join(root, page)
       writeFileSync(
