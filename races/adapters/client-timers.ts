@@ -31,7 +31,8 @@ export function adaptClientTimers({ patches }: AdapterEnvironment): AdapterSessi
   let latestRun: Run | undefined
   /** The longer timers that may be pending. Node announces a timer again if it is refreshed after it has fired. */
   const timeouts = new Set<Timeout>()
-  const guarded = new WeakSet<Timeout>()
+  /** The callbacks that `guard` has installed. Node 26 reuses the timer of a socket, and then replaces its callback. */
+  const guarded = new WeakSet<Timeout['_onTimeout']>()
 
   function init(_id: number, type: string, _trigger: number, timer: Timeout): void {
     if (type !== 'Timeout' || timer._repeat) return
@@ -39,7 +40,7 @@ export function adaptClientTimers({ patches }: AdapterEnvironment): AdapterSessi
       const run = currentCall()?.run
       if (run !== undefined && listCallerFiles(init, 8).some((file) => databaseClients.test(file)))
         run.holdWhile(() => !timer._destroyed, 'a timer of a database client')
-    } else if (guarded.has(timer)) timeouts.add(timer)
+    } else if (guarded.has(timer._onTimeout)) timeouts.add(timer)
     else if (isClientTimer(listCallerFiles(init, 16))) guard(timer)
   }
 
@@ -50,7 +51,7 @@ export function adaptClientTimers({ patches }: AdapterEnvironment): AdapterSessi
       if (latestRun?.phase === 'running' && !latestRun.isIdle) timer.refresh()
       else fire.apply(timer, args)
     }
-    guarded.add(timer)
+    guarded.add(timer._onTimeout)
     timeouts.add(timer)
   }
 
