@@ -7,23 +7,13 @@
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'
-import { BackgroundRounds, backgroundLimits, isPoll, WorkerNames } from './background.ts'
+import { BackgroundRounds, backgroundLimits, isPoll } from './background.ts'
 import { RaceClock } from './clock.ts'
 import type { RaceFaultKind } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
-import type {
-  CallBody,
-  ManagedRun,
-  OperationTarget,
-  PendingStep,
-  RunCall,
-  RunEvent,
-  RunPhase,
-  RunSettings,
-  ServerOperation,
-  StepSpec,
-} from './run.ts'
-import type { DelegatingStrategy, IdRange, OutgoingEffect, RaceLogEntry, RunQuestion, StepChoice } from './types.ts'
+import type { CallBody, ManagedRun, PendingStep, RunCall, RunEvent, RunPhase, RunSettings, ServerOperation, StepSpec } from './run.ts'
+import { RunRecord } from './run-record.ts'
+import type { DelegatingStrategy, RunQuestion, StepChoice } from './types.ts'
 
 /** The real time for which the run waits for a server, a connection or other real I/O. */
 const ioTimeoutMs = 30_000
@@ -35,26 +25,17 @@ export function createRun(settings: RunSettings): ManagedRun {
   return new RunLoop(settings)
 }
 
-class RunLoop implements ManagedRun {
+class RunLoop extends RunRecord implements ManagedRun {
   readonly settings: RunSettings
   phase: RunPhase = 'setup'
   isFenced = false
   readonly calls: RunCall[] = []
   readonly background: RunCall = { run: this, name: 'background', index: -1, stepCount: 0 }
   readonly trace: StepChoice[] = []
-  readonly log: RaceLogEntry[] = []
-  readonly notes: Set<string> = new Set()
-  readonly assumptions: Set<string> = new Set()
-  readonly untested: Set<string> = new Set()
   readonly uncontrolled: Set<string> = new Set()
-  readonly unseen: Set<string> = new Set()
-  readonly effects: Set<OutgoingEffect> = new Set()
-  readonly reached: Set<OperationTarget> = new Set()
-  readonly serverErrors: string[] = []
   readonly overlappedCalls: Set<string> = new Set()
   readonly offeredFaults: Set<RaceFaultKind> = new Set()
   fault: { readonly kind: RaceFaultKind; readonly call: RunCall } | undefined
-  readonly idRanges: Map<string, IdRange> = new Map()
   readonly inFlight: Set<ServerOperation> = new Set()
   /** The connections that an operation occupies. */
   readonly #busyConnections: Set<object> = new Set()
@@ -68,15 +49,12 @@ class RunLoop implements ManagedRun {
   earlyPolls = 0
   hasPollingWorker = false
   startsTogether = false
-  hasExpiredKey = false
   #mayStartLate = false
-  hasLowLevelSteps = false
   runningCall: RunCall = this.background
   /** The argument of `setFinalCall`, until that call starts. */
   #finalCall: CallBody | undefined
   /** The rounds of the background that are under way, after the calls or between those of a serial run. */
   #rounds: BackgroundRounds | undefined
-  readonly #workers: WorkerNames = new WorkerNames()
   #strategy: DelegatingStrategy | null = null
   #pending: PendingStep[] = []
   #executed: PendingStep[] = []
@@ -94,6 +72,7 @@ class RunLoop implements ManagedRun {
   #wake: () => void = () => {}
 
   constructor(settings: RunSettings) {
+    super()
     this.settings = settings
     this.callClock = new RaceClock(() => this.nowMs, settings.clockMotion)
   }
@@ -104,7 +83,7 @@ class RunLoop implements ManagedRun {
 
   addStep(call: RunCall, spec: StepSpec): PendingStep {
     const id = spec.id ?? `${call.index}.${call.stepCount++}`
-    // V8 adds members after a spread several times as slowly.
+    // The spread comes last, because V8 is slow to add members after one.
     const step = { id, call, sinceMs: this.nowMs, cause: this.trace.length - 1, ...spec }
     if (this.settings.pollsEarly && call === this.background && this.nowMs === 0 && this.#isPollInReach(step))
       step.dueMs = Math.min(step.dueMs as number, this.settings.latencyMs)
@@ -166,16 +145,6 @@ class RunLoop implements ManagedRun {
     return this.#mayAwaitUnknownIo || [...this.#holds.keys()].some(({ isRealIo, isPending }) => isRealIo && isPending())
   }
 
-  record(call: RunCall, text: string, location?: string): RaceLogEntry {
-    const entry = {
-      call: call === this.background ? this.#workers.currentName : call.name,
-      text,
-      ...(location !== undefined && { location }),
-    }
-    this.log.push(entry)
-    return entry
-  }
-
   setInFlight(operation: ServerOperation, isInFlight: boolean): void {
     if (isInFlight) this.inFlight.add(operation)
     else this.inFlight.delete(operation)
@@ -194,22 +163,6 @@ class RunLoop implements ManagedRun {
     this.#mayAwaitUnknownIo = true
   }
 
-  recordBefore(entry: RaceLogEntry, call: RunCall, text: string): void {
-    this.log.splice(this.log.lastIndexOf(entry), 0, { call: call.name, text })
-  }
-
-  recordReply(call: RunCall, verb: 'gets' | 'loses', request: RaceLogEntry): void {
-    this.log.push({ call: call === this.background ? request.call : call.name, text: `${verb} the reply`, replyTo: request })
-  }
-
-  addNote(sentence: string): void {
-    this.notes.add(sentence)
-  }
-
-  addAssumption(sentence: string): void {
-    this.assumptions.add(sentence)
-  }
-
   addUncontrolled(what: string): void {
     this.uncontrolled.add(what)
     this.settings.onUncontrolled?.(what, false)
@@ -219,38 +172,6 @@ class RunLoop implements ManagedRun {
     this.uncontrolled.add(what)
     this.settings.onUncontrolled?.(what, true)
     this.expectUnknownIo()
-  }
-
-  addUnseen(what: string): void {
-    this.unseen.add(what)
-  }
-
-  addEffect(effect: OutgoingEffect): void {
-    this.effects.add(effect)
-  }
-
-  removeEffect(effect: OutgoingEffect): void {
-    this.effects.delete(effect)
-  }
-
-  addServerError(message: string): void {
-    this.serverErrors.push(message)
-  }
-
-  setIdRange(generator: string, range: IdRange): void {
-    this.idRanges.set(generator, range)
-  }
-
-  markReached(call: RunCall, target: OperationTarget): void {
-    if (call.index >= 0) this.reached.add(target)
-  }
-
-  markExpiredKey(): void {
-    this.hasExpiredKey = true
-  }
-
-  markLowLevelStep(): void {
-    this.hasLowLevelSteps = true
   }
 
   setFinalCall(body: CallBody): void {
@@ -337,7 +258,7 @@ class RunLoop implements ManagedRun {
     if (step.readsRealClock) await this.callClock.awaitDatabase()
     if (this.phase !== 'running') return
     this.#advanceTime(step, hasAlternative)
-    this.#workers.enter(step, this.#executed[step.cause])
+    this.workers.enter(step, this.#executed[step.cause])
     this.trace.push(choice)
     this.#executed.push(step)
     this.removeStep(step)

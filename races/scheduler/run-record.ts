@@ -1,0 +1,78 @@
+/** Collects what happens in a run, for the verdict and the report. */
+import { WorkerNames } from './background.ts'
+import type { OperationTarget, RunCall } from './run.ts'
+import type { IdRange, OutgoingEffect, RaceLogEntry } from './types.ts'
+
+/** The log and the findings of a run. The interfaces in run.ts document its members. */
+export class RunRecord {
+  readonly log: RaceLogEntry[] = []
+  readonly notes: Set<string> = new Set()
+  readonly assumptions: Set<string> = new Set()
+  readonly untested: Set<string> = new Set()
+  readonly unseen: Set<string> = new Set()
+  readonly effects: Set<OutgoingEffect> = new Set()
+  readonly reached: Set<OperationTarget> = new Set()
+  readonly serverErrors: string[] = []
+  readonly idRanges: Map<string, IdRange> = new Map()
+  hasExpiredKey = false
+  hasLowLevelSteps = false
+  protected readonly workers: WorkerNames = new WorkerNames()
+
+  record(call: RunCall, text: string, location?: string): RaceLogEntry {
+    const entry = {
+      call: call === call.run.background ? this.workers.currentName : call.name,
+      text,
+      ...(location !== undefined && { location }),
+    }
+    this.log.push(entry)
+    return entry
+  }
+
+  recordBefore(entry: RaceLogEntry, call: RunCall, text: string): void {
+    this.log.splice(this.log.lastIndexOf(entry), 0, { call: call.name, text })
+  }
+
+  recordReply(call: RunCall, verb: 'gets' | 'loses', request: RaceLogEntry): void {
+    this.log.push({ call: call === call.run.background ? request.call : call.name, text: `${verb} the reply`, replyTo: request })
+  }
+
+  addNote(sentence: string): void {
+    this.notes.add(sentence)
+  }
+
+  addAssumption(sentence: string): void {
+    this.assumptions.add(sentence)
+  }
+
+  addUnseen(what: string): void {
+    this.unseen.add(what)
+  }
+
+  addEffect(effect: OutgoingEffect): void {
+    this.effects.add(effect)
+  }
+
+  removeEffect(effect: OutgoingEffect): void {
+    this.effects.delete(effect)
+  }
+
+  addServerError(message: string): void {
+    this.serverErrors.push(message)
+  }
+
+  setIdRange(generator: string, range: IdRange): void {
+    this.idRanges.set(generator, range)
+  }
+
+  markReached(call: RunCall, target: OperationTarget): void {
+    if (call.index >= 0) this.reached.add(target)
+  }
+
+  markExpiredKey(): void {
+    this.hasExpiredKey = true
+  }
+
+  markLowLevelStep(): void {
+    this.hasLowLevelSteps = true
+  }
+}
