@@ -246,7 +246,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
   }
 }
 
-/** What is compared after a call: its result if the action has `returns`, and the state if there is a `see`. */
+/** The values that are compared after a call: its result if the action has `returns`, and the state if there is a `see`. */
 type Observation = { readonly returned?: Json; readonly seen?: Json }
 
 /**

@@ -15,6 +15,7 @@ import type { TraceDocument } from '../document/format.ts'
 import { readTrace } from '../document/read-trace.ts'
 import { type Replay, replay } from '../document/replay.ts'
 import type { SystemSpec } from './contract.ts'
+import type { SystemProfile } from './execution.ts'
 import { decodeSchedule } from './replay-string.ts'
 import { createKind } from './schedule-runner.ts'
 import { describeOutcome, isGap, isViolation, type SystemResult, showSystem } from './show-system.ts'
@@ -163,18 +164,11 @@ async function checkSystem(spec: SystemSpec, callerFiles: readonly string[], opt
 }
 
 function listCaveats({ runner }: SystemCheck, anomalies: readonly AnomalyResult[], verdict: SystemResult['verdict']): Caveats {
-  const { remote, hasRealClock, hasOperations, sharesConnection } = runner.profile
-  const uncontrolled = remote ?? (hasRealClock && !hasOperations ? 'file system calls' : undefined)
   const omitted = anomalies.filter((anomaly) => anomaly.verdict === 'skipped' || isGap(anomaly))
   const hasFallenBack = verdict === 'holds' && runner.fallbackReason !== undefined
   return {
     untested: [
-      ...(uncontrolled === undefined
-        ? []
-        : [`Operations were not interrupted where they use I/O that the scheduler does not control: ${uncontrolled}.`]),
-      ...(sharesConnection
-        ? ['Some operations were not interrupted, because a fault had to wait for them; give each client its own connection.']
-        : []),
+      ...(verdict === 'holds' ? listUninterrupted(runner.profile) : []),
       ...omitted.map(({ name, reason }) => `${name}: ${reason}`),
     ],
     warnings: [
@@ -184,6 +178,21 @@ function listCaveats({ runner }: SystemCheck, anomalies: readonly AnomalyResult[
       ...(runner.kind.listWarnings?.() ?? []),
     ],
   }
+}
+
+/** Returns sentences about the operations that no schedule could interrupt. */
+function listUninterrupted({ remote, hasRealClock, hasOperations, hasPausePoints, sharesConnection }: SystemProfile): string[] {
+  const uncontrolled = remote ?? (hasRealClock && !hasOperations ? 'file system calls' : undefined)
+  const sentences: string[] = []
+  if (uncontrolled !== undefined)
+    sentences.push(`Operations were not interrupted where they use I/O that the scheduler does not control: ${uncontrolled}.`)
+  else if (!hasPausePoints)
+    sentences.push(
+      'Operations were not interrupted, because they send no command that the scheduler controls; if a function stands for one, wrap it in controlled().',
+    )
+  if (sharesConnection)
+    sentences.push('Some operations were not interrupted, because a fault had to wait for them; give each client its own connection.')
+  return sentences
 }
 
 async function runSelection(check: SystemCheck, spec: SystemSpec, options: SystemCheckOptions): Promise<readonly AnomalyResult[]> {

@@ -14,6 +14,8 @@ import type { SystemCall, SystemStep } from './schedule.ts'
 export interface SystemProfile extends IoUsage {
   /** The longest virtual time that a client's call took without contention. */
   latencyMs: number
+  /** Whether a call of the controls has had a point at which it could be paused. */
+  hasPausePoints?: boolean
   /** Whether a fault had to wait for a paused call, although no server was blocking it. */
   sharesConnection?: boolean
 }
@@ -234,6 +236,8 @@ export class SystemExecution {
     if (this.#pause?.call === call) this.#endPause()
     if (this.#isOver || this.#crashed.has(step.client)) return false
     call.points = counter?.passed ?? 0
+    // Outside the controls, a call may sleep only because it waits for another.
+    if (this.isControl && call.points > 0) this.#profile.hasPausePoints = true
     call.outcome = outcome
     call.ended = this.#events++
     entry.wasBlocked &&= entry !== this.#log.at(-1)

@@ -45,6 +45,7 @@ describe.each([
     })
     const { verdict, text } = await lock.check()
     expect(verdict, text).toBe('holds')
+    expect(text).not.toContain('not interrupted')
   })
 
   it('violates its claim if a waiter can miss the release', async () => {
@@ -90,6 +91,12 @@ it('reports a free lock that refuses everyone after contention', async () => {
   const acquire = (server: Server, client: string) => take(server, client) || !Object.assign(server, { owner: 'leaked' })
   const { verdict, summary } = await defineLock({ acquire, expire: null }).check({ only: 'handover-race' })
   expect([verdict, summary]).toEqual(['violated', 'no client could acquire the lock any more, although nobody held it'])
+})
+
+it('says that operations with only plain awaits were not interrupted', async () => {
+  const release = (server: Server, client: string) => server.owner === client && Promise.resolve().then(() => clear(server))
+  const result = await defineLock({ release }).check({ only: 'late-release' })
+  expect(result).toMatchObject({ warnings: [], text: expect.stringContaining('not tested: Operations were not interrupted') })
 })
 
 it('releases the holders before stop', async () => {

@@ -9,7 +9,7 @@ export interface SavedSchedule {
   readonly model: string
   readonly anomaly: string
   readonly schedule: SystemSchedule
-  /** What the controls had measured, so that they need not run first. */
+  /** The measurements of the control runs, which a replay uses instead of repeating those runs. */
   readonly profile: SystemProfile
   readonly kindProfile: object | undefined
   /** Whether the client libraries were under the scheduler's control. */
