@@ -9,7 +9,6 @@ import type { Incarnation, NodeRole } from '../engine/simulator.ts'
 import { SimulatedFiles } from '../files/simulated-files.ts'
 import type { NodeHost, RunOutside } from '../node-host.ts'
 import type { ClusterNodeContext } from '../options.ts'
-import { followPromises } from '../sandbox/sandbox.ts'
 import { Computations } from './computations.ts'
 import { ModuleCompiler } from './module-compiler.ts'
 import { ModuleRegistry } from './module-registry.ts'
@@ -60,7 +59,6 @@ export class ProgramHost implements NodeHost {
     this.#processes = new ProcessStates(patches)
     this.files.install(patches)
     this.#computations = new Computations(patches)
-    followPromises(patches)
   }
 
   start(_context: ClusterNodeContext, node: Incarnation, _runOutside: RunOutside, isExact: boolean): unknown {

@@ -2,28 +2,26 @@
 import { createHook } from 'node:async_hooks'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { promiseHooks } from 'node:v8'
 import { UserError } from '../../core/errors.ts'
 import { installClocks } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
-import type { Incarnation } from '../engine/simulator.ts'
+import { fileCall } from '../../runtime/resource-types.ts'
+import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { currentNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
+import { findCreator, followCallbacks, isStrayCallback, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
 import { simulateNetwork } from './network.ts'
 import { emitUncaught, realProcess, simulateProcess } from './process.ts'
+import { guardRealFiles } from './real-files.ts'
 import { simulateTimers } from './timers.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
 import { describeEscape, http2Session, refuseUnsupported } from './unsupported.ts'
 
 const { nextTick } = realProcess
 
-/** The property of a promise that names the node that created it. */
-const creator = Symbol('creator')
-
 interface AsyncResource {
-  [creator]?: Incarnation
   /** The function that a tick calls. */
   callback: (...args: unknown[]) => void
   close(): void
@@ -31,6 +29,8 @@ interface AsyncResource {
 
 /** The end of the last check. Checks share the patched globals, so they take turns. */
 let lastTurn: Promise<unknown> = Promise.resolve()
+/** Whether the patches of a sandbox are installed. */
+let isInstalled = false
 
 /** Calls `body` with the patches installed, and removes them however it ends. */
 export function withSandbox<T>(body: (sandbox: Sandbox, patches: Patches) => Promise<T>): Promise<T> {
@@ -55,21 +55,6 @@ export function failNode(node: Incarnation, error: unknown): void {
 /** Fails a node, unless its program listens for the error and survives it. */
 function handleUncaught(node: Incarnation, error: unknown, promise?: object): void {
   if (!emitUncaught(node, error, promise)) failNode(node, error)
-}
-
-/** Runs each promise callback as the node that registered it, so that a node's `async` function stays that node's if a property calls it. */
-export function followPromises(patches: Patches): void {
-  let interrupted: Incarnation | undefined
-  const stop = promiseHooks.createHook({
-    before: (promise) => {
-      interrupted = currentNode()
-      if (interrupted !== undefined) setCurrentNode(Reflect.get(promise, creator) ?? interrupted)
-    },
-    after: () => {
-      if (interrupted !== undefined) setCurrentNode(interrupted)
-    },
-  })
-  patches.onRestore(() => stop())
 }
 
 function runGuarded(node: Incarnation, body: () => void): void {
@@ -97,8 +82,14 @@ export class Sandbox {
   /** Checks to run when the current event is over, by which time Node has filled in its requests. */
   readonly #deferred: (() => void)[] = []
   readonly #selectDispatcher: (node: Incarnation) => void
+  /** Adds a run to those whose stray callbacks this sandbox guards. */
+  readonly #addRun: (simulator: ClusterSimulator) => void = followCallbacks((detached) => this.#guardStrayCallback(detached))
 
   constructor(patches: Patches) {
+    isInstalled = true
+    patches.onRestore(() => {
+      isInstalled = false
+    })
     installClocks(patches, currentNode)
     installRandomness(patches, currentNode)
     watchRealIo(patches, () => this.#findObserver())
@@ -106,9 +97,7 @@ export class Sandbox {
     for (const simulate of [simulateTimers, simulateProcess]) simulate(patches)
     simulateNetwork(patches, this.unbound)
     this.#selectDispatcher = simulateFetch(patches)
-    refuseUnsupported(patches, this.warnings, (error) => {
-      this.#escape ??= error
-    })
+    refuseUnsupported(patches, this.warnings, (error) => this.#recordEscape(error))
     this.#watchResources(patches)
     this.#watchFiles(patches)
     catchNodeErrors(patches)
@@ -140,20 +129,38 @@ export class Sandbox {
           reject(error)
         }
       }
+      if (node.simulator.eventCount === 0) this.#addRun(node.simulator)
       this.#selectDispatcher(node)
       setCurrentNode(node)
       runGuarded(node, event)
       nextTick(poll)
+      suspendUntilCallback()
     })
+  }
+
+  /** Rejects the check after the current event. A stray callback is reported to its own check instead, which may have ended. */
+  #recordEscape(error: UserError): void {
+    if (!isStrayCallback()) this.#escape ??= error
+  }
+
+  /** Installs the patches for one callback if no check is running. Most stray callbacks are Node's housekeeping, which schedules nothing. */
+  #guardStrayCallback(detached: Incarnation): () => void {
+    const patches = new Patches()
+    if (!isInstalled) new Sandbox(patches)
+    return () => {
+      patches.restore()
+      if (detached.simulator.scheduledCount === 0) return
+      const problem = `${nameOf(detached)} waited for something outside the cluster, such as a dynamic import or a promise of the test`
+      this.#escape ??= new UserError('impure', `checkCluster: ${problem}; await it before the check`)
+    }
   }
 
   #watchResources(patches: Patches): void {
     const init = (_id: number, type: string, _trigger: number, resource: AsyncResource): void => {
       const node = currentNode()
       if (node === undefined) return
-      if (type === 'PROMISE') resource[creator] = node
-      else if (type === 'TickObject') this.#guardTick(node, resource)
-      else if (type === 'HTTP2SESSION') this.#escape ??= describeEscape(node, http2Session.what, http2Session.remedy)
+      if (type === 'TickObject') this.#guardTick(node, resource)
+      else if (type === 'HTTP2SESSION') this.#recordEscape(describeEscape(node, http2Session.what, http2Session.remedy))
       // The handle of a `dgram.Socket` has no descriptor until it is bound, but must still be closed.
       else if (type === 'UDPWRAP') this.#deferred.push(() => resource.close())
     }
@@ -173,7 +180,7 @@ export class Sandbox {
 
   #findObserver(): RealIoObserver | undefined {
     const node = currentNode()
-    if (node === undefined) return undefined
+    if (node === undefined || isStrayCallback()) return undefined
     const refuse = (what: string): void => {
       this.#escape ??= describeEscape(node, what)
     }
@@ -211,12 +218,19 @@ export class Sandbox {
     )
   }
 
+  /** Lets the nodes of `start` make synchronous calls on real files, with a warning. Programs have their own files. */
   #watchFiles(patches: Patches): void {
+    guardRealFiles(patches, (node, _, isAsynchronous) => {
+      if (!isAsynchronous && !isStrayCallback()) return
+      const error = describeEscape(node, fileCall)
+      this.#recordEscape(error)
+      throw error
+    })
     for (const name of ['readFileSync', 'writeFileSync', 'appendFileSync', 'writeSync'] as const) {
       const original = fs[name]
       const warn = (_: Incarnation, ...args: unknown[]): unknown => {
         // `require` reads and caches modules through these functions.
-        if (!/\.([cm]?[jt]sx?|map)$|node_modules/.test(String(args[0])))
+        if (!isStrayCallback() && !/\.([cm]?[jt]sx?|map)$|node_modules/.test(String(args[0])))
           this.warnings.add(
             `A node used real I/O (fs.${name}). Files are shared by all nodes and runs, and no fault affects them; use disk.`,
           )
@@ -231,7 +245,7 @@ export class Sandbox {
 function catchNodeErrors(patches: Patches): void {
   patches.replace(realProcess as NodeJS.EventEmitter, 'emit', (original) => (name, ...args) => {
     const promise: AsyncResource | undefined = name === 'unhandledRejection' ? args[1] : name === 'rejectionHandled' ? args[0] : undefined
-    const node = name === 'uncaughtException' ? currentNode() : promise?.[creator]
+    const node = name === 'uncaughtException' ? currentNode() : findCreator(promise)
     if (node === undefined) return original.call(realProcess, name, ...args)
     if (name !== 'rejectionHandled') handleUncaught(node, args[0], promise)
     return true
