@@ -100,7 +100,7 @@ async function createHost(options: GivenOptions, callerFiles: readonly string[])
   }
   const { ProgramHost } = await import('../cluster/programs/program-host.ts')
   const folders = callerFiles.map((file) => dirname(file.startsWith('file:') ? fileURLToPath(file) : file))
-  return new ProgramHost(programs ?? {}, [...folders, process.cwd()], loseUnsyncedWrites)
+  return new ProgramHost(programs ?? {}, [...folders, process.cwd()], loseUnsyncedWrites, options.faults)
 }
 
 /** Loads the renderers on demand, since a pass does not need them. */

@@ -125,7 +125,7 @@ export class CallHistory {
 }
 
 /** Recognizes the errors of `node:assert`, Chai, Vitest and Jest. */
-function isAssertionError(error: unknown): boolean {
+export function isAssertionError(error: unknown): boolean {
   const { name, matcherResult } = Object(error)
   return name === 'AssertionError' || matcherResult !== undefined
 }

@@ -62,7 +62,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly eventually?: Readonly<Record<string, ClusterProperty<Node, boolean | string | Promise<boolean | string>>>>
   /** The specification for the calls that have the names of its operations. */
   readonly linearizable?: Spec<Untyped>
-  /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` only for programs. */
+  /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` and `stop` only for programs. */
   readonly faults?: readonly (typeof selectableFaults)[number][]
   /** With `fifo`, the messages that one node sends to another are never reordered or duplicated. They can still be lost. */
   readonly network?: 'unordered' | 'fifo'
@@ -205,6 +205,7 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
   for (const fault of faults ?? [])
     if (!selectableFaults.includes(fault))
       fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, selectableFaults)}`)
+  if (programs === undefined && faults?.includes('stop')) fail('the fault "stop" sends SIGTERM, which only programs can receive; remove it')
   if (loseUnsyncedWrites && faults?.includes('crash') === false) fail('loseUnsyncedWrites needs crashes; add "crash" to faults')
   for (const name of programs ? (['load', 'network'] as const) : (['load', 'clockSkewMs', 'loseUnsyncedWrites'] as const))
     if (options.start === undefined && options[name] !== undefined) fail(`${name} applies only to nodes that start creates; remove it`)

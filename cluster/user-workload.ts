@@ -3,7 +3,7 @@ import { badOption, thrownText } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { formatValue } from '../core/text/format-value.ts'
 import { nextTurn } from '../runtime/real-time.ts'
-import { CallHistory } from './call-history.ts'
+import { CallHistory, isAssertionError } from './call-history.ts'
 import { DiskDevice, FrozenReads } from './disk.ts'
 import type { OrderedChannel } from './engine/network.ts'
 import type { PlannedCall } from './engine/plan.ts'
@@ -15,7 +15,7 @@ import { createProgramView } from './node-view.ts'
 import type { AnyClusterOptions, ClusterNodeContext, ClusterProperty } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
 import { runAsNode } from './sandbox/context.ts'
-import { listensForErrors } from './sandbox/process.ts'
+import { findProcess } from './sandbox/program-process.ts'
 import { failNode, type Sandbox } from './sandbox/sandbox.ts'
 
 /** The configuration and resources of a check, shared by its runs. */
@@ -32,7 +32,7 @@ export interface RunMode {
   readonly turnsAfterEvents?: boolean
   /** Whether a call that returns a refusal ends with `info` in the history, to test whether a violation depends on its success. */
   readonly doubtsRefusals?: boolean
-  /** If present, properties are only observed, and their verdicts are ignored. */
+  /** Records what the properties read. In a run with a probe, their verdicts are ignored. */
   readonly probe?: PropertyProbe
 }
 
@@ -60,12 +60,12 @@ export class UserWorkload implements ClusterWorkload {
   /** The third argument of properties, if the nodes have files. */
   readonly #files: object | undefined
   readonly #frozenReads: FrozenReads = new FrozenReads()
-  /** By link, for a FIFO network. */
+  /** The ordered channel of each link, if the network is FIFO. */
   readonly #channels: Map<number, OrderedChannel> = new Map()
   readonly #invariants: readonly NamedProperty[]
   /** The `eventually` properties that have not held yet, each with its last violation. */
   readonly #awaited: Map<NamedProperty, ClusterViolation>
-  /** By asynchronous property, the time before which the probe does not evaluate it again. */
+  /** The earliest time at which the probe evaluates each asynchronous property again. */
   readonly #nextProbeMs: Map<NamedProperty, number> = new Map()
   readonly #outsideWork: (() => Promise<void>)[] = []
   /** A mistake in the options that was noticed inside a node, where an exception would be blamed on the node. */
@@ -132,6 +132,10 @@ export class UserWorkload implements ClusterWorkload {
       })
   }
 
+  stop(node: Incarnation, downtimeMs: number): void {
+    findProcess(node)?.stop(downtimeMs)
+  }
+
   execute(node: Incarnation, event: () => void): Promise<void> {
     if (this.#mode.probe !== undefined) return this.#executeWithProbe(node, event, this.#mode.probe)
     const idle = this.#test.sandbox.run(node, event, this.#checkInvariants)
@@ -140,7 +144,7 @@ export class UserWorkload implements ClusterWorkload {
   }
 
   checkRecovery(): ClusterViolation | null {
-    const starting = this.#nodes.find(({ started }) => started === undefined)
+    const starting = this.#nodes.find(({ node, started }) => node.isAlive && started === undefined)
     if (starting !== undefined)
       return { property: 'starts', message: `the start of ${this.simulator.nameOf(starting.node.id)} never finishes` }
     for (const property of [...this.#awaited.keys()]) {
@@ -168,7 +172,8 @@ export class UserWorkload implements ClusterWorkload {
       }
     }
     await this.#test.sandbox.run(node, event, this.#checkInvariants)
-    if (this.#nodes.filter(isUp).length === this.#disks.length) await this.#test.sandbox.run(this.simulator.observer, observe, () => {})
+    if (this.#nodes.filter(isUp).length + this.simulator.finishedCount === this.#disks.length)
+      await this.#test.sandbox.run(this.simulator.observer, observe, () => {})
     await this.#finishEvent(node)
   }
 
@@ -176,7 +181,9 @@ export class UserWorkload implements ClusterWorkload {
     while (this.#outsideWork.length > 0 && this.simulator.violation === null) await this.#outsideWork.shift()?.()
     const work = this.#test.host.finishEvent?.()
     if (work !== undefined) await work
-    if (this.#mode.turnsAfterEvents || work !== undefined || listensForErrors(node)) await nextTurn()
+    const program = findProcess(node)
+    if (this.#mode.turnsAfterEvents || work !== undefined || program?.needsRejectionsAtOnce) await nextTurn()
+    program?.finishEvent()
   }
 
   #createView(node: Incarnation, instance: unknown): unknown {
@@ -222,9 +229,12 @@ export class UserWorkload implements ClusterWorkload {
     if (this.#misuse !== undefined && probe === undefined) throw this.#misuse
   }
 
-  #evaluate([property, check]: NamedProperty): ClusterViolation | null | PromiseLike<ClusterViolation | null> {
+  #evaluate(
+    [property, check]: NamedProperty,
+    isVisible: (running: RunningNode) => boolean = isUp,
+  ): ClusterViolation | null | PromiseLike<ClusterViolation | null> {
     const { probe } = this.#mode
-    const views = this.#listViews(property)
+    const views = this.#listViews(property, isVisible)
     try {
       const history = probe?.watch(property, 'history', this.history.events) ?? this.history.events
       const result = check(views, history, probe?.watch(property, 'files', this.#files) ?? this.#files)
@@ -236,19 +246,22 @@ export class UserWorkload implements ClusterWorkload {
         (cause) => this.#createViolation(property, thrownText(cause), cause),
       )
     } catch (cause) {
+      // A program that is shutting down may have closed what the property reads, such as its database. It then counts as down.
+      if (!isAssertionError(cause) && this.#nodes.some((running) => isVisible(running) && running.node.isStopping))
+        return this.#nodes.some(isServing) ? this.#evaluate([property, check], isServing) : null
       const absent = this.simulator.roles?.find(({ program }) => Reflect.get(views, program).length === 0)?.program
       const hint = absent !== undefined && cause instanceof TypeError ? ` (${absent} is down or starting, so nodes.${absent} is empty)` : ''
       return this.#createViolation(property, thrownText(cause) + hint, cause)
     }
   }
 
-  /** Returns the nodes that are up. For programs, the list also has a member for each program, which lists its own. */
-  #listViews(property: string): unknown[] {
+  /** Returns the nodes that a property sees. For programs, the list also has a member for each program, which lists its own. */
+  #listViews(property: string, isVisible: (running: RunningNode) => boolean): unknown[] {
     const { roles } = this.simulator
     const views: unknown[] = []
     if (roles !== undefined) for (const { program } of roles) Reflect.set(views, program, [])
     for (const running of this.#nodes) {
-      if (!isUp(running)) continue
+      if (!isVisible(running)) continue
       const { id } = running.node
       const view = this.#mode.probe?.watch(property, `node ${id}`, running.started?.view) ?? running.started?.view
       views.push(view)
@@ -276,13 +289,17 @@ export class UserWorkload implements ClusterWorkload {
     const { inspect = this.#test.host.inspect } = this.#test.options
     const step = this.simulator.log?.at(-1)
     const running = this.#nodes[step?.node ?? -1]
-    if (inspect !== undefined && step?.atMs === this.simulator.nowMs && running !== undefined && isUp(running))
+    if (inspect !== undefined && step?.atMs === this.simulator.nowMs && running !== undefined && isServing(running))
       step.state = snapshotValue(runAsNode(running.node, () => inspect(running.started?.instance)))
   }
 }
 
 function isUp({ node, started }: RunningNode): boolean {
   return node.isAlive && started !== undefined
+}
+
+function isServing(running: RunningNode): boolean {
+  return isUp(running) && !running.node.isStopping
 }
 
 function isThenable(value: unknown): value is PromiseLike<unknown> {

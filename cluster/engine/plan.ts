@@ -9,7 +9,7 @@ import type { RandomStream } from '../../core/random-stream.ts'
 
 export const defaultFaults = ['drop', 'duplicate', 'delay', 'partition', 'crash', 'pause'] as const
 /** The faults that an option can list, which are also the defaults for programs. */
-export const selectableFaults: readonly [...typeof defaultFaults, 'halfOpen'] = [...defaultFaults, 'halfOpen']
+export const selectableFaults: readonly [...typeof defaultFaults, 'halfOpen', 'stop'] = [...defaultFaults, 'halfOpen', 'stop']
 export type ClusterFaultKind = (typeof selectableFaults)[number] | 'skew'
 
 export interface PlannedCall {
@@ -25,6 +25,7 @@ export interface PlannedFault {
   readonly kind: ClusterFaultKind
   readonly node: number
   readonly atMs: number
+  /** The length of the fault. For `stop`, it is the time from the program's exit to its restart. */
   readonly durationMs: number
   /**
    * If positive, the fault waits from `atMs` for this many effects (sends, disk writes and results of calls). It then strikes the node that
@@ -61,6 +62,11 @@ export interface ClusterPlan {
    * or merged, and WebSocket masks come from the node's `entropy`.
    */
   readonly sockets?: 1 | 2
+  /**
+   * Whether programs run under a supervisor, which is the default. It is false in the replay strings of version 0.3, in which every exit is
+   * a failure, a process ID never recurs, and a Unix socket has no file.
+   */
+  readonly isSupervised?: boolean
 }
 
 /** The time scales of one plan. */
@@ -213,7 +219,10 @@ class PlanBuilder {
       kind,
       node: this.#drawNode([...new Array(nodes).keys()]),
       atMs: this.#drawTime(),
-      durationMs: kind === 'crash' && this.#restartsQuickly ? random.logUniform(1, this.#timing.latencyMs) : this.#drawDuration(),
+      durationMs:
+        (kind === 'crash' || kind === 'stop') && this.#restartsQuickly
+          ? random.logUniform(1, this.#timing.latencyMs)
+          : this.#drawDuration(),
       effects: 0,
       lagMs: 0,
       links,

@@ -18,7 +18,7 @@ import { snapshotValue } from './values.ts'
 
 export interface ClusterViolation {
   readonly property: string
-  /** Empty if the property gave no explanation. */
+  /** The property's explanation, or an empty string if it gave none. */
   readonly message: string
   readonly cause?: unknown
   /** Further lines for the report. */
@@ -30,6 +30,8 @@ export interface ClusterWorkload {
   /** Starts a node, or restarts it after a crash. */
   start(node: Incarnation): void
   call(node: Incarnation, call: PlannedCall): void
+  /** Sends SIGTERM to a program, which calls `endProcess` when it has exited. Only programs get the fault `stop`. */
+  stop?(node: Incarnation, downtimeMs: number): void
   /** Runs an event of a node until the node is idle, and checks the invariants. */
   execute(node: Incarnation, event: () => void): Promise<void> | void
   /** Polled after the faults have ended. Returns what is still wrong, or `null` once the cluster has recovered. */
@@ -44,10 +46,12 @@ export interface NodeRole {
   readonly host: string
   /** The faults that affect neither the node nor its links. */
   readonly spared: readonly ClusterFaultKind[]
+  /** The time from SIGTERM to SIGKILL, if the user has given one. */
+  readonly graceMs?: number | undefined
 }
 
 export interface SimulatorSettings {
-  /** By node ID, if the nodes are programs. */
+  /** The role of each node, indexed by its ID. Absent unless the nodes are programs. */
   readonly roles?: readonly NodeRole[] | undefined
   readonly maxEvents: number
   /** The time allowed for recovery. By default it follows the nodes' timers. */
@@ -77,8 +81,10 @@ interface ScheduledEvent {
   readonly source: number
   /** The only incarnation that may run the event, if it must not survive a crash. */
   readonly owner: Incarnation | null
-  /** `null` once the event is cancelled. The argument is `undefined` if the node is down. */
+  /** The event's handler, or `null` once the event is cancelled. The argument is `undefined` if the node is down. */
   run: ((node: Incarnation | undefined) => void) | null
+  /** Returns whether the event keeps its owner's process running. Without this function, it does. */
+  hasRef?: (() => boolean) | undefined
 }
 
 /** The node ID of the code that belongs to no node, such as properties. No fault affects it. */
@@ -90,8 +96,10 @@ const epochMs = 1_704_067_200_000
 const patience = { minMs: 60_000, timers: 40 } as const
 /** Sustained rates above this come only from messages that multiply. */
 const stormEventsPerMs = 100
+/** The least interval at which the simulator looks whether a program has finished shutting down. */
+const shutdownPollMs = 100
 
-/** One life of a node, from a start to the next crash. */
+/** One life of a node, from a start to the next crash or exit. */
 export class Incarnation implements VirtualClock, RandomSource {
   readonly simulator: ClusterSimulator
   readonly id: number
@@ -100,7 +108,15 @@ export class Incarnation implements VirtualClock, RandomSource {
   readonly random: RandomStream
   /** The source of `crypto`. It is separate because libraries refill pools of random bytes at times that depend on earlier runs. */
   readonly entropy: RandomStream
+  /** The virtual time at which this life began. */
+  readonly startMs: number
+  /** The node's servers and sockets, each as a function that returns whether it still keeps the process running. */
+  readonly handles: (() => boolean)[] = []
   isAlive = true
+  /** Whether a signal has asked the node to shut down. It then gets no further calls. */
+  isStopping = false
+  /** Whether only the node's process has ended. Its machine then closes its connections, and keeps its unsynced writes. */
+  hasExited = false
   /** Whether the node has crashed without closing its connections. */
   hasVanished = false
   readonly #stopListeners: (() => void)[] = []
@@ -109,6 +125,7 @@ export class Incarnation implements VirtualClock, RandomSource {
     this.simulator = simulator
     this.id = id
     this.restarts = restarts
+    this.startMs = simulator.nowMs
     this.random = new RandomStream(simulator.plan.seed, -1, id, restarts)
     this.entropy = new RandomStream(simulator.plan.seed, -2, id, restarts)
   }
@@ -139,9 +156,9 @@ export class Incarnation implements VirtualClock, RandomSource {
   }
 
   /** Returns a function that cancels the timer. */
-  startTimer(delayMs: number, fire: () => void): () => void {
+  startTimer(delayMs: number, fire: () => void, hasRef?: () => boolean): () => void {
     this.simulator.observeTimer(delayMs)
-    return this.schedule(delayMs, this.simulator.log === null ? '' : `timeout of ${formatMs(delayMs)}`, fire)
+    return this.schedule(delayMs, this.simulator.log === null ? '' : `timeout of ${formatMs(delayMs)}`, fire, hasRef)
   }
 
   /**
@@ -152,10 +169,11 @@ export class Incarnation implements VirtualClock, RandomSource {
     const { systemTimers, nowMs } = this.simulator
     const timer = { owner: this, startMs: nowMs, dueMs: nowMs + delayMs }
     let hasFired = false
-    const cancel = this.schedule(delayMs, text, () => {
+    const run = (): void => {
       hasFired = true
       fire()
-    })
+    }
+    const cancel = this.schedule(delayMs, text, run, () => false)
     if (this.id !== environment) systemTimers.add(timer)
     return () => {
       if (!hasFired) systemTimers.delete(timer)
@@ -164,12 +182,13 @@ export class Incarnation implements VirtualClock, RandomSource {
   }
 
   /** Schedules an event that a crash cancels, and returns a function that cancels it too. */
-  schedule(delayMs: number, text: string, run: () => void): () => void {
+  schedule(delayMs: number, text: string, run: () => void, hasRef?: () => boolean): () => void {
     const { simulator, id } = this
     const event = simulator.enqueue(simulator.nowMs + delayMs, id, sources.local, this, () => {
       simulator.beginStep(id, text)
       run()
     })
+    event.hasRef = hasRef
     return () => {
       event.run = null
     }
@@ -199,6 +218,8 @@ export class Incarnation implements VirtualClock, RandomSource {
 interface Machine {
   incarnation: Incarnation
   isPaused: boolean
+  /** The time at which the latest pause ends. */
+  resumeMs: number
   skewMs: number
   /** The events that became due during the current pause. */
   readonly held: ScheduledEvent[]
@@ -207,7 +228,7 @@ interface Machine {
 export class ClusterSimulator {
   readonly plan: ClusterPlan
   readonly log: LoggedStep[] | null
-  /** By node ID, if the nodes are programs. */
+  /** The role of each node, indexed by its ID. Absent unless the nodes are programs. */
   readonly roles: readonly NodeRole[] | undefined
   /** The context of the code that belongs to no node. */
   readonly observer: Incarnation
@@ -217,16 +238,18 @@ export class ClusterSimulator {
   isCutShort = false
   eventCount = 0
   deliveryCount = 0
+  /** The number of programs that have exited for good. */
+  finishedCount = 0
   /** The calls that were made and the faults that took effect, with their actual nodes and times. */
   readonly effectiveSteps: Set<CallOrFault> = new Set()
-  /** By the binary logarithm of a delay, the longest such timer that a node has started. */
+  /** The longest timer of each order of magnitude that a node has started, indexed by the binary logarithm of its delay. */
   readonly timersMs: number[] = []
   /** The timers of `startSystemTimer` that are pending or have fired. */
   readonly systemTimers: Set<{ readonly owner: Incarnation; readonly startMs: number; readonly dueMs: number }> = new Set()
   readonly #settings: SimulatorSettings
   readonly #machines: readonly Machine[]
   readonly #links: LinkFaults
-  /** By event number, its time and the event, which is removed when it runs. */
+  /** The scheduled events and their times, indexed by event number. An event is removed when it runs. */
   readonly #times: number[] = []
   readonly #events: (ScheduledEvent | null)[] = []
   readonly #queue: Heap = new Heap(this.#times)
@@ -255,6 +278,7 @@ export class ClusterSimulator {
     this.#machines = Array.from({ length: plan.nodes }, (_, id) => ({
       incarnation: new Incarnation(this, id, 0),
       isPaused: false,
+      resumeMs: 0,
       skewMs: 0,
       held: [],
     }))
@@ -267,9 +291,14 @@ export class ClusterSimulator {
     return this.#events.length
   }
 
-  /** The plan to store in a replay string. It names the version of the sockets if the run depends on it. */
+  /** Whether the nodes are programs under a supervisor; see `ClusterPlan.isSupervised`. */
+  get isSupervised(): boolean {
+    return this.roles !== undefined && this.plan.isSupervised !== false
+  }
+
+  /** The plan to store in a replay string. It names the versions of the simulation on which the run depends. */
   get replayPlan(): ClusterPlan {
-    return this.#usesSockets ? { ...this.plan, sockets: this.useSockets() } : this.plan
+    return { ...this.plan, ...(this.#usesSockets && { sockets: this.useSockets() }), isSupervised: this.isSupervised }
   }
 
   /** Records that the run depends on `ClusterPlan.sockets`, and returns that version. */
@@ -315,6 +344,33 @@ export class ClusterSimulator {
     this.violation ??= violation
   }
 
+  /** Ends the life of a program that has exited, and restarts it after `downtimeMs` unless that is `null`. */
+  endProcess(node: Incarnation, text: string, downtimeMs: number | null): void {
+    const machine = this.#machines[node.id] as Machine
+    this.beginStep(node.id, text, { isLandmark: true })
+    node.hasExited = true
+    node.stop()
+    if (downtimeMs === null) {
+      this.finishedCount++
+      return
+    }
+    // A pause may have begun in the handler that exits.
+    const restartMs = Math.max(this.nowMs + downtimeMs, machine.resumeMs)
+    this.#at(restartMs, () => this.#restart(machine))
+    this.postponeRecovery(restartMs - this.nowMs)
+  }
+
+  /** Treats the cluster as disturbed for the next `delayMs`, as if a fault lasted until then. */
+  postponeRecovery(delayMs: number): void {
+    this.#healedMs = Math.max(this.#healedMs, this.nowMs + delayMs)
+  }
+
+  /** Returns whether a server, a socket or a pending event keeps a node's event loop running. */
+  hasWork(node: Incarnation): boolean {
+    const isWork = (event: ScheduledEvent | null): boolean => event?.owner === node && event.run !== null && event.hasRef?.() !== false
+    return node.handles.some((isActive) => isActive()) || this.#released.some(isWork) || this.#events.findLastIndex(isWork) >= 0
+  }
+
   /** Puts a message on the network, and returns whether it is duplicated. */
   transmit(transmission: Transmission): boolean {
     const { from, to, channel, vanish } = transmission
@@ -350,7 +406,7 @@ export class ClusterSimulator {
   }
 
   enqueue(atMs: number, node: number, source: number, owner: Incarnation | null, run: ScheduledEvent['run']): ScheduledEvent {
-    const event = { node, source, owner, run }
+    const event = { node, source, owner, run, hasRef: undefined }
     this.#times.push(atMs)
     this.#queue.push(this.#events.push(event) - 1)
     return event
@@ -411,10 +467,16 @@ export class ClusterSimulator {
     this.#released.unshift({ node: node.id, source: sources.local, owner: node, run })
   }
 
+  #restart(machine: Machine): void {
+    const { id, restarts } = machine.incarnation
+    machine.incarnation = new Incarnation(this, id, restarts + 1)
+    this.#boot(machine.incarnation)
+  }
+
   #scheduleStep(step: CallOrFault): void {
     if (step.kind === 'call')
       this.enqueue(step.atMs, step.node, sources.client, null, (node) => {
-        if (node === undefined) return
+        if (node === undefined || node.isStopping) return
         this.effectiveSteps.add(step)
         this.#workload.call(node, step)
       })
@@ -446,9 +508,11 @@ export class ClusterSimulator {
   #beginFault(fault: PlannedFault): void {
     const { kind, node } = fault
     const machine = this.#machines[node] as Machine
-    const isOfNode = kind === 'crash' || kind === 'pause' || kind === 'skew'
+    const isOfNode = kind === 'crash' || kind === 'stop' || kind === 'pause' || kind === 'skew'
     if (isOfNode && this.isSpared(node, kind)) return
     if (isOfNode && (!machine.incarnation.isAlive || machine.isPaused || (kind === 'skew' && machine.skewMs !== 0))) return
+    // A pause would use up the grace period, and so turn a stop into a crash.
+    if ((kind === 'stop' || kind === 'pause') && machine.incarnation.isStopping) return
     if (fault.isSilent && this.isSpared(node, 'halfOpen')) {
       this.#beginFault({ ...fault, isSilent: undefined })
       return
@@ -456,11 +520,12 @@ export class ClusterSimulator {
     this.#logFault(fault)
     if (fault.isSilent) machine.incarnation.hasVanished = true
     if (kind === 'crash') machine.incarnation.stop()
-    else if (kind === 'pause') machine.isPaused = true
+    else if (kind === 'stop') this.#workload.stop?.(machine.incarnation, fault.durationMs)
+    else if (kind === 'pause') Object.assign(machine, { isPaused: true, resumeMs: endOf(fault) })
     else if (kind === 'skew') machine.skewMs = fault.amountMs
     else this.#links.active.add(fault)
     if (isOfNode) this.effectiveSteps.add(fault)
-    this.#at(endOf(fault), () => this.#endFault(fault, machine))
+    if (kind !== 'stop') this.#at(endOf(fault), () => this.#endFault(fault, machine))
   }
 
   #logFault(fault: PlannedFault): void {
@@ -476,8 +541,7 @@ export class ClusterSimulator {
   #endFault(fault: PlannedFault, machine: Machine): void {
     const { kind, node } = fault
     if (kind === 'crash') {
-      machine.incarnation = new Incarnation(this, node, machine.incarnation.restarts + 1)
-      this.#boot(machine.incarnation)
+      this.#restart(machine)
       return
     }
     this.beginStep(kind === 'pause' ? node : environment, kind === 'pause' ? 'resumes' : `the ${kind} fault ends`, { isLandmark: true })
@@ -497,16 +561,24 @@ export class ClusterSimulator {
     const { settleMs } = this.#settings
     // At least half of the time remains for polling, since an asynchronous condition never holds at the first poll.
     const quietMs = Math.min(this.plan.quietMs, (settleMs ?? Number.POSITIVE_INFINITY) / 2)
-    this.#at(healedMs + quietMs, () => {
+    this.#at(Math.max(this.nowMs, healedMs + quietMs), () => {
       this.#armed.clear()
-      if (this.#healedMs > healedMs) this.#awaitQuiet()
-      else
-        this.#pollRecovery(settleMs ?? Math.max(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? 0), 4 * healedMs, 2 * quietMs))
+      const limitMs = settleMs ?? Math.max(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? 0), 4 * healedMs, 2 * quietMs)
+      this.#pollRecovery(healedMs, limitMs)
     })
   }
 
-  /** @param graceMs the time by which system timers extend the limit. It is fixed when the limit is reached, so that retries end. */
-  #pollRecovery(limitMs: number, graceMs?: number): void {
+  /**
+   * Polls the workload until it has recovered. If the cluster has been disturbed since `healedMs`, it waits for quiet again.
+   * @param graceMs the time by which system timers extend the limit. It is fixed when the limit is reached, so that retries end.
+   */
+  #pollRecovery(healedMs: number, limitMs: number, graceMs?: number): void {
+    if (this.#machines.some(({ incarnation }) => incarnation.isAlive && incarnation.isStopping)) this.postponeRecovery(shutdownPollMs)
+    if (this.#healedMs > healedMs) {
+      this.#unrecovered = null
+      this.#awaitQuiet()
+      return
+    }
     this.#unrecovered = this.#workload.checkRecovery()
     const waitedMs = this.nowMs - this.#healedMs
     const extensionMs = graceMs ?? (waitedMs >= limitMs ? this.#measureGrace() : undefined)
@@ -514,7 +586,7 @@ export class ClusterSimulator {
     if (this.#unrecovered === null) this.#isOver = true
     else if (leftMs <= 0) this.#failRecovery(this.#unrecovered)
     // The intervals grow slowly and share no period with the nodes, so a condition that holds only part of the time is seen.
-    else this.#at(this.nowMs + Math.min(Math.ceil(waitedMs / 16), leftMs), () => this.#pollRecovery(limitMs, extensionMs))
+    else this.#at(this.nowMs + Math.min(Math.ceil(waitedMs / 16), leftMs), () => this.#pollRecovery(healedMs, limitMs, extensionMs))
   }
 
   /** Returns the time from the last call and fault to the last system timer, unless the user has limited the time for recovery. */

@@ -75,6 +75,11 @@ export class Journal {
     this.#unsynced = this.#unsynced.filter((change) => !synced.has(change))
   }
 
+  /** Makes every change durable, as the kernel does soon after a process has exited. */
+  syncAll(): void {
+    for (const change of this.#unsynced.splice(0)) change.apply()
+  }
+
   /** Decides the fate of every unsynced change, and describes those that are lost or torn. */
   crash(random: RandomStream): string[] {
     const survivalRate = random.pick([0, 0.5, 0.5, 0.9])

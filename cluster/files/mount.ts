@@ -50,6 +50,7 @@ export class Mount {
     this.#watchContents()
     if (node.isAlive)
       node.onStop(() => {
+        if (node.hasExited) storage.journal.syncAll()
         for (const loss of storage.journal.crash(createStream(streams.crash))) node.simulator.logOutput('disk', loss)
       })
   }

@@ -54,7 +54,7 @@ it('numbers the hosts of a program only if it has several, and spares a program 
   expect(listRoles({ app: { entry, count: 2 }, client: { spare: ['pause'] } })).toEqual([
     { program: 'app', host: 'app-0', spared: [] },
     { program: 'app', host: 'app-1', spared: [] },
-    { program: 'client', host: 'client', spared: ['pause', 'crash'] },
+    { program: 'client', host: 'client', spared: ['pause', 'crash', 'stop'] },
   ])
 })
 

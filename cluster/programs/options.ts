@@ -17,8 +17,13 @@ export interface ClusterProgram {
   readonly env?: ProgramEnvironment | ((index: number) => ProgramEnvironment)
   /** The command-line arguments. */
   readonly args?: readonly string[]
-  /** The faults that never affect the program's nodes or their connections, such as `['crash']` for an in-memory broker. */
+  /**
+   * The faults that never affect the program's nodes or their connections, such as `['crash']` for an in-memory broker. Sparing `crash`
+   * spares `stop` too, unless the option `faults` lists `stop`.
+   */
   readonly spare?: readonly ClusterFaultKind[]
+  /** The time that the program has to exit after SIGTERM, before it is killed; 30,000 ms by default. */
+  readonly graceMs?: number
   /** The packages that each start evaluates afresh, because their variables hold state. */
   readonly isolate?: readonly string[]
 }
@@ -30,6 +35,7 @@ const faultKinds: readonly string[] = [...selectableFaults, 'skew']
 const rules: OptionRules<ClusterProgram> = {
   entry: { expected: 'a path or a file URL', fits: (value) => typeof value === 'string' || Object(value).protocol === 'file:' },
   count: countRule,
+  graceMs: countRule,
   env: { expected: 'an object of strings, or a function that returns one', fits: (env) => typeof env === 'function' || isEnvironment(env) },
   args: { expected: 'a list of strings', fits: isStringList },
   spare: {
@@ -59,7 +65,7 @@ export function validatePrograms(programs: ClusterPrograms, maxNodes: number): v
     if (name in []) fail(`a program cannot be named ${name}, because nodes.${name} is a member of every array; rename it`)
     if (typeof program === 'string') fail(`programs.${name} must be an object; write { entry: ${JSON.stringify(program)} }`)
     validateOptions('checkCluster', program, rules, badOption, `programs.${name}`)
-    if (program.entry === undefined && (program.env ?? program.args ?? program.isolate) !== undefined)
+    if (program.entry === undefined && (program.env ?? program.args ?? program.isolate ?? program.graceMs) !== undefined)
       fail(`programs.${name} has no entry; give the path of its main file`)
   }
   if (Object.values(programs).every(({ entry }) => entry === undefined)) fail('no program has an entry; give the path of a main file')
@@ -71,14 +77,16 @@ export function validatePrograms(programs: ClusterPrograms, maxNodes: number): v
   if (repeated !== undefined) fail(`two programs have the host name ${repeated}; rename one`)
 }
 
-/** Returns the role of each node, by ID. */
-export function listRoles(programs: ClusterPrograms): NodeRole[] {
-  return Object.entries(programs).flatMap(([program, { entry, count = 1, spare = [] }]) =>
-    Array.from({ length: count }, (_, index) => ({
-      program,
-      host: count === 1 ? program : `${program}-${index}`,
-      // A node without code has no state to lose.
-      spared: entry === undefined ? [...spare, 'crash' as const] : spare,
-    })),
-  )
+/**
+ * Returns the role of each node, indexed by its ID.
+ * @param listedFaults the option `faults`
+ */
+export function listRoles(programs: ClusterPrograms, listedFaults: readonly ClusterFaultKind[] = []): NodeRole[] {
+  return Object.entries(programs).flatMap(([program, { entry, count = 1, spare = [], graceMs }]) => {
+    const spared = [...spare]
+    // A node without code has no state to lose, and a program that cannot survive a crash rarely survives any other restart.
+    if (entry === undefined) spared.push('crash', 'stop')
+    else if (spare.includes('crash') && !listedFaults.includes('stop')) spared.push('stop')
+    return Array.from({ length: count }, (_, index) => ({ program, host: count === 1 ? program : `${program}-${index}`, spared, graceMs }))
+  })
 }

@@ -19,9 +19,11 @@ afterEach(() => {
 const empty = { 'main.cjs': '' }
 
 describe('the process ID', () => {
-  it('is positive, and differs between all nodes and starts', async () => {
-    const { results } = await observeProject(empty, { count: 2, starts: 3, observe: () => process.pid })
-    expect(new Set(results).size).toBe(6)
+  it('is positive, differs between nodes, and is kept by some restarts', async () => {
+    const { results } = await observeProject(empty, { count: 2, starts: 8, observe: () => process.pid })
+    const [first, second] = [0, 1].map((id) => results.filter((_, index) => index % 2 === id)) as [number[], number[]]
+    expect(first.filter((pid) => second.includes(pid))).toEqual([])
+    expect(new Set(first.slice(1).map((pid, index) => pid === first[index]))).toEqual(new Set([true, false]))
     expect(results.every((pid) => Number.isInteger(pid) && pid > 0)).toBe(true)
   })
 
@@ -35,9 +37,11 @@ describe('the process ID', () => {
     return checkCluster({ programs, calls: { idle: () => {} }, faults: ['crash'], runs: 5, quiet: true })
   }
 
-  it('lets a restart take over a lock file only if it asks whether the owner is alive', { tags: 'slow' }, async () => {
+  it('lets a restart take over a lock file only if it asks whether the owner is another living process', { tags: 'slow' }, async () => {
     await expect(checkLock('true')).rejects.toThrow('already running')
-    await expect(checkLock(`isAlive(fs.readFileSync(path, 'utf8'))`)).resolves.toHaveProperty('warnings', [])
+    const owner = `Number(fs.readFileSync(path, 'utf8'))`
+    await expect(checkLock(`isAlive(${owner})`)).rejects.toThrow(/already running.*process.pid is the same/s)
+    await expect(checkLock(`${owner} !== process.pid && isAlive(${owner})`)).resolves.toHaveProperty('warnings', [])
   })
 
   it('is the only one that a node can signal', async () => {
@@ -45,14 +49,6 @@ describe('the process ID', () => {
     const other = await observeProject(empty, { observe: () => process.kill(process.pid + 1, 0) })
     expect([...own.results, ...other.results]).toMatchObject([true, { code: 'ESRCH', syscall: 'kill' }])
   })
-})
-
-it.each([
-  ['process.exit(0)', 0],
-  ['process.abort()', 1],
-  ['process.kill(process.pid)', 1],
-])('fails a program that calls %s, even if it catches exceptions', async (call, status) => {
-  await expect(observeProject({ 'main.cjs': `try { ${call} } catch {}` })).rejects.toThrow(`process.exit(${status})`)
 })
 
 it('refuses to change the working directory, unless it stays the same', async () => {

@@ -4,14 +4,14 @@ import os from 'node:os'
 import { resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { UserError } from '../../core/errors.ts'
+import { RandomStream } from '../../core/random-stream.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
-import { createSocketError } from '../sandbox/addresses.ts'
 import { currentNode, simulateMethods } from '../sandbox/context.ts'
 import type { ProgramEnvironment } from './options.ts'
 
 /** The members of `process` that differ between programs. */
-type ProcessFields = Pick<NodeJS.Process, 'env' | 'argv' | 'pid'> & { send: undefined }
+type ProcessFields = Pick<NodeJS.Process, 'env' | 'argv' | 'pid'> & Record<'send' | '__signal_exit_emitter__', undefined>
 
 interface ProcessState {
   readonly fields: ProcessFields
@@ -21,8 +21,12 @@ interface ProcessState {
 
 /** These variables would tell a program that it is a test, or lead it to a host outside the cluster. */
 const uninheritedPattern = /^(VITEST(_.*)?|JEST_WORKER_ID|NODE_TEST_.*|(npm_config_)?((https?|all)_)?proxy|NODE_USE_ENV_PROXY)$/i
-/** The members of `process` that packages such as graceful-fs and signal-exit wrap whenever they are evaluated. */
-const wrappedMembers = ['cwd', 'chdir', 'emit', 'reallyExit'] as const
+/** The members of `process` that each start has to itself. The last three are those that the package signal-exit assigns. */
+const dividedMembers = ['env', 'argv', 'pid', 'send', 'emit', 'reallyExit', '__signal_exit_emitter__'] as const
+/** The members of `process` that packages such as graceful-fs wrap whenever they are evaluated. */
+const wrappedMembers = ['cwd', 'chdir'] as const
+/** The key of the random stream that decides whether a restart reuses the process ID. */
+const processIdStream = -8
 
 /** Makes an object convert assigned values, as `process.env` does. */
 const storesStrings: ProxyHandler<NodeJS.ProcessEnv> = { set: (target, name, value) => Reflect.set(target, name, String(value)) }
@@ -39,16 +43,17 @@ function isSetByRunner(name: string, value: string | undefined): boolean {
   return process.env['VITEST'] !== undefined && ['TEST', 'MODE', 'BASE_URL', 'DEV', 'PROD', 'SSR'].includes(name)
 }
 
-/** Replaces the methods that would act on the real process, or on another one. */
+/** Returns the number of the first life that had the node's process ID. Half of all restarts keep the ID, as those of a container do. */
+function findFirstHolderOfId({ simulator, id, restarts }: Incarnation): number {
+  let life = restarts
+  while (life > 0 && simulator.isSupervised && new RandomStream(simulator.plan.seed, processIdStream, id, life).chance(0.5)) life--
+  return life
+}
+
+/** Replaces the methods that would act on the real process. */
 function simulateProcessMethods(patches: Patches): void {
   simulateMethods(patches, os, { hostname: ({ simulator, id }) => simulator.roles?.[id]?.host ?? 'localhost' })
   simulateMethods(patches, process, {
-    abort: () => process.exit(1),
-    // A node has one process. Signal 0 asks whether a process, such as the owner of a lock file, is alive.
-    kill: (_, pid: number, signal?: string | number) => {
-      if (Number(pid) !== process.pid) throw createSocketError('kill', 'ESRCH')
-      return signal === 0 || process.exit(1)
-    },
     chdir: ({ simulator, id }, folder: string) => {
       if (resolve(folder) === process.cwd()) return
       const problem = `${simulator.nameOf(id)} calls process.chdir, but all nodes share the working directory`
@@ -63,14 +68,14 @@ function simulateProcessMethods(patches: Patches): void {
 export class ProcessStates {
   readonly #patches: Patches
   readonly #states: WeakMap<Incarnation, ProcessState> = new WeakMap()
-  /** By node ID. The object outlives a restart, because a package may have saved it. */
+  /** The `process.env` of each node, indexed by its ID. The object outlives a restart, because a package may have saved it. */
   readonly #environments: NodeJS.ProcessEnv[] = []
   readonly #dividedGlobals: Set<PropertyKey> = new Set()
   readonly #unwrapped: Record<string, unknown>
 
   constructor(patches: Patches) {
     this.#patches = patches
-    for (const name of ['env', 'argv', 'pid', 'send']) this.#divide(process, name, ({ fields }) => fields)
+    for (const name of dividedMembers) this.#divide(process, name, ({ fields }) => fields)
     simulateProcessMethods(patches)
     this.#unwrapped = Object.fromEntries(wrappedMembers.map((name) => [name, Reflect.get(process, name)]))
   }
@@ -87,8 +92,20 @@ export class ProcessStates {
     this.#environments[node.id] = env
     for (const name in env) if (!(name in environment)) delete env[name]
     Object.assign(env, environment)
-    // `send` would reach the test runner's parent process.
-    const fields = { env, argv: [process.execPath, ...args], pid: 1000 * (node.id + 1) + node.restarts, send: undefined }
+    const firstHolder = findFirstHolderOfId(node)
+    let isReuseUnreported = firstHolder < node.restarts
+    const fields = {
+      env,
+      argv: [process.execPath, ...args],
+      get pid(): number {
+        if (isReuseUnreported) node.simulator.logOutput('console', '(process.pid is the same as before the restart)')
+        isReuseUnreported = false
+        return 1000 * (node.id + 1) + firstHolder
+      },
+      // The real function would reach the test runner's parent process.
+      send: undefined,
+      __signal_exit_emitter__: undefined,
+    }
     this.#states.set(node, { fields, globals })
   }
 

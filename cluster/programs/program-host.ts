@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import type { Patches } from '../../runtime/patches.ts'
+import type { ClusterFaultKind } from '../engine/plan.ts'
 import type { Incarnation, NodeRole } from '../engine/simulator.ts'
 import { SimulatedFiles } from '../files/simulated-files.ts'
 import type { NodeHost, RunOutside } from '../node-host.ts'
@@ -36,9 +37,9 @@ export class ProgramHost implements NodeHost {
   #processes!: ProcessStates
 
   /** @param folders the folders in which to look for an entry, in order */
-  constructor(programs: ClusterPrograms, folders: readonly string[], losesUnsyncedWrites: boolean) {
+  constructor(programs: ClusterPrograms, folders: readonly string[], losesUnsyncedWrites: boolean, faults?: readonly ClusterFaultKind[]) {
     this.files = new SimulatedFiles(losesUnsyncedWrites)
-    this.roles = listRoles(programs)
+    this.roles = listRoles(programs, faults)
     this.#nodes = this.roles.map(({ program, host }, id) => {
       const { entry, env = {}, args = [], isolate = [] } = programs[program] ?? {}
       const variables = typeof env === 'function' ? env(id - this.roles.findIndex((role) => role.program === program)) : env

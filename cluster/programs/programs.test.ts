@@ -144,6 +144,8 @@ describe('a program', () => {
       'main.mjs': `process.on('${event}', ${listener}); export const run = () => (Promise.reject(new Error('planted')), 1)`,
     })
     expect(await listResults(createFiles('console.log'))).toEqual([1])
-    await expect(listResults(createFiles('() => process.exit(3)'))).rejects.toThrow('app calls process.exit(3)')
+    await expect(listResults(createFiles('() => process.exit(3)'))).rejects.toThrow(
+      'app exits with status 3 after an uncaught Error: planted',
+    )
   })
 })

@@ -186,7 +186,7 @@ describe('HTTP', () => {
         await (await fetch('http://shop/events')).text()
         const socket = new (globalThis.WebSocket ?? Fallback)('ws://shop/live')
         socket.onopen = () => socket.send('hello')
-        socket.onmessage = () => process.exit(1)`,
+        socket.onmessage = () => Promise.reject(new Error('done'))`,
     })
     const programs = { shop: { entry: locate('server.cjs') }, browser: { entry: locate('client.mjs') } }
     const { message }: ClusterError = await checkCluster({ ...brief, programs }).catch((error) => error)

@@ -1,18 +1,18 @@
 /** Gives each simulated node its own console and process. */
-import { EventEmitter } from 'node:events'
+import { constants } from 'node:os'
 import { format } from 'node:util'
 import { runInThisContext } from 'node:vm'
-import { getOrMake } from '../../core/get-or-make.ts'
 import { fillRecord } from '../../core/groups.ts'
-import type { Patches } from '../../runtime/patches.ts'
+import { divertMethods, type Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
-import { simulateMethods } from './context.ts'
+import { createSocketError, createUsageError } from './addresses.ts'
+import { currentNode, simulateMethods } from './context.ts'
+import { findProcess, type ProgramProcess } from './program-process.ts'
 
 /** Jest gives tests a copy of `process`, which receives no events. */
 export const realProcess: NodeJS.Process = runInThisContext('process')
 
-/** By program, the listeners that it has added to `process`. */
-const processListeners = new WeakMap<Incarnation, EventEmitter>()
+/** The methods of `EventEmitter` that change its listeners, and return the emitter. */
 const listenerMethods = [
   'on',
   'once',
@@ -23,33 +23,9 @@ const listenerMethods = [
   'removeListener',
   'removeAllListeners',
 ] as const
+const queryMethods = ['listeners', 'rawListeners', 'listenerCount', 'eventNames'] as const
 
-/** Passes an uncaught exception, or the rejection of `promise`, to a program's listeners. Returns whether it has any. */
-export function emitUncaught(node: Incarnation, error: unknown, promise: object | undefined): boolean {
-  const listeners = processListeners.get(node)
-  if (listeners === undefined || !node.isAlive) return false
-  const origin = promise === undefined ? 'uncaughtException' : 'unhandledRejection'
-  const name = listeners.listenerCount(origin) > 0 ? origin : 'uncaughtException'
-  if (listeners.listenerCount(name) === 0) return false
-  node.schedule(0, `handles ${String(error)}`, () => {
-    try {
-      listeners.emit(name, error, name === 'unhandledRejection' ? promise : origin)
-    } catch (listenerError) {
-      // In Node, the exception of such a listener ends the process.
-      if (name === 'uncaughtException') processListeners.delete(node)
-      throw listenerError
-    }
-  })
-  return true
-}
-
-/** Returns whether a program would survive an unhandled rejection, which must then reach it at its step. */
-export function listensForErrors(node: Incarnation): boolean {
-  const listeners = processListeners.get(node)
-  return listeners !== undefined && listeners.listenerCount('unhandledRejection') + listeners.listenerCount('uncaughtException') > 0
-}
-
-/** Sends a node's output to the log of its run, and keeps the node from exiting or listening to the real process. */
+/** Sends a node's output to the log of its run, and keeps the node from ending, signalling or listening to a real process. */
 export function simulateProcess(patches: Patches): void {
   const print = ({ isAlive, simulator }: Incarnation, ...args: unknown[]): void => {
     if (isAlive && simulator.log !== null) simulator.logOutput('console', format(...args).trimEnd())
@@ -63,22 +39,57 @@ export function simulateProcess(patches: Patches): void {
         return true
       },
     })
+  simulateListeners(patches)
+  simulateMethods(patches, process, { exit, abort, kill })
+}
+
+function simulateListeners(patches: Patches): void {
   for (const method of listenerMethods)
     simulateMethods(patches, process, {
       [method]: (node: Incarnation, ...args: unknown[]) => {
-        if (node.simulator.roles === undefined) return process
-        const listeners = getOrMake(processListeners, node, () => new EventEmitter().setMaxListeners(0))
-        Reflect.apply(listeners[method], listeners, args)
+        const listeners = findProcess(node)?.listeners
+        if (listeners !== undefined) Reflect.apply(listeners[method], listeners, args)
         return process
       },
     })
-  simulateMethods(patches, process, {
-    exit: ({ simulator, id, isAlive }, status = 0) => {
-      const cause = new Error(`process.exit(${status}) was called`)
-      // A program could catch the exception.
-      if (isAlive && simulator.roles !== undefined)
-        simulator.fail({ property: 'noFailure', message: `${simulator.nameOf(id)} calls process.exit(${status})`, cause })
-      throw cause
-    },
-  })
+  const findCurrent = (): ProgramProcess | undefined => findSupervised(currentNode())
+  divertMethods(patches, findCurrent, process, { emit: (program, name: string, ...args: unknown[]) => program.emit(name, ...args) })
+  for (const method of queryMethods)
+    divertMethods(patches, findCurrent, process, {
+      [method]: ({ listeners }: ProgramProcess, ...args: unknown[]) => Reflect.apply(listeners[method], listeners, args),
+    })
+}
+
+function findSupervised(node: Incarnation | undefined): ProgramProcess | undefined {
+  return node?.simulator.isSupervised ? findProcess(node) : undefined
+}
+
+/** Ends a node's process. The exception unwinds the caller; if the node catches it, its further effects are discarded as after a crash. */
+function exit(node: Incarnation, status?: number | string | null): never {
+  const { simulator } = node
+  const cause = new Error(`process.exit(${status ?? 0}) was called`)
+  const program = findSupervised(node)
+  if (program !== undefined && node.isAlive) {
+    process.exitCode = status ?? process.exitCode
+    program.exit(cause)
+  } else if (node.isAlive && simulator.roles !== undefined)
+    simulator.fail({ property: 'noFailure', message: `${simulator.nameOf(node.id)} calls process.exit(${status ?? 0})`, cause })
+  throw cause
+}
+
+function abort(node: Incarnation): never {
+  findSupervised(node)?.terminate('SIGABRT', new Error('process.abort() was called'))
+  return exit(node, 1)
+}
+
+/** Sends a signal. A node has one process, and signal 0 asks whether a process, such as the owner of a lock file, is alive. */
+function kill(node: Incarnation, pid: number, signal: string | number = 'SIGTERM'): true {
+  if (Number(pid) !== process.pid) throw createSocketError('kill', 'ESRCH')
+  if (signal === 0) return true
+  const known = Object.entries(constants.signals).find((entry) => entry.includes(signal))
+  if (known === undefined) throw createUsageError('ERR_UNKNOWN_SIGNAL', `Unknown signal: ${signal}`, TypeError)
+  const program = findSupervised(node)
+  if (program === undefined) return exit(node, 1)
+  program.signal(...known)
+  return true
 }

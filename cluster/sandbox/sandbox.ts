@@ -13,7 +13,8 @@ import { currentNode, runAsNode, setCurrentNode, simulateMethods } from './conte
 import { findCreator, followCallbacks, isStrayCallback, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
 import { simulateNetwork } from './network.ts'
-import { emitUncaught, realProcess, simulateProcess } from './process.ts'
+import { realProcess, simulateProcess } from './process.ts'
+import { findProcess } from './program-process.ts'
 import { guardRealFiles } from './real-files.ts'
 import { simulateTimers } from './timers.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
@@ -54,7 +55,7 @@ export function failNode(node: Incarnation, error: unknown): void {
 
 /** Fails a node, unless its program listens for the error and survives it. */
 function handleUncaught(node: Incarnation, error: unknown, promise?: object): void {
-  if (!emitUncaught(node, error, promise)) failNode(node, error)
+  if (!findProcess(node)?.emitUncaught(error, promise)) failNode(node, error)
 }
 
 function runGuarded(node: Incarnation, body: () => void): void {
@@ -113,6 +114,7 @@ export class Sandbox {
     return new Promise((resolve, reject) => {
       // The node is idle if our tick was the only one since the last round.
       let expectedTicks = this.#ticks + 1
+      const restoreExitCode = findProcess(node)?.lendExitCode()
       const poll = (): void => {
         if (this.#ticks > expectedTicks) {
           expectedTicks = this.#ticks + 1
@@ -120,6 +122,7 @@ export class Sandbox {
           return
         }
         setCurrentNode(undefined)
+        restoreExitCode?.()
         try {
           while (this.#deferred.length > 0) this.#deferred.pop()?.()
           if (this.#escape !== null) throw this.#escape

@@ -7,6 +7,7 @@
  * The fault `halfOpen` closes one end without telling the other, which finds out only when it sends something or a keep-alive probe fails.
  */
 import { AsyncResource } from 'node:async_hooks'
+import fs from 'node:fs'
 import { type AddressInfo, isIP, Server, Socket } from 'node:net'
 import type { Patches } from '../../runtime/patches.ts'
 import type { LoggedSegment } from '../engine/log.ts'
@@ -25,8 +26,9 @@ import {
   sourceAddress,
   targetAddress,
 } from './addresses.ts'
-import { simulateMethods } from './context.ts'
+import { currentNode, simulateMethods } from './context.ts'
 import { orderConnection, releaseParser } from './http.ts'
+import { createSocketFile, hasSocketFile, reachesSocketFile } from './socket-files.ts'
 import { StreamDecoder } from './stream-decoder.ts'
 import { listenOnce } from './udp.ts'
 import type { UnboundAddresses } from './unbound-addresses.ts'
@@ -48,6 +50,7 @@ interface ServerInternals extends Server {
   _handle: object | null
   _pipeName: string | undefined
   _connections: number
+  readonly _unref: boolean
   _emitCloseIfDrained(): void
   readonly allowHalfOpen: boolean
   readonly pauseOnConnect: boolean
@@ -98,7 +101,7 @@ function setIdleTimeout(this: Socket, _: Incarnation, timeout: number, callback?
     throw createUsageError('ERR_OUT_OF_RANGE', 'The value of "msecs" is out of range.', RangeError)
   clearTimeout(idleTimers.get(this))
   if (timeout > 0) {
-    const timer = setTimeout(() => this.destroyed || this.emit('timeout'), Math.min(timeout, maxTimeoutMs))
+    const timer = setTimeout(() => this.destroyed || this.emit('timeout'), Math.min(timeout, maxTimeoutMs)).unref()
     idleTimers.set(this, timer)
     if (callback !== undefined) this.once('timeout', callback)
   } else if (callback !== undefined) this.off('timeout', callback)
@@ -117,7 +120,8 @@ function listen(this: ServerInternals, node: Incarnation, ...args: unknown[]): S
   if (this.listening) throw createUsageError('ERR_SERVER_ALREADY_LISTEN', 'Listen method has been called more than once without closing.')
   listenOnce(this, 'listening', args)
   const { port, host, path, signal } = parseEndpoint(args)
-  const binding = ports.bind(node, { server: this, scope: new AsyncResource('SimulatedServer') }, port, host)
+  const isTaken = hasSocketFile(node, path) && !createSocketFile(path)
+  const binding = isTaken ? null : ports.bind(node, { server: this, scope: new AsyncResource('SimulatedServer') }, port, host)
   if (binding === null) {
     const error = createSocketError('listen', 'EADDRINUSE', normalizeHost(host), path ? undefined : port)
     process.nextTick(() => this.emit('error', error))
@@ -130,6 +134,8 @@ function listen(this: ServerInternals, node: Incarnation, ...args: unknown[]): S
       : (result: object) => void Object.assign(result, { address: binding.host, family: 'IPv4', port: binding.port }),
     close: () => {
       binding.socket = null
+      // The test may close a server after its run, and must not remove a real file.
+      if (hasSocketFile(node, path) && currentNode() === node) fs.rmSync(path, { force: true })
       signal?.removeEventListener('abort', abort)
     },
     ref: () => {},
@@ -137,6 +143,7 @@ function listen(this: ServerInternals, node: Incarnation, ...args: unknown[]): S
   }
   this._handle = handle
   this._pipeName = path
+  node.handles.push(() => binding.socket !== null && !this._unref)
   // A server that was created outside `start` listens again in the next incarnation.
   node.onStop(() => {
     if (this._handle === handle) Object.assign(this, { _handle: null, _connections: 0 })
@@ -161,7 +168,8 @@ function connect(this: Socket, node: Incarnation, unbound: UnboundAddresses, arg
   const refuse = (): void => client.abort(createSocketError('connect', 'ECONNREFUSED', path ?? remote.address, remote.port))
   const deliver = (receiver: Incarnation): void => {
     const [listener] = ports.find(receiver, port, host)
-    if (listener === undefined) refuse()
+    if (hasSocketFile(node, path) && !reachesSocketFile(node, receiver, path)) client.abort(createSocketError('connect', 'ENOENT', path))
+    else if (listener === undefined) refuse()
     else acceptConnection(listener, receiver, client, { local: remote, remote: local })
   }
   node.schedule(0, `connects to port ${port}`, () => {
@@ -243,6 +251,7 @@ class ConnectionEnd {
   #lastReceived: LoggedSegment | null = null
   #cancelKeepAlive: (() => void) | undefined
   #isClosed = false
+  #hasRef = true
   #hasSentFin = false
   #hasReceivedFin = false
   /** Whether a reset has followed the end of the stream. Node no longer reads by then, so only a write can notice it. */
@@ -274,8 +283,8 @@ class ConnectionEnd {
         if (this.#isOrphaned) this.#orphan()
         return socket
       },
-      ref: () => socket,
-      unref: () => socket,
+      ref: () => this.#setRef(true),
+      unref: () => this.#setRef(false),
       resetAndDestroy: () => this.#resetAndDestroy(),
     })
     Object.defineProperties(socket, {
@@ -284,11 +293,12 @@ class ConnectionEnd {
       // Node adds the buffered data to this for `bytesWritten`.
       _bytesDispatched: { get: () => this.#bytesSent, configurable: true },
     })
+    node.handles.push(() => this.#hasRef && !this.#isClosed && !this.#hasReceivedFin)
     node.simulator.observer.onStop(() => releaseParser(socket))
     node.onStop(() => {
       if (node.hasVanished) {
         if (this.#peer !== null) this.#peer.#orphan()
-      } else if (!this.#isClosed && node.random.chance(0.5)) this.#sendReset()
+      } else if (!this.#isClosed && !node.hasExited && node.random.chance(0.5)) this.#sendReset()
       else this.#sendFin()
       this.#isClosed = true
     })
@@ -330,6 +340,11 @@ class ConnectionEnd {
     this.#cancelKeepAlive = this.#node.startSystemTimer(delayMs + keepAlive.probingMs, 'keep-alive probes fail', () =>
       this.abort(createSocketError('read', 'ETIMEDOUT')),
     )
+  }
+
+  #setRef(hasRef: boolean): Socket {
+    this.#hasRef = hasRef
+    return this.#socket
   }
 
   #schedule(delayMs: number, text: string, event: () => void): void {

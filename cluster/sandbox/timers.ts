@@ -35,8 +35,9 @@ class NodeTimer extends VirtualTimer {
 
   protected schedule(delayMs: number, fire: () => void): () => void {
     const node = this.#node
-    if (delayMs > 0) return node.startTimer(Math.trunc(delayMs), fire)
-    return node.schedule(countImmediate(node) > maxImmediatesPerInstant ? 1 : 0, 'immediate', fire)
+    const hasRef = (): boolean => this.hasRef()
+    if (delayMs > 0) return node.startTimer(Math.trunc(delayMs), fire, hasRef)
+    return node.schedule(countImmediate(node) > maxImmediatesPerInstant ? 1 : 0, 'immediate', fire, hasRef)
   }
 }
 

@@ -26,6 +26,8 @@ const bindings = new WeakMap<Socket, PortBinding<Socket>>()
 const scopes = new WeakMap<Socket, AsyncResource>()
 /** The only peers of connected sockets. */
 const peers = new WeakMap<Socket, Destination>()
+/** The sockets that do not keep their processes running. */
+const unreferenced = new WeakSet<Socket>()
 
 interface Destination {
   readonly port: number
@@ -52,6 +54,14 @@ export function simulateUdp(patches: Patches, unbound: UnboundAddresses): void {
     ...fillRecord(ignoredOptions, () => {}),
     ...fillRecord(['getSendQueueSize', 'getSendQueueCount'], () => 0),
     bind,
+    ref() {
+      unreferenced.delete(this)
+      return this
+    },
+    unref() {
+      unreferenced.add(this)
+      return this
+    },
     send(node, data: unknown, ...args: unknown[]) {
       send.call(this, node, unbound, data, args)
     },
@@ -125,6 +135,7 @@ function bind(this: Socket, node: Incarnation, ...args: unknown[]): Socket {
   const { reuseAddr, reusePort } = stateOf(this)
   const binding = ports.bind(node, this, Number(port ?? 0), address ?? '', Boolean(reuseAddr || reusePort))
   if (binding !== null) bindings.set(this, binding)
+  node.handles.push(() => binding?.socket === this && !unreferenced.has(this))
   const scope = new AsyncResource('SimulatedSocket')
   scopes.set(this, scope)
   const announce = (): void => {

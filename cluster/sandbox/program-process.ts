@@ -1,0 +1,160 @@
+/** The process of one life of a program: its listeners, the signals that it receives, and the ways in which it exits. */
+import { EventEmitter } from 'node:events'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { formatMs } from '../engine/log.ts'
+import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
+import { describeExit, type ProgramExit, Supervisor } from '../engine/supervisor.ts'
+
+/** The time from SIGTERM to SIGKILL, as in Kubernetes. */
+const defaultGraceMs = 30_000
+/** The signals that ask a process to shut down. */
+const stopSignals: readonly unknown[] = ['SIGTERM', 'SIGINT']
+/** The signals that a Node.js process survives without a listener. */
+const harmlessSignals: readonly string[] = ['SIGCHLD', 'SIGCONT', 'SIGPIPE', 'SIGURG', 'SIGUSR1', 'SIGWINCH', 'SIGXFSZ']
+
+const processes = new WeakMap<Incarnation, ProgramProcess>()
+const supervisors = new WeakMap<ClusterSimulator, Supervisor>()
+
+/** Returns the process of a node, or `undefined` if the node is not a program. */
+export function findProcess(node: Incarnation): ProgramProcess | undefined {
+  const { simulator } = node
+  if (simulator.roles === undefined || node === simulator.observer) return undefined
+  return getOrMake(processes, node, () => new ProgramProcess(node))
+}
+
+export class ProgramProcess {
+  /** The listeners that the program has added to `process`. */
+  readonly listeners: EventEmitter = new EventEmitter().setMaxListeners(0)
+  readonly #node: Incarnation
+  readonly #graceMs: number
+  /** The value of `process.exitCode` between the node's events. */
+  #exitCode: NodeJS.Process['exitCode']
+  #wasSignalled = false
+  /** See `ProgramExit.downtimeMs`. */
+  #downtimeMs: number | undefined
+  /** Whether the listeners for `exit` have been called. */
+  #isExiting = false
+  /** The number of the event in which the listeners for `beforeExit` were last called. */
+  #beforeExitEvent = -1
+  /** The last uncaught error that a listener has received, and whether the program was already shutting down. */
+  #uncaught: { readonly error: unknown; readonly atMs: number; readonly wasStopping: boolean } | undefined
+
+  constructor(node: Incarnation) {
+    this.#node = node
+    this.#graceMs = node.simulator.roles?.[node.id]?.graceMs ?? defaultGraceMs
+  }
+
+  /** Whether an unhandled rejection must be reported at its step, because the program would survive it or may exit first. */
+  get needsRejectionsAtOnce(): boolean {
+    return this.#exitsWhenIdle || this.listeners.listenerCount('unhandledRejection') + this.listeners.listenerCount('uncaughtException') > 0
+  }
+
+  /** Whether the program ends when its event loop is empty. Other programs stay up, since calls may still use their exports. */
+  get #exitsWhenIdle(): boolean {
+    return this.#node.isStopping || (Boolean(this.#exitCode) && this.#node.simulator.isSupervised)
+  }
+
+  /** Lends `process.exitCode`, which cannot be redefined, to the program for one event. Returns a function that takes it back. */
+  lendExitCode(): () => void {
+    const { exitCode } = process
+    process.exitCode = this.#exitCode
+    return () => {
+      this.#exitCode = process.exitCode
+      process.exitCode = exitCode
+    }
+  }
+
+  /** Calls the listeners of an event. A program that emits a signal for itself has received that signal. */
+  emit(name: string | symbol, ...args: unknown[]): boolean {
+    if (String(name).startsWith('SIG') && this.listeners.listenerCount(name) > 0) this.#noteSignal(String(name))
+    return this.listeners.emit(name, ...args)
+  }
+
+  /** Passes an uncaught exception, or the rejection of `promise`, to the program's listeners. Returns whether it has any. */
+  emitUncaught(error: unknown, promise: object | undefined): boolean {
+    const { listeners } = this
+    const node = this.#node
+    const origin = promise === undefined ? 'uncaughtException' : 'unhandledRejection'
+    const name = listeners.listenerCount(origin) > 0 ? origin : 'uncaughtException'
+    if (listeners.listenerCount(name) === 0) return false
+    this.#uncaught = { error, atMs: node.simulator.nowMs, wasStopping: node.isStopping }
+    node.schedule(0, `handles ${String(error)}`, () => {
+      try {
+        listeners.emit(name, error, name === 'unhandledRejection' ? promise : origin)
+      } catch (listenerError) {
+        // In Node, the exception of such a listener ends the process.
+        if (name === 'uncaughtException') listeners.removeAllListeners()
+        throw listenerError
+      }
+    })
+    return true
+  }
+
+  /** Begins the fault `stop`. The program is restarted `downtimeMs` after it has exited. */
+  stop(downtimeMs: number): void {
+    this.#downtimeMs = downtimeMs
+    this.#uncaught = undefined
+    this.signal('SIGTERM', 15)
+  }
+
+  /** Delivers a signal to the program's listeners in a later event. Without a listener, most signals kill the program at once. */
+  signal(name: string, number: number): void {
+    const hasListener = name !== 'SIGKILL' && this.listeners.listenerCount(name) > 0
+    if (!hasListener && harmlessSignals.includes(name)) return
+    this.#noteSignal(name)
+    if (hasListener) this.#node.schedule(0, `receives ${name}`, () => this.listeners.emit(name, name, number))
+    else this.terminate(name)
+  }
+
+  /** Calls the listeners for `exit`, and ends the process with `process.exitCode`. The caller must run as the node. */
+  exit(cause?: unknown): void {
+    if (!this.#node.isAlive) return
+    if (!this.#isExiting) {
+      this.#isExiting = true
+      // Packages such as signal-exit wrap this method.
+      process.emit('exit', Number(process.exitCode ?? 0))
+    }
+    this.terminate(Number(process.exitCode ?? 0), cause)
+  }
+
+  /** Ends the process without calling any listener. */
+  terminate(status: ProgramExit['status'], cause?: unknown): void {
+    const node = this.#node
+    const { simulator } = node
+    if (!node.isAlive) return
+    const uncaught = this.#uncaught
+    // A listener may shut down gracefully after an error. If a shutdown was under way already, its status tells whether it has failed.
+    const isRecent = uncaught !== undefined && simulator.nowMs - uncaught.atMs <= this.#graceMs
+    if (isRecent && (!uncaught.wasStopping || (typeof status === 'number' && status !== 0))) {
+      const message = `${simulator.nameOf(node.id)} ${describeExit(status)} after an uncaught ${String(uncaught.error)}`
+      simulator.fail({ property: 'noFailure', message, cause: uncaught.error })
+    }
+    const exit = { status, cause, wasSignalled: this.#wasSignalled, downtimeMs: this.#downtimeMs }
+    getOrMake(supervisors, simulator, () => new Supervisor(simulator)).handleExit(node, exit)
+  }
+
+  /** Lets a program exit if nothing keeps its event loop running, and its listeners for `beforeExit` start no further work. */
+  finishEvent(): void {
+    const node = this.#node
+    const { simulator } = node
+    if (!node.isAlive || !this.#exitsWhenIdle || simulator.hasWork(node)) return
+    if (this.#beforeExitEvent === simulator.eventCount) node.schedule(0, 'has nothing left to do', () => this.exit())
+    else
+      node.schedule(0, 'emits beforeExit', () => {
+        this.#beforeExitEvent = simulator.eventCount
+        process.emit('beforeExit', Number(process.exitCode ?? 0))
+      })
+  }
+
+  /** Starts the grace period if the signal is the first to ask for a shutdown. */
+  #noteSignal(name: string): void {
+    const node = this.#node
+    this.#wasSignalled = true
+    if (!node.isAlive || node.isStopping || !stopSignals.includes(name)) return
+    node.isStopping = true
+    // Only a signal that the error's listener has sent is a consequence of that error.
+    if (this.#uncaught?.atMs !== node.simulator.nowMs) this.#uncaught = undefined
+    const kill = (): void => this.terminate(`SIGKILL, ${formatMs(this.#graceMs)} after ${name}`)
+    node.schedule(this.#graceMs, 'is still running', kill, () => false)
+  }
+}
