@@ -14,7 +14,7 @@ const locateNotes = (entry: string) => entry.replace('main.cjs', 'notes')
 
 function check(source: string, options: Partial<ClusterProgramOptions> = {}, settings: ClusterProgram = {}) {
   const programs = { app: { entry: createEntry(source), ...settings }, client: {}, ...options.programs }
-  return checkCluster({ runs: 30, quiet: true, calls: { idle: () => {} }, ...options, programs })
+  return checkCluster<string>({ runs: 30, quiet: true, calls: { idle: () => {} }, ...options, programs })
 }
 
 const emptyPlan = { seed: 1, nodes: 2, latencyMs: 1, quietMs: 1000, steps: [] }
