@@ -13,7 +13,7 @@ import { type CommandRun, collectFieldTypes, findBrokenFields, listModelNames, l
 const missingPython = lockService.missing()
 /** The results of the commands that name no file, which are the same in every release's folder. */
 const sharedResults = new Map<string, Promise<CliResult>>()
-/** By command, the exit status that has replaced a wrong one. */
+/** Maps each command whose recorded exit status was wrong to the correct status. */
 const correctedStatuses: Readonly<Record<string, number>> = {
   // The fixed driver prevents the violation, which was reported as inconclusive.
   "replay driver-raft.json --driver 'node inputs/drivers/raft/election-driver.mjs' --json": 0,
