@@ -19,8 +19,8 @@ it('passes a node its own objects, and not their views', () => {
   expect(view.isCurrent(view.current)).toBe(true)
 })
 
-it('keeps the identity of an object that is also in a collection', () => {
-  const queue = { current, jobs: [current] }
-  const { current: seen, jobs } = createProgramView({} as Incarnation, queue) as typeof queue
-  expect(jobs.includes(seen)).toBe(true)
+it('keeps the identity of objects, classes and functions', () => {
+  expect(view.current).toBe(current)
+  expect(view.Job).toBe(Job)
+  expect(new Set([view.app, view.app]).size).toBe(1)
 })

@@ -114,13 +114,11 @@ describe('a program', () => {
   })
 
   it('runs the functions that a property calls, also after await', async () => {
-    const entry = createProject({ 'main.mjs': 'export const store = { async name() { await null; return process.env.HOSTNAME } }' })(
-      'main.mjs',
-    )
+    const entry = createProject({ 'main.mjs': 'export async function name() { await null; return process.env.HOSTNAME }' })('main.mjs')
     const { untested } = await check({
       programs: { a: { entry }, b: { entry, count: 2 } },
       runs: 2,
-      eventually: { named: async ({ b }) => (await Promise.all(b.map((node) => node.store.name()))).join() === 'b-0,b-1' },
+      eventually: { named: async ({ b }) => (await Promise.all(b.map((node) => node.name()))).join() === 'b-0,b-1' },
       always: { observed: () => true },
     })
     expect(untested).toEqual(['named'])
