@@ -33,7 +33,7 @@ function findClock(): VirtualClock | undefined {
   return clockPatches.ask((finder) => finder())
 }
 
-/** By the constructor that it replaces, the global `Date`. Modules compare it by identity, so all installations use the same one. */
+/** The replacement for each real `Date` constructor. Modules compare it by identity, so all installations use the same one. */
 const dateProxies = new WeakMap<DateConstructor, DateConstructor>()
 
 /**
