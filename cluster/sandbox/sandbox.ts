@@ -12,7 +12,9 @@ import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { currentNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
 import { findCreator, followCallbacks, isStrayCallback, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
+import { simulateIdleProcess } from './idle-process.ts'
 import { simulateNetwork } from './network.ts'
+import { simulateTimeline } from './performance-timeline.ts'
 import { realProcess, simulateProcess } from './process.ts'
 import { findProcess } from './program-process.ts'
 import { guardRealFiles } from './real-files.ts'
@@ -95,7 +97,7 @@ export class Sandbox {
     installRandomness(patches, currentNode)
     watchRealIo(patches, () => this.#findObserver())
     patches.onRestore(syncBuiltinESMExports)
-    for (const simulate of [simulateTimers, simulateProcess]) simulate(patches)
+    for (const simulate of [simulateTimers, simulateProcess, simulateIdleProcess, simulateTimeline]) simulate(patches)
     simulateNetwork(patches, this.unbound)
     this.#selectDispatcher = simulateFetch(patches)
     refuseUnsupported(patches, this.warnings, (error) => this.#recordEscape(error))
