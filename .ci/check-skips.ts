@@ -14,6 +14,8 @@ const ifMissing = (folder: string, patterns: RegExp[]): RegExp[] => (existsSync(
 const allowedSkips = [
   // .ci/install-servers does not install TLC.
   /^tla\/oracle\/oracle\.exhaustive\.test\.ts: .*set TLC_JAR/,
+  // Node 20 has no node:sqlite. The stage `latest` runs these tests.
+  /^cluster\/sqlite\/.*skipped: needs Node/,
   // Containers may forbid new namespaces.
   /^cli\/checkpoint\/checkpoint-dir\.servers\.test\.ts: .* another PID namespace/,
   // Other projects' histories and specifications are not part of the repository.

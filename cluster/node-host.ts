@@ -21,11 +21,16 @@ export interface NodeHost {
   readonly defaultRuns: number
   /** The order that the nodes assume, unless the user overrides it. */
   readonly network?: 'unordered' | 'fifo'
-  /** By node ID, if the nodes are programs. */
+  /** The role of each node, indexed by its ID, if the nodes are programs. */
   readonly roles?: readonly NodeRole[]
   readonly files?: HostFiles
   /** Whether starts that are not exact reuse evaluated packages. */
   readonly sharesPackages?: boolean
+  /**
+   * Stops sharing one package after another, and returns the one with which a run stops differing from its exact execution, if any.
+   * @param differs executes that run again, or returns `undefined` to give up
+   */
+  findStatefulPackage?(differs: () => Promise<boolean | undefined>): Promise<string | undefined>
   /** Adds the host's patches to those of the sandbox, before the first run. */
   install?(patches: Patches): void
   /**

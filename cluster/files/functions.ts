@@ -1,4 +1,5 @@
 /** The replacements for the exports of `node:fs` and `node:fs/promises`. Node's own streams work unchanged, because they call these. */
+import { AsyncResource } from 'node:async_hooks'
 import { type EventEmitter, on } from 'node:events'
 import fs from 'node:fs'
 import { resolve } from 'node:path'
@@ -79,11 +80,13 @@ function runWithCallback(name: string, mount: Mount, given: unknown[]): void {
   })
 }
 
-/** Removes the callback from a list of arguments, with any that follow it. */
+/** Removes the callback from a list of arguments, with any that follow it. The result runs in the caller's asynchronous context. */
 function takeCallback(args: unknown[]): (...results: unknown[]) => void {
   const index = args.findLastIndex((arg) => typeof arg === 'function')
   if (index < 0) throw Object.assign(new TypeError('The "cb" argument must be of type function'), { code: 'ERR_INVALID_ARG_TYPE' })
-  return args.splice(index)[0] as () => void
+  const callback = args.splice(index)[0] as (...results: unknown[]) => void
+  const context = new AsyncResource('FileCallback')
+  return (...results) => context.runInAsyncScope(callback, undefined, ...results)
 }
 
 function throwIfError(error: unknown): void {

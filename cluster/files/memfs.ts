@@ -49,7 +49,20 @@ export function createVolume(): Volume {
   const volume = new (loadMemfs().Volume)()
   correctDescriptors(volume._core)
   correctFolders(volume._core)
+  wrapCall(volume._core, 'createNode', (create) => (mode) => Object.assign(create(mode), attributeSetters))
   return volume
+}
+
+/** The versions of memfs also change the modification time. */
+const attributeSetters: Pick<Inode, 'chmod' | 'chown'> & ThisType<Inode> = {
+  chmod(permissions) {
+    this.perm = permissions
+    this.changes.emit(['modify'])
+  },
+  chown(uid, gid) {
+    Object.assign(this, { uid, gid })
+    this.changes.emit(['modify'])
+  },
 }
 
 function correctDescriptors(core: Core): void {

@@ -25,6 +25,7 @@ export interface Storage {
 /** The keys of this module's random streams, which are separate from those that the node's code draws from. */
 const streams = { latency: -20, names: -21, crash: -22 } as const
 const maxQuotedColumns = 48
+const sqlitePageBytes = 4096
 /** The flag `O_DSYNC` of Linux, whose flags memfs uses. `O_SYNC` includes it. */
 export const syncFlag = 0o10000
 
@@ -65,6 +66,28 @@ export class Mount {
     if (this.#beginEffect(() => `sync ${formatPath(link.getPath())}`) !== null) this.#storage.journal.sync(this.#fileOf(node))
   }
 
+  /** Returns the file of a SQLite database, whose name is then durable, or `undefined` if it cannot be opened. */
+  openDatabase(path: string, mayCreate: boolean): StoredFile | undefined {
+    const { volume } = this
+    try {
+      if (mayCreate && !volume.existsSync(path)) volume.closeSync(volume.openSync(path, 'a'))
+      const { node } = volume._core.getResolvedLinkOrThrow(resolve(path))
+      if (!node.isFile()) return undefined
+      this.#storage.journal.sync(this.#fileOf(node))
+      return this.#fileOf(node)
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Records a commit to a SQLite database. An empty file grows to one page, because programs recognize a new database by its size. */
+  noteCommit(file: StoredFile, path: string): void {
+    this.#storage.noteChange(resolve(path))
+    if (file.edits.length > 0 || file.real?.size) return
+    file.applyEdit({ size: sqlitePageBytes })
+    this.#overlay.findInode(file)?.truncate(sqlitePageBytes)
+  }
+
   #watchContents(): void {
     const core = this.volume._core
     const { O_APPEND, O_TRUNC } = loadMemfs().fs.constants
@@ -98,6 +121,7 @@ export class Mount {
   }
 
   #recordEdit(link: Link, edit: Edit, oldSize: number): void {
+    this.#overlay.files.get(link.node)?.refuseAccess?.()
     const text = this.#beginEffect(() => describeEdit(formatPath(link.getPath()), edit, oldSize))
     if (text === null) return
     this.#storage.journal.addEdit(text, this.#fileOf(link.node), edit, oldSize)

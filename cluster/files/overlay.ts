@@ -1,6 +1,7 @@
 /** Fills a volume with stored files as they are looked up, much as a kernel fills its caches from a disk. */
+import crypto from 'node:crypto'
 import { getOrMake } from '../../core/get-or-make.ts'
-import { type Core, createSystemError, type Inode, type Link, wrapCall } from './memfs.ts'
+import { type Core, createSystemError, type Inode, type Link, loadMemfs, wrapCall } from './memfs.ts'
 import { type RealFile, readRealBytes, type StoredFile } from './stored-file.ts'
 
 /** A larger real file is copied only if it is changed or read whole. detect-libc, for example, reads the header of Node's executable. */
@@ -21,14 +22,22 @@ export class Overlay {
     this.#core = core
     core.root.setNode(this.#createInode(root))
     this.#attachFolder(core.root, root)
-    wrapCall(core, 'openLink', (open) => (link, ...rest) => {
+    wrapCall(core, 'openLink', (open) => (link, flags, ...rest) => {
       const { node } = link
+      // Programs open a file for appending only to make sure that it exists.
+      if (!(flags & loadMemfs().fs.constants.O_APPEND)) this.files.get(node)?.refuseAccess?.()
+      const isRandom = /^\/dev\/u?random$/.test(link.getPath())
+      if (isRandom) node.read = readRandomBytes
       // A real device or pipe could block, and would differ between runs.
       const isDevice = !node.isFile() && !node.isDirectory() && !node.isSymlink()
-      if (isDevice && link.getPath() !== '/dev/null') throw createSystemError('ENXIO', 'open', link.getPath())
+      if (isDevice && link.getPath() !== '/dev/null' && !isRandom) throw createSystemError('ENXIO', 'open', link.getPath())
       if (this.#unread.has(node) && node.getSize() <= maxEagerBytes) this.#loadContents(node)
-      return open(link, ...rest)
+      return open(link, flags, ...rest)
     })
+  }
+
+  findInode(file: StoredFile): Inode | undefined {
+    return [...this.files].find(([, stored]) => stored === file)?.[0]
   }
 
   #attachFolder(link: Link, folder: StoredFile): void {
@@ -78,6 +87,11 @@ export class Overlay {
       }
     })
   }
+}
+
+/** Reads from the seeded entropy of the running node. */
+function readRandomBytes(target: ArrayBufferView, offset = 0, length: number = target.byteLength): number {
+  return crypto.randomFillSync(new Uint8Array(target.buffer, target.byteOffset + offset, length)).length
 }
 
 /** Hides the moment at which a file is revealed, which depends on the properties too. */

@@ -13,7 +13,7 @@ import type { ClusterFiles } from './cluster-files.ts'
 import { FileDevice } from './device.ts'
 import { type FileFunction, fsFunctions, promiseFunctions } from './functions.ts'
 import { loadMemfs } from './memfs.ts'
-import { formatPath } from './mount.ts'
+import { formatPath, type Mount } from './mount.ts'
 import { toPath } from './operations.ts'
 
 /** The files of the running check. A module may keep a patched function, and call it in a later check. */
@@ -21,13 +21,13 @@ let installed: SimulatedFiles | undefined
 
 /** The files of all nodes in all runs of a check. */
 export class SimulatedFiles implements HostFiles {
-  readonly #losesUnsyncedWrites: boolean
-  /** By run and node ID. The observer has a device too, through which properties read real files. */
+  readonly losesUnsyncedWrites: boolean
+  /** The devices of each run, keyed by node ID. The observer has a device too, through which properties read real files. */
   readonly #devices: WeakMap<ClusterSimulator, Map<number, FileDevice>> = new WeakMap()
   #refusal: UserError | undefined
 
   constructor(losesUnsyncedWrites: boolean) {
-    this.#losesUnsyncedWrites = losesUnsyncedWrites
+    this.losesUnsyncedWrites = losesUnsyncedWrites
   }
 
   install(patches: Patches): void {
@@ -43,7 +43,7 @@ export class SimulatedFiles implements HostFiles {
     this.#divert(patches, fs.promises, 'fs.promises', promiseFunctions)
     guardRealFiles(patches, (node, path) => {
       const remedy = 'call it as a member of fs, or import the module that saved it only from programs'
-      this.#refuse(node, `reached the real file ${path} through a function that was saved before the check; ${remedy}`)
+      this.refuse(node, `reached the real file ${path} through a function that was saved before the check; ${remedy}`)
     })
     syncBuiltinESMExports()
   }
@@ -54,7 +54,7 @@ export class SimulatedFiles implements HostFiles {
       views[host] = this.#deviceOf(simulator, id).view
       if (Object.hasOwn(views, program)) continue
       const problem = `read files.${program}, but each node of that program has its own files; name one, as in files['${host}']`
-      Object.defineProperty(views, program, { get: () => this.#refuse(simulator.observer, problem) })
+      Object.defineProperty(views, program, { get: () => this.refuse(simulator.observer, problem) })
     }
     return views
   }
@@ -68,9 +68,18 @@ export class SimulatedFiles implements HostFiles {
     if (this.#refusal !== undefined) throw this.#refusal
   }
 
+  mount(node: Incarnation): Mount {
+    return this.#deviceOf(node.simulator, node.id).mount(node)
+  }
+
+  /** Returns the ID of a node that has changed the file at an absolute path. */
+  findWriter(simulator: ClusterSimulator, path: string): number | undefined {
+    return [...(this.#devices.get(simulator) ?? [])].find(([, { changedPaths }]) => changedPaths.has(path))?.[0]
+  }
+
   #deviceOf(simulator: ClusterSimulator, node: number): FileDevice {
     const devices = getOrMake(this.#devices, simulator, () => new Map<number, FileDevice>())
-    return getOrMake(devices, node, () => new FileDevice(this.#losesUnsyncedWrites))
+    return getOrMake(devices, node, () => new FileDevice(this.losesUnsyncedWrites))
   }
 
   /** Replaces every function of `target` except its classes, so that one from a later version of Node is refused. */
@@ -89,8 +98,8 @@ export class SimulatedFiles implements HostFiles {
 
   #call(node: Incarnation, name: string, simulate: FileFunction | undefined, args: unknown[]): unknown {
     const { simulator } = node
-    if (simulate === undefined) this.#refuse(node, `called ${name}, which is not simulated; use another function of node:fs, or a stub`)
-    const mount = this.#deviceOf(simulator, node.id).mount(node)
+    if (simulate === undefined) this.refuse(node, `called ${name}, which is not simulated; use another function of node:fs, or a stub`)
+    const mount = this.mount(node)
     if (node !== simulator.observer) return simulate(mount, ...args)
     this.#checkPropertyPath(node, name, args[0])
     try {
@@ -107,14 +116,14 @@ export class SimulatedFiles implements HostFiles {
     if (typeof given !== 'string' && !Buffer.isBuffer(given) && !(given instanceof URL)) return
     const path = resolve(toPath(given))
     const { simulator } = observer
-    for (const [id, { changedPaths }] of this.#devices.get(simulator) ?? []) {
-      if (!changedPaths.has(path)) continue
-      const remedy = `files['${simulator.nameOf(id)}'].${/(read|open)dir/.test(name) ? 'list' : 'read'}('${formatPath(path)}')`
-      this.#refuse(observer, `called ${name} on ${formatPath(path)}, but each node has its own files; use its third argument: ${remedy}`)
-    }
+    const id = this.findWriter(simulator, path)
+    if (id === undefined) return
+    const remedy = `files['${simulator.nameOf(id)}'].${/(read|open)dir/.test(name) ? 'list' : 'read'}('${formatPath(path)}')`
+    this.refuse(observer, `called ${name} on ${formatPath(path)}, but each node has its own files; use its third argument: ${remedy}`)
   }
 
-  #refuse({ simulator, id }: Incarnation, problem: string): never {
+  /** Throws an error that rejects the check, even if the node catches it. */
+  refuse({ simulator, id }: Incarnation, problem: string): never {
     this.#refusal ??= new UserError('impure', `checkCluster: ${simulator.nameOf(id)} ${problem}`)
     throw this.#refusal
   }

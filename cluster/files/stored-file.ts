@@ -32,6 +32,8 @@ export class StoredFile {
   real: RealFile | undefined
   /** The changes to the initial contents, in order. */
   readonly edits: Edit[] = []
+  /** Rejects the check. It is set once SQLite holds the contents, which makes the bytes of this file meaningless. */
+  refuseAccess: (() => never) | undefined
   /** The known entries of a folder. `null` hides a real one. */
   readonly #entries: Map<string, StoredFile | null> = new Map()
 

@@ -7,7 +7,8 @@ import { createPathsMatcher, getTsconfig, type TsConfigJson } from 'get-tsconfig
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { runAsNode } from '../sandbox/context.ts'
-import { type AliasMatcher, findPackageName, type RequestKind, realModule, resolveModule } from './resolve.ts'
+import { findPackageName } from './package-name.ts'
+import { type AliasMatcher, type RequestKind, realModule, resolveModule } from './resolve.ts'
 import { awaitImports, type TransformedModule, transformModule } from './transform.ts'
 
 /** The free variables of a module's body. */
@@ -39,9 +40,9 @@ interface ProjectSettings {
 }
 
 export class ModuleCompiler {
-  /** By folder. */
+  /** The settings that apply in each folder. */
   readonly #settings: Map<string, ProjectSettings> = new Map()
-  /** By importer and specifier. */
+  /** The resolved files, keyed by importer and then by specifier. */
   readonly #resolved: Record<RequestKind, Map<string, Map<string, string>>> = { import: new Map(), require: new Map() }
   readonly #transformed: Map<string, TransformedModule> = new Map()
   readonly #compiled: Map<string, CompiledModule> = new Map()

@@ -8,9 +8,12 @@ import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Untyped } from '../disk.ts'
 import { currentNode, runAsNode } from '../sandbox/context.ts'
+import { countResources } from '../sandbox/node-resources.ts'
 import { realProcess } from '../sandbox/process.ts'
+import { ConsoleTransport } from './console-transport.ts'
 import type { CompiledModule, ModuleCompiler, ModuleScope } from './module-compiler.ts'
-import { findPackageName, type RequestKind, realModule } from './resolve.ts'
+import { findPackageName } from './package-name.ts'
+import { type RequestKind, realModule } from './resolve.ts'
 
 /** The object that CommonJS code knows as `module`. */
 interface ModuleInstance {
@@ -39,17 +42,17 @@ export interface RegistrySettings {
 export class ModuleRegistry {
   /** The global variables that the modules have assigned. Each is discarded with the module that assigned it last. */
   readonly globals: Record<PropertyKey, unknown> = {}
-  /** By global variable, the package that assigned it, or `undefined` for the project. */
+  /** The package that assigned each global variable, or `undefined` for the project. */
   readonly #globalOwners: Map<PropertyKey, string | undefined> = new Map()
-  /** By package, its stand-in for `globalThis`. */
+  /** Each package's stand-in for `globalThis`. */
   readonly #globalObjects: Map<string | undefined, object> = new Map()
   readonly #settings: RegistrySettings
-  /** By path. Programs know it as `require.cache`. */
+  /** The evaluated modules, keyed by path. Programs know this object as `require.cache`. */
   readonly #instances: Record<string, ModuleInstance> = Object.create(null)
-  /** By package that has been loaded, those that import it. */
+  /** The packages that import each loaded package. */
   readonly #dependents: Map<string, Set<string>> = new Map()
   readonly #discarded: Set<string>
-  /** By module, the asynchronous module that it is waiting for. */
+  /** The asynchronous module that each module is waiting for. */
   readonly #awaited: Map<string, string> = new Map()
 
   constructor(settings: RegistrySettings) {
@@ -61,6 +64,22 @@ export class ModuleRegistry {
 
   get sharesPackages(): boolean {
     return [...this.#dependents.keys()].some((name) => !this.#discarded.has(name))
+  }
+
+  /** Lists the shared packages, each after those that import it. Discarding them in this order affects one at a time. */
+  listSharedPackages(): string[] {
+    const visited = new Set(this.#discarded)
+    const visit = (name: string): string[] => {
+      if (visited.has(name)) return []
+      visited.add(name)
+      return [...[...(this.#dependents.get(name) ?? [])].flatMap(visit), name]
+    }
+    return [...this.#dependents.keys()].flatMap(visit)
+  }
+
+  /** Makes every later start evaluate a package again. */
+  discardPackage(name: string): void {
+    this.#discarded.add(name)
   }
 
   /** Evaluates the entry as the current node, and returns its exports or a promise of them. */
@@ -84,6 +103,7 @@ export class ModuleRegistry {
   /** Returns the exports of a module. If `mayWait`, the result may be a promise of them. */
   #load(specifier: string, importer: string, kind: RequestKind, mayWait: boolean): unknown {
     const { compiler } = this.#settings
+    if (specifier === 'thread-stream' && findPackageName(importer) === 'pino') return ConsoleTransport
     const file = compiler.resolve(specifier, importer, kind)
     if (realModule.isBuiltin(file)) return this.#loadBuiltin(file)
     if (file.endsWith('.node')) throw createAddonError(file)
@@ -140,7 +160,7 @@ export class ModuleRegistry {
   }
 
   #createScope(instance: ModuleInstance, { packageName, importsAsNode, isAsync }: CompiledModule): ModuleScope {
-    const { compiler, entry } = this.#settings
+    const { entry } = this.#settings
     const { filename } = instance
     const globals = getOrMake(this.#globalObjects, packageName, () => this.#createGlobalObject(packageName))
     const importStatically = (specifier: string): unknown => this.#load(specifier, filename, importsAsNode ? 'import' : 'require', isAsync)
@@ -166,10 +186,23 @@ export class ModuleRegistry {
         get url() {
           return pathToFileURL(filename).href
         },
-        resolve: (specifier: string) => pathToFileURL(compiler.resolve(specifier, filename, 'import')).href,
+        resolve: (specifier: string) => this.#resolveUrl(specifier, filename),
       },
       global: globals,
       globalThis: globals,
+    }
+  }
+
+  /** Implements `import.meta.resolve`, for which a path need not name an existing module. */
+  #resolveUrl(specifier: string, importer: string): string {
+    const url = /^(\.{0,2}\/|\.\.?$|file:)/.test(specifier) ? new URL(specifier, pathToFileURL(importer)).href : undefined
+    if (url?.endsWith('/')) return url
+    try {
+      const file = this.#settings.compiler.resolve(specifier, importer, 'import')
+      return realModule.isBuiltin(file) ? file.replace(/^(node:)?/, 'node:') : pathToFileURL(file).href
+    } catch (error) {
+      if (url === undefined) throw error
+      return url
     }
   }
 
@@ -212,10 +245,16 @@ function createAddonError(file: string): UserError {
   return new UserError('impure', `checkCluster: ${problem}; use a JavaScript package in this test, or test the code with checkRaces`)
 }
 
-/** Returns text that changes when the current node sets a variable, starts a timer or I/O, or draws a random number. */
+/** Returns text that changes when the current node sets a variable, starts a timer or I/O, acquires a resource, or draws a random number. */
 function fingerprintEffects(): string {
   const node = currentNode()
-  return JSON.stringify([process.env, node?.simulator.scheduledCount, node?.random.position, node?.entropy.position])
+  return JSON.stringify([
+    process.env,
+    node?.simulator.scheduledCount,
+    node?.random.position,
+    node?.entropy.position,
+    node && countResources(node),
+  ])
 }
 
 /** Returns the namespace that Node gives to an ES module which imports CommonJS. */

@@ -10,12 +10,14 @@ import type { Incarnation, NodeRole } from '../engine/simulator.ts'
 import { SimulatedFiles } from '../files/simulated-files.ts'
 import type { NodeHost, RunOutside } from '../node-host.ts'
 import type { ClusterNodeContext } from '../options.ts'
+import { simulateSqlite } from '../sqlite/simulated-sqlite.ts'
 import { Computations } from './computations.ts'
 import { ModuleCompiler } from './module-compiler.ts'
 import { ModuleRegistry } from './module-registry.ts'
 import { type ClusterPrograms, isEnvironment, listRoles } from './options.ts'
 import { createEnvironment, ProcessStates } from './process-state.ts'
 import { findSource, isFile } from './resolve.ts'
+import { confineSubscriptions } from './subscriptions.ts'
 
 /** The settings of one node, and the modules that its starts share. */
 interface ProgramNode {
@@ -33,6 +35,7 @@ export class ProgramHost implements NodeHost {
   readonly files: SimulatedFiles
   readonly #nodes: readonly ProgramNode[]
   readonly #compiler: ModuleCompiler = new ModuleCompiler()
+  readonly #warnings: Set<string> = new Set()
   #computations!: Computations
   #processes!: ProcessStates
 
@@ -53,11 +56,25 @@ export class ProgramHost implements NodeHost {
     return this.#nodes.some(({ registry }) => registry?.sharesPackages)
   }
 
+  async findStatefulPackage(differs: () => Promise<boolean | undefined>): Promise<string | undefined> {
+    if (!(await differs())) return undefined
+    const registries = this.#nodes.flatMap(({ registry }) => registry ?? [])
+    for (const name of new Set(registries.flatMap((registry) => registry.listSharedPackages()))) {
+      for (const registry of registries) registry.discardPackage(name)
+      // The state changes with each execution, so a single match may be a coincidence.
+      const stillDiffers = (await differs()) || (await differs())
+      if (!stillDiffers) return stillDiffers === false ? name : undefined
+    }
+    return undefined
+  }
+
   install(patches: Patches): void {
     // A missing import or a syntax error is not a failure of the system under test.
     for (const { entry } of this.#nodes) if (entry !== undefined) this.#compiler.compile(entry)
     this.#compiler.mapStacks(patches)
     this.#processes = new ProcessStates(patches)
+    confineSubscriptions(patches)
+    simulateSqlite(patches, this.files, this.#warnings)
     this.files.install(patches)
     this.#computations = new Computations(patches)
   }
@@ -91,7 +108,7 @@ export class ProgramHost implements NodeHost {
         .filter((name) => !loaded.includes(name))
         .map((name) => `programs.${program}.isolate lists ${name}, which was never loaded${suggest(name, loaded)}`),
     )
-    return [...new Set(warnings)]
+    return [...new Set(warnings), ...this.#warnings]
   }
 
   #createRegistry(entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {

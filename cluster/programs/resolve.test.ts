@@ -2,7 +2,8 @@ import { dirname } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { createProject } from '../testing/project.ts'
 import { ModuleCompiler } from './module-compiler.ts'
-import { findPackageName, isDeclaredModule, isTypeScript, type RequestKind } from './resolve.ts'
+import { findPackageName } from './package-name.ts'
+import { isDeclaredModule, isTypeScript, type RequestKind } from './resolve.ts'
 
 describe('a specifier', () => {
   const paths = 'both.js both.ts m.mts c.cts view.tsx widget.jsx plain.js data.json a.js.d/b.ts lib/index.tsx lib/deep/x.ts dot..ts'

@@ -5,6 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { moduleResolve } from 'import-meta-resolve'
 import { listAncestors } from '../../io/ancestors.ts'
 import { realProcess } from '../sandbox/process.ts'
+import { findPackageName } from './package-name.ts'
 
 /** Jest gives tests a copy of `node:module`, which leads to its own loader. */
 export const realModule: typeof import('node:module') = realProcess.getBuiltinModule('node:module')
@@ -63,11 +64,6 @@ export function isFile(path: string): boolean {
 
 export function isTypeScript(file: string): boolean {
   return /\.[cm]?tsx?$/.test(file)
-}
-
-/** Returns the installed package that contains a file. Links are resolved, so the packages of a workspace belong to the project. */
-export function findPackageName(file: string): string | undefined {
-  return /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(file.replaceAll('\\', '/'))?.[1]
 }
 
 /** Returns whether a file's extension or package.json declares it to be an ES module. */

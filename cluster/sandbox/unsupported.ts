@@ -6,17 +6,17 @@ import tls from 'node:tls'
 import workerThreads from 'node:worker_threads'
 import { UserError } from '../../core/errors.ts'
 import { fillRecord } from '../../core/groups.ts'
-import { Patches } from '../../runtime/patches.ts'
+import { listCallerFiles } from '../../runtime/caller-files.ts'
+import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
-import { currentNode, simulateMethods } from './context.ts'
-import { realProcess } from './process.ts'
-
-type Constructor = new (...args: never[]) => object
+import { findPackageName } from '../programs/package-name.ts'
+import { loadSqlite } from '../sqlite/native.ts'
+import { simulateMethods } from './context.ts'
+import { simulateConstructor } from './node-resources.ts'
 
 const remedies = {
   tls: 'in this test, use http:// or ws:// and the address of a node, which may stand in for an outside service',
   parallel: 'in this test, do that work in the node itself, or in another node',
-  sqlite: 'use ":memory:", which a crash erases, or test the code that uses the database with checkRaces',
 } as const
 
 export const http2Session = { what: 'an HTTP/2 or gRPC connection', remedy: 'use HTTP/1.1 or WebSocket in this test' } as const
@@ -49,7 +49,7 @@ export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEsc
   refuseMethods(Socket.prototype, ['_write', '_writev'], 'a socket that it did not open')
   refuseMethods(childProcess, ['spawnSync', 'execSync', 'execFileSync'], 'a child process', remedies.parallel)
   refuseMethods(childProcess.ChildProcess.prototype, ['spawn'], 'a child process', remedies.parallel)
-  watchConstructor(patches, workerThreads, 'Worker', (node) => refuse(node, 'a worker thread', remedies.parallel))
+  simulateConstructor(patches, workerThreads, 'Worker', (node) => refuse(node, describeWorker(), remedies.parallel))
   refuseMethods(tls.TLSSocket.prototype, ['_start', 'connect'], 'a TLS connection', remedies.tls)
   const wrapHandle = Reflect.get(tls.TLSSocket.prototype, '_wrapHandle')
   simulateMethods(patches, tls.TLSSocket.prototype, {
@@ -66,35 +66,19 @@ export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEsc
   refuseMethods(http2, ['connect'], http2Session.what, http2Session.remedy)
   const sqlite = loadSqlite()
   if (sqlite !== undefined)
-    watchConstructor(patches, sqlite, 'DatabaseSync', (node, [path]) => {
-      if (/^$|:memory:|mode=memory/.test(String(path))) return
-      if (node.simulator.roles !== undefined) refuse(node, `the native file access of node:sqlite to ${String(path)}`, remedies.sqlite)
-      warnings.add('A node used real I/O (node:sqlite). Its file is shared by all nodes and runs, and no fault affects it; use disk.')
+    simulateConstructor(patches, sqlite, 'DatabaseSync', (node, args, construct) => {
+      // The databases of programs are simulated.
+      if (node.simulator.roles === undefined && !/^$|:memory:|mode=memory/.test(String(args[0])))
+        warnings.add(
+          'A node used real I/O (node:sqlite). Its file is shared by all nodes and runs, and no fault affects it; use disk or programs.',
+        )
+      return construct(args)
     })
 }
 
-/** Calls `onConstruct` before a node creates an instance of an exported class. */
-function watchConstructor<Name extends string>(
-  patches: Patches,
-  module: Record<NoInfer<Name>, Constructor>,
-  name: Name,
-  onConstruct: (node: Incarnation, args: unknown[]) => void,
-): void {
-  const construct: ProxyHandler<Constructor>['construct'] = (target, args, newTarget) => {
-    const node = currentNode()
-    if (node !== undefined) onConstruct(node, args)
-    return Reflect.construct(target, args, newTarget)
-  }
-  patches.replace(module, name, (original) => new Proxy(original, { construct }))
-}
-
-/** Loads `node:sqlite`, if Node has it, without the warning that it is experimental. */
-function loadSqlite(): { DatabaseSync: Constructor } | undefined {
-  const patches = new Patches()
-  patches.replace(realProcess, 'emitWarning', () => () => {})
-  try {
-    return realProcess.getBuiltinModule('node:sqlite') as { DatabaseSync: Constructor } | undefined
-  } finally {
-    patches.restore()
-  }
+/** Names the package that is constructing a worker, since the user may not know that it starts threads. */
+function describeWorker(): string {
+  // The first two frames are the replacement of the constructor and its proxy.
+  const name = findPackageName(listCallerFiles(describeWorker, 3)[2] ?? '')
+  return name === undefined ? 'a worker thread' : `a worker thread of the package ${name}`
 }
