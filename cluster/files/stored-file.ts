@@ -17,6 +17,8 @@ const { S_IFMT, S_IFDIR } = fs.constants
 const realTimeMs = Date.UTC(2023, 11, 31)
 /** Real files are numbered from here by a hash of their paths, so that the order in which they are read does not matter. */
 const firstRealInode = 2 ** 32
+/** These files measure the simulator, and differ between runs. Packages for metrics do without them, as on systems other than Linux. */
+const processMeasurements = /^\/proc\/\d+\/(status|fd)$/
 
 /** A file, folder or symbolic link, independent of its names. */
 export class StoredFile {
@@ -99,6 +101,7 @@ export function readRealBytes(path: string, target: Uint8Array, position: number
 
 /** Returns a copy-on-write view of a real file. Its permissions are fixed, so that results do not depend on the user. */
 function findRealFile(path: string): StoredFile | null {
+  if (processMeasurements.test(path)) return null
   let stats: fs.Stats | undefined
   try {
     stats = fs.lstatSync(path, { throwIfNoEntry: false })

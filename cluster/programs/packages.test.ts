@@ -24,6 +24,11 @@ it('shows an idle process', async () => {
   expect((await observeProject({ 'main.mjs': main })).results).toEqual([[{ idle: 100, active: 0, utilization: 0 }, 1e7, 0, 48 * 2 ** 20]])
 })
 
+it('hides the files that measure the real process', async () => {
+  const main = `import fs from 'node:fs'; export const observe = () => ['status', 'fd'].filter((name) => fs.existsSync('/proc/self/' + name))`
+  expect((await observeProject({ 'main.mjs': main })).results).toEqual([[]])
+})
+
 it('gives each start its own marks, measures and observers', async () => {
   const main = `performance.mark('boot')
     export const observe = () => new Promise((done) => {
