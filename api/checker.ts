@@ -1,5 +1,5 @@
 /**
- * The modelling language and the model checker. Describe a system with `defineModel`, and search its executions with `check`.
+ * The modelling language and the model checker. Describe a system with `defineModel`, and search its states with `check`.
  *
  * @example
  * import { check, defineModel } from 'counterpoint'

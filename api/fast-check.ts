@@ -97,7 +97,7 @@ export function walks(model: Model, options: WalkOptions = {}): fc.Arbitrary<rea
 /** Maps each operation that clients may call to an arbitrary for its input. List the simplest operations first. */
 export type Commands = Readonly<Record<string, fc.Arbitrary<Value>>>
 
-/** Limits the size of generated programs. */
+/** Limits the size of generated tests. */
 export interface ProgramShape {
   /** The maximum number of clients; 3 by default. */
   readonly clients?: number
@@ -109,7 +109,7 @@ export interface ProgramShape {
 
 const shapeNames: OptionRules<ProgramShape> = { clients: true, operations: true, keys: true }
 
-/** Generates programs of concurrent clients. They shrink to fewer operations, then to less concurrency, then to simpler keys and inputs. */
+/** Generates tests of concurrent clients. They shrink to fewer operations, then to less concurrency, then to simpler keys and inputs. */
 export function programs(commands: Commands, shape: ProgramShape = {}): fc.Arbitrary<ConcurrentProgram> {
   validateOptions('programs', shape, shapeNames, badHistoryOption)
   return new ProgramArbitrary(commands, shape)
@@ -130,8 +130,8 @@ export interface ConcurrentOptions<C extends Commands>
   /** Creates a fresh system for each interleaving. Every asynchronous dependency must be wrapped by `schedule`. */
   readonly system: (schedule: ClientSchedule) => SystemOf<C> | Promise<SystemOf<C>>
   /**
-   * The maximum number of interleavings per program, tried in order of increasing delays. By default up to 100, within a step budget that
-   * grows with the length of the operations. Setting the option removes that budget.
+   * The maximum number of interleavings per generated test, tried in order of increasing delays. By default up to 100, within a step budget
+   * that grows with the length of the operations. Setting the option removes that budget.
    */
   readonly interleavings?: number
   /** Allows any operation to block forever. By default, it may do so only if the specification forbids it in the final state. */
@@ -157,20 +157,26 @@ const concurrentNames: OptionRules<ConcurrentOptions<Commands>> = {
 /** A fast-check property that reports its coverage. A pass applies only to the interleavings that were tried. */
 export type ConcurrentProperty = ReturnType<typeof fc.asyncProperty<[ConcurrentProgram]>> & { readonly tried: ProgramCounts }
 
-/** The default budget per program. The step limit keeps the test's duration roughly independent of the system. */
+/** The default budget per generated test. The step limit keeps the test's duration roughly independent of the system. */
 const [interleavingsMax, stepsMax] = [100, 300]
-/** A race late in a long operation needs a late delay, so the step limit applies only after this many runs per step of that operation. */
+/**
+ * The runs to make for each step of the longest operation before the step limit applies. A race late in a long operation needs a late
+ * delay.
+ */
 const minRunsPerOperationStep = 2
 /** An operation that polls until it counts as blocked takes thousands of steps. */
 const maxReportedSteps = 200
-/** The property fails if no operation completes, no read succeeds, or some command never completes, in this many programs. */
+/**
+ * The number of generated tests after which the property fails if no operation has completed, no read has succeeded, or some command has
+ * never completed.
+ */
 const maxProgramsWithoutResult = 20
-/** The property warns if this many programs reach no scheduling point. */
+/** The number of generated tests after which the property warns if none has reached a scheduling point. */
 const maxProgramsWithoutSchedulingPoint = 10
 
 /**
- * Creates the property that every history of concurrent clients is linearizable. Each program runs in many interleavings. A failure shrinks
- * to a minimal program, and shows the failing interleaving with the fewest delays.
+ * Creates the property that every history of concurrent clients is linearizable. Each generated test runs in many interleavings. A failure
+ * shrinks to a minimal generated test, and shows the failing interleaving with the fewest delays.
  *
  * @example
  * const commands = { write: fc.nat(), read: fc.constant(null) }
@@ -204,7 +210,7 @@ export function consistent<S extends Value, C extends Commands>(
   const tried = { programs: 0, whole: 0, interleavings: 0 }
   let [hasAnswered, hasScheduled] = [false, false]
   const tally: CallTally = { reads: { hasSucceeded: false, failure: null }, updates: { hasSucceeded: false, failure: null } }
-  /** By command, the number of programs that have invoked it, or null once it has completed. */
+  /** Maps each command to the number of generated tests that invoked it without completing it, or to null once any has completed it. */
   const incomplete = new Map<string, number | null>()
   const blocking = new BlockingJudge(spec as unknown as Spec, options)
   const findStuck = (history: History): Operation | null => (options.mayBlock ? null : blocking.findStuck(history))
@@ -280,8 +286,8 @@ export function consistent<S extends Value, C extends Commands>(
 }
 
 /**
- * Whether any read, and any update, has succeeded in the programs run so far. In one program all reads or all updates may fail, but a
- * property in which they always do checks nothing.
+ * Whether any read, and any update, has succeeded in the generated tests run so far. In one generated test all reads or all updates may
+ * fail, but a property in which they always do checks nothing.
  */
 type CallTally = Readonly<Record<'reads' | 'updates', CallSummary>>
 

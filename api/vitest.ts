@@ -171,7 +171,8 @@ export function toBeSequentiallyConsistent(
 }
 
 /**
- * `expect(history).toSatisfy(level, spec, options)`, or vitest's own `expect(value).toSatisfy(predicate, message)`, which this overrides.
+ * Implements `expect(history).toSatisfy(level, spec, options)`, and vitest's own `expect(value).toSatisfy(predicate, message)`, which this
+ * overrides.
  * @hidden
  */
 export function toSatisfy(
@@ -234,7 +235,7 @@ expect.extend({
   toKeepInvariant,
 })
 
-/** Without `.not`, `isNot` is undefined. */
+/** Returns whether a matcher was called through `.not`. Without `.not`, `isNot` is undefined. */
 function isNegated(matcher: unknown): boolean {
   return (matcher as Partial<MatcherState> | undefined)?.isNot === true
 }
