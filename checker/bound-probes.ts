@@ -35,7 +35,9 @@ type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearc
 /** One unit of budget: work, for breadth-first searches also states, and the total length of long values. */
 const baseBudget = { work: 20_000, states: 6000, length: 100_000 }
 
-/** Walks end after their steps divided by this many, so that a model with short executions does not repeat them all many times. */
+/**
+ * The divisor that turns a probe's budget of steps into a limit on its walks, so that a model's short paths are not repeated many times.
+ */
 const stepsPerWalk = 20
 
 /** The number of states after which a pilot search stops. */
@@ -44,7 +46,10 @@ const pilotStates = 120
 /** The smallest share of the base budget that justifies the setup of another search of a bound. */
 const shareMin = 0.25
 
-/** Longer values count against the budget. Outside the boundary, a list or string may double in every step. */
+/**
+ * The greatest length of a value that does not count against a probe's budget. Outside the boundary, a list or string may double in every
+ * step.
+ */
 const freeLengthMax = 1000
 
 /** Ends the probes of a check without a time limit, if single steps beyond the bounds cost far more than the budget assumes. */
@@ -257,7 +262,10 @@ class Prober {
     this.#probes.set(others.length === 0 ? first : { ...first }, { probe, generated })
   }
 
-  /** @param raises `null` to ignore the boundary instead */
+  /**
+   * Returns the options that make a search go beyond a bound.
+   * @param raises `null` to ignore the boundary instead
+   */
   #describeChanges(raises: readonly Raise[] | null, strategy: 'bfs' | 'swarm'): NonNullable<BoundProbe['options']> {
     return {
       ...(raises === null ? { boundary: false } : { constants: withRaises(this.#options, raises) }),
@@ -266,7 +274,7 @@ class Prober {
     }
   }
 
-  /** Does nothing once a search has reached a limit of the check. */
+  /** Runs one search with changed options. It does nothing once an earlier search has reached a limit of the check. */
   *#run(changes: BoundProbe['options'], allowance: Allowance): Generator<Progress, ProbeOutcome, void> {
     const timeMs = this.#deadline - settingsOf(this.#options).clock.now()
     if (timeMs <= 0) this.#limit ??= 'time'

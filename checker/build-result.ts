@@ -138,7 +138,7 @@ function missingWitnessVerdict(search: Search, { parents }: Exploration): Verdic
 interface LivenessRun {
   readonly search: Search
   readonly strategy: Strategy
-  /** `null` if the state graph was not analysed. */
+  /** The result of the liveness analysis, or `null` if the state graph was not analysed. */
   readonly liveness: Liveness | null
   /** Counterexamples, from that analysis or from random walks. */
   readonly lassos: readonly Trace[]

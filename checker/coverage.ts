@@ -34,7 +34,10 @@ export function describeBuiltInChecks(result: Checked): string | null {
   return claims.includes(null) ? null : claims.join(', and ') || nothingChecked
 }
 
-/** @param isTla whether the model is a TLA+ specification */
+/**
+ * Returns warnings about ways in which a check has tested less than it seems to.
+ * @param isTla whether the model is a TLA+ specification
+ */
 export function findCoverageWarnings(result: Checked & Pick<CheckResult, 'unasked' | 'misspelt'>, isTla: boolean): string[] {
   return [
     ...warnOfMissingProperties(result, isTla),

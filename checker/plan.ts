@@ -19,7 +19,7 @@ import type { CheckOptions } from './strategies/check-options.ts'
 
 export interface SearchPlan {
   readonly strategy: Strategy
-  /** `null` for the exhaustive strategies, BFS and DFS. */
+  /** The settings of the random walks, or `null` for the exhaustive strategies, BFS and DFS. */
   readonly walks: WalkSettings | null
   /** The swarm walks that accompany a long breadth-first search, or `null` if there are none. */
   readonly companion: WalkSettings | null
@@ -27,7 +27,7 @@ export interface SearchPlan {
   /** Whether the search skips idle steps. This combines with symmetry. */
   readonly reduce: ReducePlan
   readonly storage: StoragePlan
-  /** An upper bound. At run time, BFS also limits its workers by cores, memory and the number of states. */
+  /** The maximum number of worker threads. At run time, BFS also limits its workers by cores, memory and the number of states. */
   readonly workers: number
   readonly downgrades: readonly Downgrade[]
 }
@@ -47,11 +47,17 @@ export type ReductionPlan =
       readonly kind: 'symmetry'
       /** True if the model requested it and the user did not. If the search then fails, it restarts without symmetry. */
       readonly isOptional: boolean
-      /** If present, states are equal if a permutation maps the view of one to the view of the other. */
+      /**
+       * The view that is combined with the symmetry. If present, states are equal if a permutation maps the view of one to the view of the
+       * other.
+       */
       readonly view?: StateEquivalence
     }
 
-/** `checkpointed` saves checkpoints but holds all states in memory. `spillable` may also evict the states that it has saved. */
+/**
+ * The way in which a search stores its states. `checkpointed` saves checkpoints but holds all states in memory. `spillable` may also evict
+ * the states that it has saved.
+ */
 export type StoragePlan = 'memory' | 'checkpointed' | 'spillable'
 
 /** An option, or a declaration of the model, that the search does not honour in full. */
@@ -89,17 +95,20 @@ export interface PlanContext {
   readonly reduceFailure?: string | null
   /** Why a completed search used one thread although its plan allowed more, if it did. */
   readonly workerShortage?: string | false
-  /** Returns whether the model declares fairness, which a program built with `fairness: false` has lost. Assumed true if absent. */
+  /** Returns whether the model declares fairness, which a compiled model built with `fairness: false` has lost. Assumed true if absent. */
   readonly declaresFairness?: () => boolean
 }
 
 export const walkDefaults: WalkSettings = { seed: 1, count: 10_000, maxDepth: 100, bugDepth: 3 }
 
-/** Swarm walks are much faster than the others, and most of them are far shorter than their limit. */
+/**
+ * The default settings of the strategy `swarm`. Swarm walks are much faster than the others, and most of them are far shorter than their
+ * limit.
+ */
 export const swarmDefaults: WalkSettings = { ...walkDefaults, count: 100_000, maxDepth: 800 }
 
 /**
- * Plans the search of a program. Pure: it runs no model code and does not inspect the machine.
+ * Plans the search of a compiled model. Pure: it runs no model code and does not inspect the machine.
  * @throws UserError `bad-option` if an option is invalid or the options cannot be combined
  */
 export function planSearch(program: Program, options: PlanOptions, context: PlanContext = {}): SearchPlan {
@@ -135,7 +144,10 @@ interface Decisions {
   readonly singleThreaded: string | false
 }
 
-/** `reason` is `false` if the option was not given, only spells out the default, or is honoured. */
+/**
+ * An option, with the reason why the search cannot honour it. `reason` is `false` if the option was not given, only spells out the default,
+ * or is honoured.
+ */
 type OptionRule = readonly [option: Downgrade['option'], label: Downgrade['label'], reason: string | false]
 
 /** Applies the option rules. Their order is the order of the warnings. */
@@ -263,7 +275,10 @@ function findSymmetryConflict({ model, properties, unchecked, alikeBy }: Program
   return null
 }
 
-/** @throws UserError `bad-option` if the search resumes a reduced one, and cannot be reduced itself */
+/**
+ * Decides whether the search applies the option `reduce`, and gives the reason if a request for it is dropped.
+ * @throws UserError `bad-option` if the search resumes a reduced one, and cannot be reduced itself
+ */
 function planReduce(
   program: Program,
   strategy: Strategy,

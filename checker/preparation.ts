@@ -8,7 +8,7 @@ import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 import { limits } from './strategies/limits.ts'
 
-/** Only an interruption stops a preparation this short, and it is not deducted from the time limit. */
+/** The time that a preparation may take without counting against the time limit. Within it, only an interruption stops the work. */
 const graceMs = 400
 
 /**

@@ -21,15 +21,18 @@ import { limits } from './strategies/limits.ts'
 import { StoragePolicy } from './strategies/storage-policy.ts'
 
 export interface TraversedState {
-  /** States are numbered from 0 in order of discovery. */
+  /** The state's number, counted from 0 in order of discovery. */
   readonly id: number
   readonly state: State
   readonly isInitial: boolean
-  /** False if the search ended before it generated the successors. `edges` is then empty. */
+  /** Whether the search generated the state's successors before it ended. If it did not, `edges` is empty. */
   readonly isExpanded: boolean
   /** Whether a step leaves the boundary. Such steps are not in `edges`. */
   readonly leavesBoundary: boolean
-  /** Includes self-loops. With symmetry or a view, `to` is the representative of the successor. */
+  /**
+   * The steps from this state that stay inside the boundary, including self-loops. With symmetry or a view, `to` is the representative of
+   * the successor.
+   */
   readonly edges: readonly (TraceStep & { readonly to: number })[]
 }
 

@@ -50,7 +50,7 @@ export class OrdinaryState {
   readonly #originals: Map<object, object> = new Map()
   /** The family of each initial value. */
   readonly #families: Map<object, string> = new Map()
-  /** By frozen constant, the copy that replaces it after a step. */
+  /** Maps each frozen constant to the copy that replaces it in the state after a step. */
   readonly #thawed: Map<object, unknown> = new Map()
 
   /** @param shouldCopy selects the initial values and frozen constants that slots get copies of, so that steps can change them */

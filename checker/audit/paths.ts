@@ -176,7 +176,7 @@ export class PathBuilder {
   }
 }
 
-/** Lists the state predicates of a program, starting with its boundary. */
+/** Lists the state predicates of a compiled model, starting with its boundary. */
 function listPredicates({ boundary, done, properties }: Program): Predicate[] {
   const predicates: Predicate[] = []
   if (boundary !== null) predicates.push({ subject: '`boundary`', test: boundary })

@@ -1,9 +1,9 @@
-/** A set of actions, by their indexes in the program. It has the encoding of the bitset in the header of a successor list. */
+/** A set of actions, by their indexes in the compiled model. It has the encoding of the bitset in the header of a successor list. */
 export class ActionSet implements Iterable<number> {
-  /** Action `i` is bit `i % 32` of word `i >> 5`. */
+  /** The bits of the set. Action `i` is bit `i % 32` of word `i >> 5`. */
   readonly words: Int32Array
 
-  /** @param actions the number of actions in the program */
+  /** @param actions the number of actions in the compiled model */
   constructor(actions: number) {
     this.words = new Int32Array(Math.ceil(actions / 32))
   }

@@ -45,7 +45,7 @@ export class DirectSuccessors {
   readonly #entries: EntryBuilder
   readonly #lists: SuccessorLists
   readonly #emitted: EmittedSuccessors = new EmittedSuccessors()
-  /** For each slot, a bound on the value IDs for which `values.fresh` has been set. */
+  /** An exclusive upper bound, for each slot, on the value IDs for which `values.fresh` has already been set. */
   readonly #knownIds: Int32Array
   #list = noList
   #state: Int32Array = new Int32Array(0)

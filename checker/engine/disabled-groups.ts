@@ -5,7 +5,7 @@ import { extended } from '../../core/growing-array.ts'
 interface DisabledMask {
   readonly slot: number
   readonly word: number
-  /** For each value of the slot, one bit per disabled group. */
+  /** The bit mask of the groups that each value of the slot disables, indexed by value ID. */
   bits: Int32Array
 }
 

@@ -47,7 +47,10 @@ export class IdleSteps {
     return this.#drops.has(action) || this.#deliveries.has(action)
   }
 
-  /** @param changes the new value of each slot that the step changes */
+  /**
+   * Returns whether a step's only effect is to remove a message from a network.
+   * @param changes the new value of each slot that the step changes
+   */
   isIdle(action: number, changes: RecordedEffect['writes'], state: Int32Array): boolean {
     if (this.#drops.has(action)) return true
     if (changes.length !== 1 || !this.#deliveries.has(action)) return false

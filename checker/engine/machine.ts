@@ -1,6 +1,6 @@
 /**
- * A program compiled for exploration. Values are interned as small integers, a state is a vector of value IDs with one entry per slot, and
- * the results of model functions are cached by their read sets.
+ * A compiled model, prepared for exploration. Values are interned as small integers, a state is a vector of value IDs with one entry per
+ * slot, and the results of model functions are cached by their read sets.
  */
 
 import type { Json } from '../../core/json.ts'
@@ -48,7 +48,10 @@ export interface MachineOptions {
 
 export class Machine {
   readonly program: Program
-  /** The program as it was passed in. In `program`, a set with known elements is spread over one slot per element; here it is one slot. */
+  /**
+   * The compiled model as it was passed in. In `program`, a set with known elements is spread over one slot per element; here it is one
+   * slot.
+   */
   readonly given: Program
   readonly settings: EngineSettings
   readonly slots: number
@@ -60,9 +63,9 @@ export class Machine {
   readonly plainEvaluator: PlainEvaluator | null
   readonly actions: ActionTable
   readonly successors: Successors
-  /** `null` if no network discards messages. `successors` and `actions` do not apply it. */
+  /** The filter that discards obsolete messages, or `null` if no network discards any. `successors` and `actions` do not apply it. */
   readonly obsolete: ObsoleteMessages | null
-  /** `null` unless the successor lists skip idle steps. `actions` never does. */
+  /** The rule by which successor lists skip idle steps, or `null` if they skip none. `actions` never applies it. */
   readonly idleSteps: IdleSteps | null
   /** Whether results may be cached. */
   readonly memoizes: boolean

@@ -43,9 +43,9 @@ export class SlotValues implements TrackedValues, ValueIds {
   readonly families: readonly string[]
   /** The index in `families` of each slot's family. */
   readonly familyOf: readonly number[]
-  /** By slot and value ID. Empty for a slot without a codec. */
+  /** The decoded values, indexed by slot and then by value ID. The list of a slot without a codec is empty. */
   readonly decodedValues: readonly (readonly unknown[])[]
-  /** Set when new values may have been interned, so that the state layout may need more bits. */
+  /** Whether new values may have been interned, so that the state layout may need more bits. */
   fresh = true
   readonly #slots: StateShape['slots']
   /** The interner of each family. */
@@ -57,9 +57,12 @@ export class SlotValues implements TrackedValues, ValueIds {
   #resultCache: PairMap = new PairMap()
   readonly #collections: PairMap = new PairMap()
   readonly #members: (readonly number[])[] = []
-  /** For each accumulator value, by family and ID: the operation that first produced it, and the value that it was applied to. */
+  /**
+   * The origin of each accumulator value: the operation that first produced it, and the value that the operation was applied to. It is
+   * indexed by slot family and then by value ID.
+   */
   readonly #origins: readonly (readonly [operation: number, before: number][])[]
-  /** For each family, the power of two that covered its values at the last call of `needsMoreBits`. */
+  /** The number of values of each slot family at the last call of `needsMoreBits`, rounded up to a power of two. */
   readonly #capacities: number[] = []
 
   constructor({ slots }: StateShape, cellCodec: CellCodec, terms: TermTable = new TermTable()) {

@@ -40,7 +40,7 @@ export class Space {
   successorStates: Int32Array[] | null = null
   /** Whether the boundary excluded an initial state. */
   startsOutside = false
-  /** Per action, the number of states in which it was enabled. `taken` counts only transitions of uncached lists; see `takenPerAction`. */
+  /** The number of states in which each action was enabled. `taken` counts only transitions of uncached lists; see `takenPerAction`. */
   readonly enabled: Float64Array
   readonly taken: Float64Array
   /** The actions of which a counted transition has led to a different state, inside or outside the boundary. */
@@ -48,7 +48,7 @@ export class Space {
   #words: Int32Array
   #next: Int32Array
   readonly #scratch: Int32Array
-  /** `null` if the model has no boundary. */
+  /** The test for whether a state is inside the model's boundary, or `null` if the model has none. */
   readonly boundary: Boundary | null
   /** Whether the boundary alone decides on the result of an effect: no property applies outside it, and no message is discarded first. */
   readonly #mayPrune: boolean

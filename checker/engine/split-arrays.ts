@@ -17,7 +17,7 @@ const splitMarker: Json = { '~split': true }
 const sharingTags: readonly string[] = [tags.anchor, tags.reference]
 const lengthMax = 16
 
-/** By the slot of a field, the slots of its elements. */
+/** The slots that hold the elements of each split array, indexed by the slot of the array's field. */
 type ElementSlots = readonly (readonly number[] | undefined)[]
 
 export function splitArrays(shape: ExpandedShape): ExpandedShape {
@@ -80,7 +80,7 @@ class SplitTerms implements TermAccess {
   readonly #marker: number
   readonly #null: number
   readonly #sharingKeys: readonly TermKey[]
-  /** By term: 1 if it has sharing, -1 if not, and 0 if that is unknown. */
+  /** Caches `#hasSharing`, indexed by term: 1 if the term contains an anchor or a reference, -1 if not, and 0 if not yet computed. */
   #sharing: Int8Array = new Int8Array(0)
 
   constructor(access: TermAccess, arrays: ElementSlots) {

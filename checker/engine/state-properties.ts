@@ -34,7 +34,7 @@ const noFindings: readonly StateFinding[] = []
 /** The findings in a state, and the probes that they depend on. */
 export interface StateVerdict {
   readonly findings: readonly StateFinding[]
-  /** `null` if the properties were evaluated directly. */
+  /** The IDs of the probes that the properties read, or `null` if they were evaluated without read tracking. */
   readonly reads: readonly number[] | null
 }
 

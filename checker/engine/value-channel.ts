@@ -12,7 +12,10 @@ import type { SlotValues } from './slot-values.ts'
 
 /** Definitions of terms, members first. */
 export interface TermBatch<Words extends ArrayLike<number> = ArrayLike<number>> {
-  /** For a list or record, its header in the `TermTable` and the references of its words. For a primitive, `primitiveMark`. */
+  /**
+   * The encoded terms. A list or record is its header in the `TermTable`, followed by the references of its words. A primitive is
+   * `primitiveMark`.
+   */
   readonly words: Words
   /** One for each `primitiveMark`. */
   readonly primitives: readonly Json[]

@@ -15,7 +15,7 @@ import type { Finding, Simulation, State } from './simulation.ts'
 
 /** A finite prefix followed by a loop that repeats forever. */
 export interface LassoRun {
-  /** Has one more entry than `steps`. */
+  /** The states along the lasso. There is one more state than there are `steps`. */
   readonly states: readonly State[]
   readonly steps: readonly Pick<TraceStep, 'action' | 'args'>[]
   /** The number of steps before the loop. Equals `steps.length` if the execution stutters in its last state. */

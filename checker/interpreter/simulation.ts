@@ -56,7 +56,7 @@ export interface Finding {
   readonly message: string
 }
 
-/** An interpreter that runs a program one step at a time, without caches. `simulation` creates it. */
+/** An interpreter that runs a compiled model one step at a time, without caches. `simulation` creates it. */
 export interface Simulation {
   readonly program: Program
   initialStates(): State[]
@@ -82,7 +82,7 @@ export interface Simulation {
    * Calls a function on the state object, and returns its result and the slots it read, in order of first read. `what` appears in errors.
    */
   observe<T>(state: State, what: string, look: (s: StateObject) => T): { readonly result: T; readonly reads: readonly number[] }
-  /** Whether a state satisfies the program's `boundary`. */
+  /** Whether a state satisfies the compiled model's `boundary`. */
   inside(state: State): boolean
   /** Returns the values of a state by slot name. */
   record(state: State): Record<string, Json>
@@ -91,7 +91,7 @@ export interface Simulation {
 /** The arguments of an action, before its effect has chosen anything. */
 interface Arguments {
   readonly values: readonly Json[]
-  /** For the last value, if it comes from `over`: one for each of the equal objects that were listed. */
+  /** The bindings of the last argument, if it comes from `over`. There is one for each of the equal objects that `over` listed. */
   readonly bindings: readonly ArgumentBinding[] | null
 }
 
@@ -99,7 +99,7 @@ interface Arguments {
 type EffectResult = { readonly after: State; readonly effects: readonly Effect[] } | { readonly offered: readonly Json[] }
 
 /**
- * Creates an interpreter that runs a program one step at a time.
+ * Creates an interpreter that runs a compiled model one step at a time.
  *
  * @example
  * const { initialStates, transitions } = simulation(program(model))
@@ -181,7 +181,10 @@ export function createInterpreter(program: Program, intercept: StepInterceptor):
       return runQuery(slot, at[slot] as Json, query, argument)
     },
   })
-  /** `draft` receives the values of the slots that the effect uses, and `effects` its operations. */
+  /**
+   * Returns the slot access for an effect that starts in the state `at`. `draft` receives the values of the slots that the effect uses, and
+   * `effects` its operations.
+   */
   const writeAccess = (at: State, draft: Map<number, unknown>, effects: Effect[]): SlotAccess => ({
     get: (slot) => {
       if (!draft.has(slot)) draft.set(slot, copyOf(at, slot, false))
@@ -394,7 +397,7 @@ export function createInterpreter(program: Program, intercept: StepInterceptor):
   return linkDeprecatedMembers('Simulation', members)
 }
 
-/** Replays a trace that a search of the same program has produced. */
+/** Replays a trace that a search of the same compiled model has produced. */
 export function replayStates(
   interpreter: Simulation,
   trace: Trace,

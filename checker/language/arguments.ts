@@ -76,7 +76,7 @@ export function containsPart(value: unknown, locate: (value: object) => CellPath
   return locate(value) !== undefined || Object.values(value).some((member) => containsPart(member, locate))
 }
 
-/** Deeper values may be circular, which `plain` reports. */
+/** The greatest nesting depth at which the keys of an argument are sorted. Deeper values may be circular, which `plain` reports. */
 const sortedDepthMax = 8
 
 /** Sorts the keys of an argument in place. `plain` then freezes the object itself instead of a sorted copy, which would have another identity. */

@@ -16,7 +16,7 @@ export interface ModelCall {
   /** Whether all parts of the state are real objects, because one can reach a `structuredClone` that the model saved before it was wrapped. */
   isCloning: boolean
   /**
-   * Set once the checker has interrupted the function by throwing. If the model catches that and continues, its later errors are ignored.
+   * Whether the checker has interrupted the function by throwing. If the model catches that and continues, its later errors are ignored.
    */
   isAborted: boolean
   /** The first error that was thrown into the function. */
@@ -28,9 +28,12 @@ export interface ModelCall {
   shifted: unknown
   /** Runs after the function has returned, and throws if it has changed objects that it may only read. */
   verify: (() => void) | null
-  /** These run after each operation on a slot. */
+  /** The callbacks that run after each operation on a slot. */
   readonly afterOperation: (() => void)[]
-  /** Set by a run that must be compared with another. The call discards its writes and repeats it, with this value in `previousRun`. */
+  /**
+   * A request to repeat the call, which a run sets if it must be compared with another. The call discards its writes and repeats it, with
+   * this value in `previousRun`.
+   */
   repeatWith: object | null
   previousRun: object | null
 }
@@ -82,7 +85,7 @@ function createCall(): ModelCall {
   }
 }
 
-/** Reused for all calls that are not nested. */
+/** The `ModelCall` record that all calls reuse unless they are nested. */
 const outermost = createCall()
 
 /** Calls a model function, repeating it as described above, and returns its result. Calls may be nested. */

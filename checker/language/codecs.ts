@@ -4,7 +4,10 @@
  */
 import type { Json } from '../../core/json.ts'
 
-/** Equal data must decode to the same value according to `===`, and `decode` must be the inverse of `encode`. */
+/**
+ * Converts the values of a slot to and from plain data. Equal data must decode to the same value according to `===`, and `decode` must be
+ * the inverse of `encode`.
+ */
 export interface SlotCodec {
   encode(value: unknown): Json
   decode(data: Json): unknown
@@ -22,7 +25,7 @@ export const primitiveCodec: SlotCodec = { encode: (value) => value as Json, dec
 export interface DecodedAccess {
   /** Reads a whole slot, ignoring the writes of the current call. */
   get(slot: number): unknown
-  /** May be called once per slot in a call. */
+  /** Writes the decoded value of a slot. A call of a model function may do so once per slot. */
   set(slot: number, value: unknown): void
 }
 

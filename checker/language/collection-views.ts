@@ -34,10 +34,13 @@ export function membersOf(collection: unknown): Elements {
 }
 
 const separated = new WeakMap<Elements, Elements>()
-/** By element, the objects for its second, third and later occurrence. */
+/** Maps an element of a collection to the copies that stand for its second, third and later occurrences. */
 const duplicates = new WeakMap<object, Json[]>()
 
-/** Equal elements are interned as one object. Within one collection each occurrence needs its own, as in `a === b || a.id !== b.id`. */
+/**
+ * Replaces repeated objects in a collection with copies. Equal elements are interned as one object, but each occurrence needs its own
+ * identity for tests such as `a === b || a.id !== b.id`.
+ */
 function separateDuplicates(elements: Elements): Elements {
   if (elements.length < 2) return elements
   const known = separated.get(elements)
@@ -378,7 +381,7 @@ class SetHandle implements ProxyHandler<object> {
   }
 }
 
-/** `util.inspect` bypasses traps and looks at the target. */
+/** The target of the proxies for sets. It has an inspection hook, because `util.inspect` bypasses traps and looks at the target. */
 const lazySetTarget: object = Object.create({ [inspect.custom]: requireNative })
 
 export const bagHandle = (access: SlotAccess, slot: number): object => new BagHandle(access, slot, bagQueries).expose()

@@ -5,7 +5,7 @@
 import { UserError } from '../../core/errors.ts'
 import type { ConstantDecl, ConstantDecls } from './constants.ts'
 
-/** By former name: the current name of a constant, and the current spelling of each value that was renamed with it. */
+/** Maps the former name of each renamed constant to its current name, and to the current spelling of any renamed values. */
 export type DeprecatedConstants = Readonly<Record<string, { readonly name: string; readonly values?: Readonly<Record<string, string>> }>>
 
 type ConstantRecord<V> = Readonly<Record<string, V>>

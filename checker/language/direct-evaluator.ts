@@ -8,7 +8,7 @@ import type { PredicateResult } from './properties.ts'
 
 /** Translates between the decoded values of slots (see `SlotCodec`) and their IDs. */
 export interface ValueIds {
-  /** By slot and value ID. The inner arrays grow as values are interned. */
+  /** The decoded values, indexed by slot and then by value ID. The inner arrays grow as values are interned. */
   readonly decodedValues: readonly (readonly unknown[])[]
   internDecoded(slot: number, value: unknown): number
   /** See `SlotAccess.firstElementSlot`. */
@@ -30,16 +30,25 @@ export type DirectMember = (sink: SuccessorSink) => void
 export type DirectPredicate = (state: Int32Array) => PredicateResult
 export type DirectStepPredicate = (before: Int32Array, after: Int32Array) => PredicateResult
 
-/** `null` selects the model's own function. */
+/**
+ * A front end's versions of a model's functions, which work directly on value IDs. If a method returns `null`, the engine uses the model's
+ * own function.
+ */
 export interface DirectEvaluator {
   /** Sets the state that the members start from. */
   select(state: Int32Array): void
   member(action: string, each: Json | undefined): DirectMember | null
-  /** @param check a function of the program, such as a part of a state property */
+  /**
+   * Returns the direct version of a state predicate.
+   * @param check a function of the compiled model, such as a part of a state property
+   */
   predicate(check: object): DirectPredicate | null
   /** Returns a test that is true only if all of these functions return true. It is faster than calling each. */
   conjunction(checks: readonly object[]): ((state: Int32Array) => boolean) | null
-  /** @param check a function of the program that takes two whole states */
+  /**
+   * Returns the direct version of a step predicate.
+   * @param check a function of the compiled model that takes two whole states
+   */
   stepPredicate(check: object): DirectStepPredicate | null
   /** Stands for `boundary` of the model. */
   readonly boundary: DirectPredicate | null

@@ -70,7 +70,7 @@ type PerNode<T> = readonly T[] & { readonly [K in Id]: T }
 interface Interruptible {
   /** The node that has crashed inside a sync, until `signal` has unwound the effect. */
   interruption: Id | null
-  /** Reused, because capturing a stack trace costs more than the rest of a crash. */
+  /** The error that is thrown to end a step at a crash. It is reused, because a stack trace costs more than the rest of a crash. */
   readonly signal: Error
   readonly crashes: number
   /** The results of `on.crash` for this slot. */

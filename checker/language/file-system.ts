@@ -36,7 +36,7 @@ export const endOfFile: unique symbol = Symbol('end of file')
 
 export class FileSystem {
   readonly files: Map<string, StoredFile>
-  /** Oldest first. */
+  /** The directory changes that have not been synced yet, oldest first. */
   unsynced: readonly DirectoryChange[]
 
   constructor(files: Readonly<Record<string, StoredFile>>, unsynced: readonly DirectoryChange[]) {

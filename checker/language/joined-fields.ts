@@ -24,7 +24,10 @@ export class FieldJoiner {
     this.#isDescribed = isDescribed
   }
 
-  /** @param state by slot. Only the values of plain fields are read. */
+  /**
+   * Moves the plain fields that share objects into one slot, so that they are permuted together.
+   * @param state by slot. Only the values of plain fields are read.
+   */
   join(state: readonly Json[]): readonly Json[] {
     const linked = [...this.#slotsByName].filter(([name, slot]) => isLinked(name, state[slot] as Json))
     const [first] = linked

@@ -51,7 +51,7 @@ const dataKeys = [
   'valueSemantics',
 ]
 
-/** Models that passed validation. A table creates hundreds of programs from one model. */
+/** Models that passed validation. A table compiles one model hundreds of times. */
 const validated = new WeakSet<Model>()
 
 /** @throws UserError `bad-model` if the value is not a model or has an unknown key */

@@ -5,7 +5,10 @@
  */
 import type { ModelNames } from './model.ts'
 
-/** `Given`, unless it is a literal that is not `Declared`. Then it is `Declared`, so that the compiler's error lists the valid names. */
+/**
+ * Checks a name at compile time. The result is `Given`, unless that is a literal outside `Declared`. Then it is `Declared`, so that the
+ * compiler's error lists the valid names.
+ */
 export type KnownName<Given extends string, Declared extends string> = string extends Declared
   ? string
   : Given extends Declared
@@ -17,7 +20,7 @@ export type KnownName<Given extends string, Declared extends string> = string ex
 type Head<Text extends string> = Text extends `${infer First}${string}` ? First : ''
 type Tail<Text extends string> = Text extends `${Head<Text>}${infer Rest}` ? Rest : ''
 
-/** Includes `true` if the edit distance between `A` and `B` is at most the length of `Edits`. */
+/** Tests whether two names are similar. The result includes `true` if their edit distance is at most the length of `Edits`. */
 type IsNear<A extends string, B extends string, Edits extends readonly unknown[]> = A extends B
   ? true
   : Head<A> extends Head<B>
@@ -54,7 +57,10 @@ interface NameOptions<Names extends ModelNames, C extends string, P extends stri
   readonly witness?: KnownName<P, Names['property']>
 }
 
-/** `Options` for a model that declares `Names`. `C`, `P` and `B` are the names of constants, properties and bugs that the caller gave. */
+/**
+ * The type `Options`, with its names checked against the `Names` that a model declares. `C`, `P` and `B` are the names of constants,
+ * properties and bugs that the caller gave.
+ */
 export type WithKnownNames<Options, Names extends ModelNames, C extends string, P extends string, B extends string> = Omit<
   Options,
   keyof NameOptions<Names, C, P, B>

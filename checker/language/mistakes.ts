@@ -17,7 +17,10 @@ export class DiagnosticLog {
   readonly callbacks: Set<string> = new Set()
   /** The warning for each single word that a callback has passed on. The word may be data; see `listPassedMessages`. */
   readonly words: Map<string, readonly string[]> = new Map()
-  /** By weak collection, the `calls.version` at which an effect first added to it, or -1 once it has been located. */
+  /**
+   * Maps each `WeakMap` or `WeakSet` to the `calls.version` at which an effect first added to it. The entry becomes -1 once the code that
+   * adds to it has been located.
+   */
   readonly weakCollections: WeakMap<object, number> = new WeakMap()
   /** The innermost call of `runModelCode`. */
   running: { failure: Error | null; readonly needsLocation: boolean } | null = null
@@ -176,7 +179,10 @@ export function watchForMessages(quantifier: string, test: Predicate, self: unkn
 /** Matches source text that can produce a string instead of only reading one: a literal, `||`, a conditional or a call. */
 const producesString = /['"`]|\|\||\?[^.]|\bif\b|[\w$]\(/
 
-/** A single word that is only read is data, as in `nodes.some((node) => node.leader)`, unless another element gave `true`. */
+/**
+ * Returns whether a string that a predicate returned is a failure message. A single word that is only read is data, as in
+ * `nodes.some((node) => node.leader)`, unless another element gave `true`.
+ */
 function isMessage(text: string, test: Predicate, hasTrue: boolean): boolean {
   return hasTrue || text.includes(' ') || (test !== Boolean && producesString.test(String(test)))
 }

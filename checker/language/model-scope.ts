@@ -44,7 +44,10 @@ export async function loadWithWrappers<T>(load: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Also updates named imports, such as `randomUUID` from `node:crypto`. Returns a function that restores the originals. */
+/**
+ * Installs wrappers of built-in functions, also in named imports such as `randomUUID` from `node:crypto`. Returns a function that restores
+ * the originals.
+ */
 function install(groups: readonly Wrappers[]): () => void {
   // Node updates the imports of all modules at once, so fake timers would outlive their test.
   const updatesImports = timers.setTimeout === setTimeout

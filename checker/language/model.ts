@@ -35,7 +35,7 @@ export interface Instance {
   readonly constants?: Readonly<Record<string, number | boolean | string>>
   /** The bugs to switch on. */
   readonly bugs?: readonly string[]
-  /** `holds`, or the name of the violated property. */
+  /** The expected result: `holds`, or the name of the violated property. */
   readonly expect: string
   /** The expected number of distinct states. */
   readonly distinct?: number
@@ -46,7 +46,7 @@ export interface Instance {
    * found.
    */
   readonly depth?: number
-  /** Where the expected counts were published. */
+  /** The source that published the expected counts. */
   readonly source?: string
   /** Marks an instance that quick tests skip. Your own tests must read the flag themselves. */
   readonly isSlow?: boolean
@@ -84,13 +84,16 @@ export interface Table {
 export interface Column {
   /** The name of the property that the column checks. */
   readonly property: string
-  /** Each cell is checked once per variant, applied on top of its row. By default, only the row is checked. */
+  /**
+   * The configurations in which the column's property is checked. Each cell is checked once per variant, applied on top of its row. By
+   * default, only the row is checked.
+   */
   readonly variants?: readonly Variant[]
   /** The text of a cell if the property holds in all variants, in none, or in some. The defaults are `holds`, `violated` and `differs`. */
   readonly labels?: { readonly holds: string; readonly violated: string; readonly differs?: string }
   /** @deprecated Use `labels`. */
   readonly words?: { readonly holds: string; readonly violated: string; readonly differs?: string }
-  /** Shown after the property's sentence if the cells claim less than that sentence, for example `with one writer`. */
+  /** A qualifier, such as `with one writer`, that is shown after the property's sentence if the cells claim less than that sentence. */
   readonly scope?: string
 }
 
@@ -153,7 +156,7 @@ export interface StateEquivalence {
   /** Functions of the state, or names of slots. */
   readonly parts: readonly (string | ((s: StateObject) => unknown))[]
   /**
-   * Present if the model replays a search of its own, which has applied the equivalence already.
+   * Describes the states that the model's own search has merged, if the model replays a search that applied the equivalence already.
    * @hidden
    */
   readonly recorded?: {
@@ -208,7 +211,7 @@ export interface ModelSpec<
    */
   readonly minimums?: (c: Constants<C>) => { readonly [Name in keyof NoInfer<C>]?: number }
   /**
-   * Set by the bundled protocols, whose default constants follow the user's question.
+   * Lets a bundled protocol choose its default constants to suit what the user asks to check.
    * @hidden
    */
   readonly questions?: ModelQuestions<NoInfer<Constants<C>>>
@@ -290,7 +293,8 @@ export interface ModelSpec<
   /** @deprecated Use `equivalence`. */
   readonly alikeBy?: (c: Constants<C>) => StateEquivalence
   /**
-   * For the TLA+ front end: temporal formulas by name. Liveness properties apply only to the executions that satisfy them all.
+   * Returns the temporal formulas that a TLA+ specification assumes, by name. Liveness properties apply only to the executions that satisfy
+   * them all.
    * @hidden
    */
   readonly premises?: (c: Constants<C>) => Readonly<Record<string, TemporalFormula>>
@@ -306,17 +310,17 @@ export interface ModelSpec<
   /** Returns the variables of a state for ITF traces. By default, they are the slots. */
   readonly itf?: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
   /**
-   * Set by TLA+ specifications, for traces in TLC's format.
+   * Returns the formatter that prints a TLA+ specification's traces in TLC's format.
    * @hidden
    */
   readonly tlc?: (c: Constants<C>) => TlcFormat
   /**
-   * For front ends: evaluates the model's functions on value IDs.
+   * Lets a front end supply an evaluator that runs the model's functions directly on value IDs.
    * @hidden
    */
   readonly direct?: (c: Constants<C>) => ((values: ValueIds) => DirectEvaluator) | null
   /**
-   * Set by TLA+ specifications, for properties that are decided after the search.
+   * Returns the hooks with which a TLA+ specification decides properties after the search.
    * @hidden
    */
   readonly searchHooks?: (c: Constants<C>) => SearchHooks
@@ -328,14 +332,14 @@ export interface ModelSpec<
    */
   readonly releaseValues?: (c: Constants<C>) => void
   /**
-   * Set by TLA+ specifications whose CHOOSE uses TLC's order of values. Returns the same model with the alphabetical order, in which traces
-   * without a `valueOrder` are replayed.
+   * Returns the same model with CHOOSE in alphabetical order, in which traces without a `valueOrder` are replayed. Only TLA+ specifications
+   * whose CHOOSE uses TLC's order of values define it.
    * @hidden
    */
   readonly alphabetical?: () => Model
   /**
-   * Set by TLA+ specifications. Returns the model that the strategy `simulate` explores and its traces replay in, or `null` if it is this
-   * one. Its state also holds the length and the seed of the walk.
+   * Returns the variant of a TLA+ model that the strategy `simulate` explores and its traces replay in, or `null` if it is this model. The
+   * variant's state also holds the length and the seed of the walk.
    * @hidden
    */
   readonly simulated?: () => Model | null
@@ -364,7 +368,8 @@ export interface Model<Names extends ModelNames = ModelNames> {
   /** @hidden */
   readonly '~counterpoint': 'model'
   /**
-   * Absent at run time. The union with `object` keeps all models assignable to each other, whatever their names.
+   * Carries the model's declared names for the type checker, and is absent at run time. The union with `object` keeps all models assignable
+   * to each other, whatever their names.
    * @hidden
    */
   readonly '~names'?: { readonly declared: Names } | object

@@ -23,7 +23,10 @@ const functions: readonly WrappedFunction[] = [
 
 export const proxyWrappers: Wrappers = new Wrappers(() => functions)
 
-/** @param replace maps the first argument during a call of a model function */
+/**
+ * Returns a wrapper for built-in functions that replaces their first argument.
+ * @param replace maps the first argument during a call of a model function
+ */
 function mapFirstArgument(replace: (value: unknown) => unknown): (original: BuiltIn) => BuiltIn {
   return (original) =>
     new Proxy(original, {
@@ -32,7 +35,10 @@ function mapFirstArgument(replace: (value: unknown) => unknown): (original: Buil
     })
 }
 
-/** @param copies by original, so that shared and circular references survive as they do in a structured clone */
+/**
+ * Returns a deep copy of a value that contains no proxies.
+ * @param copies by original, so that shared and circular references survive as they do in a structured clone
+ */
 function copyWithoutProxies(value: unknown, copies: Map<object, unknown>): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (copies.has(value)) return copies.get(value)

@@ -2,9 +2,9 @@ import { View } from './view.ts'
 
 /** A shallow copy of an object's members. */
 export interface ObjectContents {
-  /** `null` for an array, a map, a set or a date. */
+  /** The names of the members, or `null` for an array, a map, a set or a date. */
   readonly names: readonly string[] | null
-  /** For a map, keys and values alternate. */
+  /** The values of the members. For a map, keys and values alternate. */
   readonly members: readonly unknown[]
 }
 

@@ -75,7 +75,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
       ?.filter(isReference)
       .map((one): [unknown, ObjectSnapshot] => [one, new ObjectSnapshot(findReachable(one, classes), classes)]),
   )
-  /** Retained, because repeating the effect may undo its change. */
+  /** Whether an effect has changed an element of `each`. It stays set, because repeating the effect may undo the change. */
   let isEachChanged = false
   const listMessages: ActionFunction = (s, ...args) => {
     findHeap(s).slots.decodesMessages = false
@@ -119,7 +119,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
       },
     }
   }
-  /** A unit of fairness for a single element is identified by its label. */
+  /** Whether the arguments need labels, which identify the fairness unit of each element. */
   const needsLabels = over !== null && action.fair === 'each'
 
   const effect = withArguments(action.then)
@@ -155,7 +155,10 @@ export function adaptProperty(property: Property, layout: Layout): Property {
   return { ...property, slot: null, check: checkField }
 }
 
-/** A unit of fairness is named by the label of its argument, so an object that changes becomes another unit. */
+/**
+ * Warns if an action is fair to a mutable object of the state. A unit of fairness is named by the label of its argument, so an object that
+ * changes becomes another unit.
+ */
 function warnOfChangingUnit(action: string, element: object, heap: PlainHeap): void {
   const { registry, warnings } = heap.fields.rules
   if (heap.holds(element) && !registry.constants.has(element))

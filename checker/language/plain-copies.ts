@@ -18,7 +18,7 @@ export function copyValue(
 /** Copies the values of cells before and after a step. The two lists share the objects that the step left in place or moved. */
 export function copyAcrossStep(before: readonly Json[], after: readonly Json[]): [Json[], Json[]] {
   const old = before.map((value) => copyValue(value, true, () => {}))
-  /** By canonical key, the objects whose place has another value after the step. */
+  /** The objects whose place holds another value after the step, grouped by canonical key. The step may have moved them elsewhere. */
   const displaced = new Map<string, Json[]>()
   const collect = (value: Json, twin: Json | undefined): void => {
     if (!isContainer(value) || isEqual(value, twin)) return

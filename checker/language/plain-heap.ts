@@ -21,21 +21,21 @@ import { watchArray } from './watched-array.ts'
 interface SharedCopy {
   readonly term: number
   readonly value: unknown
-  /** `null` if the field refers to objects outside it, or the other way round. */
+  /** Checks that the copy is unchanged. It is `null` if the field refers to objects outside it, or the other way round. */
   readonly verify: (() => void) | null
-  /** Set from the start of a call until the copy has been found unchanged. */
+  /** Whether a call may have changed the copy. It is true from the start of a call until the copy has been found unchanged. */
   isInUse: boolean
 }
 
 interface TableCaches {
   readonly forms: FormTable
-  /** By slot. */
+  /** The copy of each plain field that guards and properties share, indexed by slot. */
   readonly copies: (SharedCopy | undefined)[]
   /** The two sides of the last step, once they have been found unchanged. */
   stepGraphs?: readonly [before: StepGraph, after: StepGraph] | undefined
 }
 
-/** The plain fields of a program. */
+/** The plain fields of a compiled model. */
 export class PlainFields {
   readonly registry: ValueRegistry
   /** The prototype of the state object, which may be an instance of a class. */
@@ -43,7 +43,7 @@ export class PlainFields {
   readonly slotsByName: ReadonlyMap<string, number>
   /** The slots of the fields, in the order of the state. */
   readonly slots: readonly number[]
-  /** By slot. */
+  /** The name of each plain field, indexed by slot. */
   readonly names: string[] = []
   readonly #caches: WeakMap<TermTable, TableCaches> = new WeakMap()
   readonly rules: BoundaryRules
@@ -60,7 +60,10 @@ export class PlainFields {
     for (const [name, slot] of slotsByName) this.names[slot] = name
   }
 
-  /** @param like a heap whose terms the new one must be able to compare */
+  /**
+   * Creates the heap through which a model function accesses the plain fields of one state.
+   * @param like a heap whose terms the new one must be able to compare
+   */
   createHeap(access: SlotAccess, like?: PlainHeap): PlainHeap {
     const { terms } = access
     const slots = new SlotBoundary(access, this.rules)
@@ -108,7 +111,7 @@ export class PlainHeap implements FieldOwner {
   root: object | null = null
   /** The fields of a `WorkingCopy`. If set, the heap only forwards to them. */
   workingCopy: Record<string, unknown> | null = null
-  /** In a step property, the heaps of both states. */
+  /** The heaps of the states before and after the step, or `null` outside a step property. */
   step: readonly [before: PlainHeap, after: PlainHeap] | null = null
   readonly fields: PlainFields
   /**
@@ -119,7 +122,7 @@ export class PlainHeap implements FieldOwner {
   readonly forms: FormTable
   readonly #access: TermAccess
   readonly #caches: TableCaches
-  /** By slot. */
+  /** The fields that have been loaded so far, indexed by slot. */
   readonly #loaded: (LoadedField | undefined)[]
   #decoder: GraphDecoder | null = null
 

@@ -1,4 +1,4 @@
-/** Describes the networks of a program to the analyses that concern messages. */
+/** Describes the networks of a compiled model to the analyses that concern messages. */
 import type { NetworkActions, NetworkInfo } from './actions.ts'
 import type { Layout, StateShape } from './state.ts'
 

@@ -28,7 +28,7 @@ export interface PropertyBuilder<L extends object> {
   always(sentence: string, check: Check<StateView<L>> | Readonly<Record<string, Check<StateView<L>>>>): Property
   always(check: Check<StateView<L>> | Readonly<Record<string, Check<StateView<L>>>>): Property
   /**
-   * The check must hold in at least one reachable state. Use it to make sure that invariants do not hold vacuously.
+   * Declares that the check must hold in at least one reachable state. Use it to make sure that invariants do not hold vacuously.
    *
    * @example
    * on.sometimes('a leader is elected', (s) => s.node.some(({ role }) => role === 'leader'))
@@ -36,8 +36,8 @@ export interface PropertyBuilder<L extends object> {
   sometimes(sentence: string, check: (s: StateView<L>) => boolean): Property
   sometimes(check: (s: StateView<L>) => boolean): Property
   /**
-   * The check must hold for every step that changes the state. With a slot name, it receives the old and new value for every change of that
-   * cell, or of any cell in that family, like TLA+'s `[][P]_cell`.
+   * Declares that the check must hold for every step that changes the state. With a slot name, it receives the old and new value for every
+   * change of that cell, or of any cell in that family, like TLA+'s `[][P]_cell`.
    *
    * @example
    * on.step('the total is constant', (before, after) => before.a + before.b === after.a + after.b)
@@ -52,25 +52,26 @@ export interface PropertyBuilder<L extends object> {
   /** @deprecated Use `step(sentence, check)`. */
   everyStep(sentence: string, check: StepCheck<StateView<L>>): Property
   /**
-   * Every fair execution must reach a state that satisfies the check: `<>P`.
+   * Declares that every fair execution must reach a state that satisfies the check: `<>P`.
    *
    * @example
    * on.eventually('all jobs finish', (s) => s.jobs.length === 0)
    */
   eventually(sentence: string, check: StateTest<L>): Property
   /**
-   * In every fair execution, a state that satisfies `from` must satisfy `to` or be followed by one that does: `P ~> Q`.
+   * Declares that one condition leads to another. In every fair execution, a state that satisfies `from` must satisfy `to` or be followed
+   * by one that does: `P ~> Q`.
    *
    * @example
    * on.leadsTo('a waiting client gets the lock', (s) => s.isWaiting[0], (s) => s.holder === 0)
    */
   leadsTo(sentence: string, from: StateTest<L>, to: StateTest<L>): Property
-  /** Every fair execution must satisfy `check`, or take a `step`, infinitely often: `[]<>P`, or `[]<><<A>>_v` for steps. */
+  /** Declares that every fair execution must satisfy `check`, or take a `step`, infinitely often: `[]<>P`, or `[]<><<A>>_v` for steps. */
   alwaysEventually(sentence: string, check: StateTest<L>, step?: StepTest<L>): Property
   /** An execution whose initial state satisfies `from` must satisfy the check in every state: `P => []Q`. */
   remains(sentence: string, from: StateTest<L>, check: StateTest<L>): Property
   /**
-   * Every fair execution must satisfy `check` forever from some point on, `<>[]P`, unless it takes a `step` infinitely often.
+   * Declares that every fair execution must satisfy `check` from some point on, `<>[]P`, unless it takes a `step` infinitely often.
    *
    * @example
    * on.stabilizes('the replicas converge', (s) => s.value[0] === s.value[1])
@@ -79,7 +80,7 @@ export interface PropertyBuilder<L extends object> {
 }
 
 type StateTest<L extends object> = (s: StateView<L>) => boolean
-/** Evaluated only on steps that change the state. */
+/** A predicate on the states before and after a step. It is evaluated only on steps that change the state. */
 type StepTest<L extends object> = (before: StateView<L>, after: StateView<L>) => boolean
 
 type CellValue<S> = S extends { kind: 'cell'; alternatives: readonly (infer T)[] }
@@ -117,7 +118,10 @@ type FixedLivenessKind = 'eventually' | 'leadsTo' | 'alwaysEventually' | 'stabil
 export interface LivenessProperty {
   readonly kind: FixedLivenessKind
   readonly sentence: string
-  /** For `leadsTo`, the trigger. For `eventually` and `remains`, restricts the initial states; `null` means all. */
+  /**
+   * The condition under which the property applies. For `leadsTo`, it is the trigger. For `eventually` and `remains`, it selects initial
+   * states, and `null` selects all.
+   */
   readonly from: ((s: StateObject) => unknown) | null
   readonly check: (s: StateObject) => unknown
   /** An execution that takes such steps infinitely often satisfies the property. `null` if there are none. */
@@ -134,7 +138,9 @@ export interface TemporalProperty {
 }
 /** A property with its types erased. */
 export type Property = (StateProperty | StepProperty | LivenessProperty | TemporalProperty) & {
-  /** If a formula was split into several properties, its name. Selecting that name selects them all. */
+  /**
+   * The name of the formula that this property came from, if that was split into several properties. Selecting that name selects them all.
+   */
   readonly partOf?: string
 }
 export type PropertyRecord = Readonly<Record<string, Property>>

@@ -7,12 +7,12 @@ import type { Program } from './program.ts'
  */
 const specsNeedingRealObjects: WeakSet<object> = new WeakSet()
 
-/** Whether every call of the program's functions must get real objects. */
+/** Whether every call of the compiled model's functions must get real objects. */
 export function needsRealObjects({ model }: Program): boolean {
   return specsNeedingRealObjects.has(model.spec)
 }
 
-/** Sets `needsRealObjects` for all programs of the same model. Machines that already exist are unaffected. */
+/** Sets `needsRealObjects` for all compilations of the same model. Machines that already exist are unaffected. */
 export function setRealObjects({ model }: Program, areNeeded: boolean): void {
   if (areNeeded) specsNeedingRealObjects.add(model.spec)
   else specsNeedingRealObjects.delete(model.spec)

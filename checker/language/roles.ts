@@ -15,7 +15,10 @@ export interface Call {
   readonly to: Party
   /** The content, if the step's arguments do not show it. */
   readonly message?: Json
-  /** A `sent` message is in flight until an `arrived` one follows between the same parties. By default, it arrives at once. */
+  /**
+   * The stage of the message's delivery. A `sent` message is in flight until an `arrived` one follows between the same parties. By default,
+   * it arrives at once.
+   */
   readonly is?: 'sent' | 'arrived'
 }
 
@@ -35,7 +38,7 @@ export interface Role {
   readonly name: string
   /** The number of processes in the role. */
   readonly count: number
-  /** False for a single process whose lane has only the role's name. */
+  /** Whether lane names include the process's number. It is false for a single process whose lane has only the role's name. */
   readonly isNumbered: boolean
 }
 
@@ -52,7 +55,10 @@ export function requireRoles(model: string, declared: Roles): readonly Role[] {
   })
 }
 
-/** @throws UserError `bad-model` if the model declares no role with this name */
+/**
+ * Looks up a role by name.
+ * @throws UserError `bad-model` if the model declares no role with this name
+ */
 export function roleOf(roles: readonly Role[], name: unknown, where: string): Role {
   const role = roles.find((one) => one.name === name)
   if (role !== undefined) return role

@@ -44,7 +44,7 @@ export interface FinishedSearch {
 export interface SearchConclusion {
   /** The results of the selected `SearchHooks.properties`. */
   readonly verdicts: ReadonlyMap<string, FinalVerdict>
-  /** If the model itself stopped the search before its end, the reason. The other properties are then undecided. */
+  /** The reason why the model itself stopped the search early, which leaves the other properties undecided, or `null` if it did not. */
   readonly stopped: string | null
 }
 

@@ -20,7 +20,7 @@ export class SlotBoundary implements SlotAccess {
   isInEffect = false
   /** Whether the call runs without labels, so that messages may be inspected as quickly as fields are. */
   isUnlabelled = false
-  /** Cleared while a network lists its messages as the arguments of steps. */
+  /** Whether messages are decoded when an inbox is read. It is false while a network lists its messages as the arguments of steps. */
   decodesMessages = true
   /** The last argument and result of `decodeMessages`. A network removes that envelope before the model can change it. */
   #received: { readonly data: unknown; readonly value: unknown } | null = null

@@ -55,9 +55,9 @@ export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
   /** Computes the initial value. It is lazy so that an error can name the slot. */
   readonly initial: () => Json
   readonly handle: (access: SlotAccess, slot: number) => object
-  /** For a bag, fifo or set, the initial elements as the model listed them. @hidden */
+  /** The initial elements of a bag, fifo or set, as the model listed them. @hidden */
   readonly elements?: Iterable<unknown>
-  /** For a set, the expected elements. The engine stores each in a separate slot. */
+  /** The elements that a set is expected to hold. The engine stores each in a separate slot. */
   readonly among?: readonly Json[]
   readonly codec?: SetCodec
 }
@@ -67,7 +67,7 @@ export interface FamilySlot<View, Draft> extends Slot<View, Draft> {
   readonly members: readonly Slot<unknown, unknown>[]
 }
 
-/** Several slots behind one interface, such as a network. `view` builds the object that model functions receive. */
+/** A group of slots behind one interface, such as a network. `view` builds the object that model functions receive. */
 export interface CompositeSlot<View, Draft> extends Slot<View, Draft> {
   readonly kind: 'composite'
   readonly parts: Readonly<Record<string, Slot<unknown, unknown>>>
@@ -365,7 +365,7 @@ export function id(number: number): Id {
   return fail('bad-model', `id(${number}): an id must be a non-negative integer`)
 }
 
-/** By kind of slot, a member that ordinary data with such a `kind` is unlikely to have. */
+/** Maps each kind of slot to a member that distinguishes such a slot from user data that happens to have the same `kind`. */
 const slotMembers: ReadonlyMap<unknown, string> = new Map([
   ['cell', 'alternatives'],
   ['accumulator', 'handle'],

@@ -15,7 +15,7 @@ import { arrayKeys, indexOfKey, View } from './view.ts'
 export interface SlotNode {
   readonly name: string
   readonly slot: Slot<unknown, unknown>
-  /** Unique within the layout. */
+  /** The node's ID, which is unique within the layout. */
   readonly id: number
   /** The flat slots that it covers are `from` to `to - 1`. */
   readonly from: number
@@ -26,18 +26,21 @@ export interface SlotNode {
 
 /** Lazily creates and caches the views through which one call of a model function accesses a state and its non-cell slots. */
 export class StateObjects implements SlotAccess {
-  /** In a step property, the state on the other side of the step. Slots that the step leaves unchanged are the same object in both. */
+  /**
+   * The state on the other side of the step, or `null` outside a step property. Slots that the step leaves unchanged are the same object in
+   * both.
+   */
   twin: { readonly objects: StateObjects; readonly isUnchanged: (slot: number) => boolean } | null = null
   readonly #access: SlotAccess
   /** The views created so far, by node ID. */
   #objects: (object | undefined)[] = []
-  /** By the node id of a composite slot, the record of its parts. */
+  /** Caches the record of each composite slot's parts, indexed by the slot's node ID. */
   readonly #parts: (object | undefined)[] = []
 
   /** Whether `renew` has been called, so that the views of parts serve many calls. */
   #isReused = false
 
-  /** Present if the state has plain fields. */
+  /** The heap that holds the state's plain fields, if it has any. */
   readonly heap: PlainHeap | undefined
 
   constructor(access: SlotAccess, heap: PlainHeap | undefined) {
@@ -45,7 +48,10 @@ export class StateObjects implements SlotAccess {
     this.#access = heap?.slots ?? access
   }
 
-  /** @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined` */
+  /**
+   * Creates the state object that a model function receives.
+   * @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined`
+   */
   createRoot(nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean): Record<string, unknown> {
     const root = new StateHandle(this, nodes, isOptional).expose() as Record<string, unknown>
     if (this.heap !== undefined) this.heap.root = root

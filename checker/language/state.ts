@@ -14,7 +14,7 @@ type View<S> = S extends Slot<infer V, unknown> ? V : FieldType<S>
 type Draft<S> = S extends Slot<unknown, infer D> ? D : FieldType<S>
 /** The names of cells and plain fields. */
 type CellKeys<L> = { [K in keyof L]: L[K] extends { kind: 'cell' } ? K : PlainKey<K, L[K]> }[keyof L]
-/** `K` if a member of type `F` is a plain field, and otherwise `never`. */
+/** Selects the keys of plain fields: the result is `K` if a member of type `F` is not a slot, and otherwise `never`. */
 export type PlainKey<K, F> = F extends Slot<unknown, unknown> | undefined ? never : K
 
 /** The read-only state that guards, `over` and properties receive. A write stops the check. */
@@ -69,6 +69,7 @@ function createPlainFields(slots: readonly FlatSlot[], layout: Layout, { prototy
 }
 
 /**
+ * Flattens a model's layout into numbered slots.
  * @param plain present if the state has plain fields
  */
 export function stateShape(layout: Layout, isOptional: (name: string) => boolean, plain?: PlainStateOptions): StateShape {

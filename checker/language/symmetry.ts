@@ -38,7 +38,7 @@ export interface PerId {
   readonly '~perId': Names
   /** The ID of the process that the first member belongs to. */
   readonly first: number
-  /** If there is one member per pair of processes, in row-major order, the number of processes. */
+  /** The number of processes, if there is one member per pair of processes. The members are then in row-major order. */
   readonly side?: number
 }
 
@@ -55,7 +55,7 @@ export interface SymmetrySpec<L extends object> {
  * @opaque
  */
 export interface Symmetry {
-  /** Any two processes in one list are interchangeable. */
+  /** The groups of symmetric process IDs. Any two processes in one list are interchangeable. */
   readonly ids: readonly (readonly number[])[]
   /** Returns the name of a process for messages. */
   nameOf(id: number): string
@@ -63,9 +63,9 @@ export interface Symmetry {
   readonly remedy: string
   /** Whether symmetry is already established, so that the engine need not verify it. */
   readonly isCertain?: boolean
-  /** Present if the permutations are defined on values, which allows views, asymmetric layouts and a weaker verification. */
+  /** The permutations, if they are defined on values. That form allows views, asymmetric layouts and a weaker verification. */
   readonly ofValues?: ValueSymmetry
-  /** Present if the model has plain fields. `value` needs them in the form that this gives them. */
+  /** Converts the model's plain fields, if it has any, to the form that `value` needs. */
   readonly joiner?: FieldJoiner | undefined
   /** Returns the slot to which a permutation moves this slot's value. Slots of one family move to one family. */
   slot(slot: number, to: Renaming): number
@@ -80,13 +80,14 @@ export interface Symmetry {
   readonly withNetworks?: Symmetry
 }
 
-/** Implemented by composite slots that supply the annotations of their own parts. */
+/** The interface of composite slots that supply the symmetry annotations of their own parts. */
 export interface NamedParts {
   names(message: Names): Readonly<Record<string, Names>>
 }
 
 /**
- * In `symmetry`, marks a family, list, record or `Map` as having one member per process. A `Map` keeps the order of its entries.
+ * Returns an annotation for `symmetry` that marks a family, list, record or `Map` as having one member per process. A `Map` keeps the order
+ * of its entries.
  *
  * @param names where each member holds process IDs
  * @param first the ID of the process that the first member belongs to
@@ -244,10 +245,10 @@ export class Annotation {
   readonly isEmpty: boolean
   readonly #names: Names
   readonly #where: string
-  /** By field; the annotation for the members of a `perId` has the empty name. */
+  /** The nested annotations, keyed by field name. The annotation for the members of a `perId` has the empty name. */
   readonly #inner: ReadonlyMap<string, Annotation>
   readonly #ids: readonly number[]
-  /** For a `perId`, whether any value had a member for one of the ids. */
+  /** Whether this `perId` annotation has met a value with a member for one of the symmetric process IDs. */
   #hasMoved = false
   #hasFit = false
   /** The first value of a shape that the annotation cannot describe. */
@@ -402,7 +403,10 @@ class FieldRenamer {
     this.#scratch = new ScratchForms(fields.registry)
   }
 
-  /** @param value of the field's slot, after `FieldJoiner.join` */
+  /**
+   * Returns a field's value with its process IDs renamed.
+   * @param value of the field's slot, after `FieldJoiner.join`
+   */
   rename(field: string, value: Json, to: Renaming): Json {
     const joined = findTag(value, joinedTag)
     if (joined !== undefined) return typeof joined === 'string' ? value : { [joinedTag]: this.#renameTogether(joined as JsonRecord, to) }

@@ -7,14 +7,14 @@ import type { StateObject } from './state.ts'
 export type StatePredicate = (s: StateObject) => unknown
 export type StepPredicate = (before: StateObject, after: StateObject) => unknown
 
-/** A formula is true or false of an infinite execution. Subformulas may be shared. */
+/** A formula of temporal logic, which is true or false of an infinite execution. Subformulas may be shared. */
 export type TemporalFormula =
   /** The first state satisfies `test`. */
   | { readonly kind: 'state'; readonly test: StatePredicate }
   /** Some step changes the state and satisfies `test`: `<><<A>>_vars`. */
   | { readonly kind: 'occurs'; readonly test: StepPredicate }
   | { readonly kind: 'not' | 'always' | 'eventually'; readonly body: TemporalFormula }
-  /** Without parts, `and` is true and `or` is false. */
+  /** A conjunction or disjunction. Without parts, `and` is true and `or` is false. */
   | { readonly kind: 'and' | 'or'; readonly parts: readonly TemporalFormula[] }
 
 /** Constructors of formulas. */

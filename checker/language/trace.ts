@@ -36,7 +36,7 @@ export interface Trace {
   readonly model: string
   readonly constants: Readonly<Record<string, ConstantValue>>
   readonly bugs: readonly string[]
-  /** Present if the model is a TLA+ specification whose CHOOSE used TLC's order of values. If absent, the order was alphabetical. */
+  /** The order in which the CHOOSE of a TLA+ specification tried values. If absent, the order was alphabetical. */
   readonly valueOrder?: 'tlc'
   /** The strategy that found the trace, or `by-hand` if a user chose the steps. */
   readonly strategy: Strategy | 'by-hand'
@@ -57,12 +57,15 @@ export interface Trace {
    * forever. Equals `steps.length` if the execution stops. Present for liveness properties, and for a `path` that ends in a loop.
    */
   readonly loop?: number
-  /** `false` if the check ignored the model's fairness assumptions; absent otherwise. */
+  /** Whether the check applied the model's fairness assumptions. The field is absent if it did. */
   readonly fairness?: false
-  /** `false` if the check ignored the model's `boundary`; absent otherwise. */
+  /** Whether the check applied the model's `boundary`. The field is absent if it did. */
   readonly boundary?: false
-  /** Present on a `path` if a model function threw in its last state or step. */
+  /** Marks a trace of kind `path` in whose last state or step a model function threw. */
   readonly endsInError?: true
-  /** With `endsInError`, if an action threw: its call in the last state, with the arguments known by then. It is not among `steps`. */
+  /**
+   * The action call that threw in the last state, with the arguments known by then. It occurs only with `endsInError`, and is not among
+   * `steps`.
+   */
   readonly failedStep?: TraceStep
 }

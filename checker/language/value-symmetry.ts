@@ -21,7 +21,7 @@ export interface TermBuilder {
   atom(key: unknown): number
   process(id: number): number
   tuple(members: readonly number[]): number
-  /** The members must be distinct. */
+  /** Returns the term of a set. The members must be distinct. */
   set(members: readonly number[]): number
   /** Returns whether a term contains no process. */
   isFixed(term: number): boolean

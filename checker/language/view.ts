@@ -23,7 +23,10 @@ class RecordTarget {
   }
 }
 
-/** After `Object.freeze`, `seal` or `preventExtensions`, the invariants of proxies require that the target mirrors all members. */
+/**
+ * Returns whether a proxy's target holds copies of the view's members. After `Object.freeze`, `seal` or `preventExtensions`, the invariants
+ * of proxies require that the target mirrors all members.
+ */
 function isMirrored(target: object): boolean {
   return !Object.isExtensible(target)
 }

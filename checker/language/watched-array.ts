@@ -3,7 +3,7 @@ import { requireNative } from './call.ts'
 import type { TermAccess } from './collections.ts'
 import { indexOfKey } from './view.ts'
 
-/** `util.inspect` bypasses traps and looks at the target. */
+/** The target of the array proxies. It has an inspection hook, because `util.inspect` bypasses traps and looks at the target. */
 const target: unknown[] = Object.assign([], { [inspect.custom]: requireNative })
 
 /**

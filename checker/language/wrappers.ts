@@ -9,7 +9,7 @@ export type WrappedFunction = readonly [owner: object, name: string, wrap: (orig
 /** A group of wrappers, which stay installed until every `acquire` has had its `release`. */
 export class Wrappers {
   readonly #list: () => readonly WrappedFunction[]
-  /** By original. Reusing a wrapper preserves its identity, and the optimized code that calls it. */
+  /** Maps each original function to its wrapper. Reusing a wrapper preserves its identity, and the optimized code that calls it. */
   readonly #cache: WeakMap<BuiltIn, BuiltIn> = new WeakMap()
   #installed: (readonly [owner: object, name: string, original: BuiltIn])[] = []
   #users = 0

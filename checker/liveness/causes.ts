@@ -13,7 +13,7 @@ export interface UntakenAction {
   readonly name: string
   /** The element of `each`, or `undefined` if the action has none. */
   readonly each: Json | undefined
-  /** `heal` ends a partition of a network. A `fault` is unfair by design. */
+  /** The kind of action. `heal` ends a partition of a network. A `fault` is unfair by design. */
   readonly kind: 'ordinary' | 'fault' | 'heal'
   /** The strongest fairness condition that covers one of its steps, or `null` if none does. */
   readonly fairness: 'weak' | 'strong' | null
@@ -31,7 +31,7 @@ export interface ExhaustedBounds {
 export interface LoopCauses {
   /** Whether the check ignored fairness assumptions that rule the execution out. */
   readonly isRuledOut: boolean
-  /** Has the fairness that the model declares, even if the check ignored it. */
+  /** The actions that the loop could take but never does. Each has the fairness that the model declares, even if the check ignored it. */
   readonly untaken: readonly UntakenAction[]
   /** The bounds that disable a fair action in every state of the loop. */
   readonly exhausted: readonly ExhaustedBounds[]

@@ -53,9 +53,9 @@ export interface Lasso {
 export interface Liveness {
   /** The limit that stopped the check before every property was decided, or `null`. */
   readonly limit: Limit | null
-  /** For each decided property, its counterexample, or `null` if there is none inside the boundary. */
+  /** Maps each decided property to its counterexample, or to `null` if there is none inside the boundary. */
   readonly decided: ReadonlyMap<string, Lasso | null>
-  /** For each property that has no counterexample but could be violated outside the boundary, a shortest path to the outside. */
+  /** Maps each property that has no counterexample, but could be violated outside the boundary, to a shortest path that leaves it. */
   readonly leaving: ReadonlyMap<string, Prefix>
   /** The `leadsTo` properties that hold vacuously, because no state satisfies their trigger. */
   readonly unasked: readonly string[]
@@ -72,7 +72,7 @@ export interface Liveness {
 }
 
 /**
- * Checks all liveness properties of a program, yielding progress. The exploration must be complete.
+ * Checks all liveness properties of a compiled model, yielding progress. The exploration must be complete.
  * @param size restricts the graph to states with lower IDs. A lasso found there is real, but finding none proves nothing.
  */
 export function* decideLiveness(
@@ -168,7 +168,7 @@ interface LivenessClaim {
 /** The name of a synthetic claim that every fair execution violates. It detects whether one exists. */
 const fairExecutionClaim = ''
 
-/** Repeated analyses of a growing graph share their memoized predicates. */
+/** Caches the liveness claims of each machine, so that repeated analyses of a growing graph share their memoized predicates. */
 const claimsByMachine = new WeakMap<Machine, readonly LivenessClaim[]>()
 
 /**

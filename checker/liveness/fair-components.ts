@@ -19,9 +19,9 @@ import { poll } from '../../core/halt.ts'
 import type { StateGraph } from './graph.ts'
 
 export interface FairComponentOptions {
-  /** 1 for each state to include in the search. */
+  /** Marks with 1 each state to include in the search. */
   readonly region: Uint8Array
-  /** A component is accepted only if one of its states satisfies this predicate. By default, all states do. */
+  /** A predicate that at least one state of an accepted component must satisfy. By default, all states do. */
   readonly wanted?: (state: number) => boolean
   /** Called with the size of each allocation before it is made. */
   readonly reserve: (bytes: number) => void

@@ -27,7 +27,7 @@ export function confirmLasso(lasso: Lasso, search: Search, provenance: SearchPro
   return 'refused' in replayed ? null : replayed
 }
 
-/** A view often hides a counter or a history that grows forever, so a loop is repeated for at most this many steps. */
+/** The most steps for which a loop is repeated until it closes. A view often hides a counter or a history that grows forever. */
 const repeatedStepsMax = 1_000
 
 function replayLasso(lasso: Lasso, search: Search, provenance: SearchProvenance, isMerged: boolean): Trace | { readonly refused: string } {

@@ -25,7 +25,7 @@ interface Obligations {
 /** Builds short fair loops within a fair component. The loops are found greedily and are not always the shortest. */
 export class LoopBuilder {
   readonly #search: LoopSearch
-  /** For each state, the edge by which the current BFS reached it, or -1. */
+  /** The edge by which the current breadth-first search reached each state, or -1 if it has not. */
   readonly #parentEdge: Int32Array
   readonly #parentState: Int32Array
 

@@ -12,7 +12,7 @@ import type { StatePredicate, StepPredicate, TemporalFormula } from '../language
 /** A formula in negation normal form. Equal formulas are the same object. */
 export interface NormalFormula {
   readonly id: number
-  /** `fails` negates `holds`, and `never` negates `occurs`. */
+  /** The outermost operator. `fails` negates `holds`, and `never` negates `occurs`. */
   readonly kind: 'holds' | 'fails' | 'occurs' | 'never' | 'and' | 'or' | 'always' | 'eventually'
   /** An index into `NormalForm.states` for `holds` and `fails`, and into `NormalForm.steps` for `occurs` and `never`; otherwise -1. */
   readonly predicate: number
@@ -43,11 +43,12 @@ export interface FormulaCase {
 export interface NormalForm {
   readonly states: readonly StatePredicate[]
   readonly steps: readonly StepPredicate[]
-  /** The formula is the disjunction of these cases. */
+  /** The cases whose disjunction is the formula. */
   readonly cases: readonly FormulaCase[]
 }
 
 /**
+ * Converts a temporal formula to negation normal form, and splits it into cases.
  * @param label names the formula in errors
  * @throws UserError `bad-model` if the formula has too many cases
  */

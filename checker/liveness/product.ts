@@ -21,9 +21,9 @@ export type PredicateValues = Pick<StateGraph, 'satisfied' | 'satisfying'>
 
 export interface ProductGraph {
   readonly graph: StateGraph
-  /** For each node, its state in the original graph. */
+  /** Maps each node of the product to its state in the original graph. */
   readonly states: Int32Array
-  /** For each edge, its index in the original graph. */
+  /** Maps each edge of the product to its index in the original graph. */
   readonly edges: Int32Array
 }
 
@@ -65,7 +65,7 @@ export function* buildProduct(
   reserve(4 * (graph.size + edgeCount))
   const stateClasses = classifyRows(columns(satisfied, ['holds', 'fails']), graph.size)
   const edgeClasses = classifyRows(columns(satisfying, ['occurs', 'never']), edgeCount)
-  /** For each tableau node, its successors by the classes of the state and the edge. */
+  /** Caches the successors of each tableau node, keyed by the classes of the state and the edge. */
   const transitions: Map<number, readonly number[]>[] = []
   const follow = (node: number, state: number, edge: number): readonly number[] => {
     transitions[node] ??= new Map()

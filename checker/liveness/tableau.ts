@@ -17,16 +17,19 @@ import { isEventuality, type NormalFormula, oversizedFormulaError } from './norm
 
 /** The truth values of the predicates on one step, by index. */
 export interface StepValuation {
-  /** In the state before the step. */
+  /** Returns whether a state predicate holds in the state before the step. */
   readonly state: (predicate: number) => boolean
-  /** `null` if the step is unknown, in which case it may satisfy any formula. */
+  /** Returns whether a step predicate holds. It is `null` if the step is unknown, in which case the step may satisfy any formula. */
   readonly step: ((predicate: number) => boolean) | null
 }
 
 /** A set of formulas, with one bit for each. */
 type FormulaSet = bigint
 
-/** Node 0 is the initial node. */
+/**
+ * The tableau of a temporal formula: an automaton whose nodes are sets of subformulas that remain to be satisfied. Node 0 is the initial
+ * node.
+ */
 export class Tableau {
   /** All subformulas. */
   readonly formulas: readonly NormalFormula[]

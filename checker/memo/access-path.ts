@@ -9,7 +9,7 @@ export const noSlot = -1
 const unknown = -1
 
 export class AccessPath {
-  /** Unique among the paths of one slot. */
+  /** The path's ID, which is unique among the paths of one slot. */
   readonly id: number
   readonly slot: number
   readonly path: readonly string[]
@@ -19,7 +19,7 @@ export class AccessPath {
   whole: number = unknown
   /** Maps another path to the probe that compares the values at the two paths. */
   equalities: Map<AccessPath, number> | null = null
-  /** In a step property, the same path on the other side of the step. */
+  /** The same path in the state on the other side of the step. Only step properties use it. */
   twin: AccessPath | null = null
   #dotted: string | null = null
   /** The counter for `id`, shared by all paths of a slot. */

@@ -21,7 +21,7 @@ export type DraftChange =
 /** The changes to one cell. None lies inside a member that another replaces, so their order does not matter. */
 export interface DraftChanges {
   readonly all: readonly DraftChange[]
-  /** Equal keys imply equal changes. Equal changes made in another order may have different keys. */
+  /** A cache key for the changes. Equal keys imply equal changes. Equal changes made in another order may have different keys. */
   readonly key: string
   /** Whether the read set alone proves that the changes alter the value. */
   readonly isEvident: boolean
@@ -253,7 +253,7 @@ class DraftNode extends View {
     return inner.proxy
   }
 
-  /** Does not read the old value. The engine determines later whether the step changed the state. */
+  /** Assigns a member of the draft without reading its old value. The engine determines later whether the step changed the state. */
   protected write(key: string, value: unknown): void {
     if (this.isArray && key !== 'length' && Number.isNaN(Number(key)))
       fail('not-plain-data', `assigns "${key}" of an array, but only its elements are stored; use a record for named members`)

@@ -14,7 +14,10 @@ export class PlainInterner extends Interner<Json> {
     super((value) => canonicalKey(value))
   }
 
-  /** @throws UserError `not-plain-data`, naming `path` and the offending member */
+  /**
+   * Interns a value and returns its ID.
+   * @throws UserError `not-plain-data`, naming `path` and the offending member
+   */
   idOf(value: unknown, path: string = 'value', reveal?: Reveal): number {
     const retained = typeof value === 'object' ? this.#idsOfObjects.get(value) : undefined
     if (retained !== undefined) return retained
@@ -44,7 +47,10 @@ export class CollectionInterner {
     return this.#values.length
   }
 
-  /** @throws UserError `not-plain-data`, naming `path` and the offending member */
+  /**
+   * Interns a collection and returns its ID.
+   * @throws UserError `not-plain-data`, naming `path` and the offending member
+   */
   idOf(elements: unknown, path?: string, reveal?: Reveal): number {
     const numbers: number[] = []
     for (const element of elements as readonly unknown[]) numbers.push(this.#elements.idOf(element, path, reveal))
@@ -62,7 +68,7 @@ export class CollectionInterner {
 
 /** Interns the decoded values of slots that have a codec. */
 export class DecodedInterner {
-  /** By ID. */
+  /** The interned values, indexed by ID. */
   readonly values: unknown[] = []
   readonly #ids: Map<unknown, number> = new Map()
   readonly #codec: SlotCodec
@@ -111,7 +117,10 @@ export class TermInterner {
     return this.#ids.size
   }
 
-  /** @throws UserError `not-plain-data`, naming `path` and the offending member */
+  /**
+   * Interns a value and returns its ID.
+   * @throws UserError `not-plain-data`, naming `path` and the offending member
+   */
   idOf(value: unknown, path?: string, reveal?: Reveal): number {
     return this.#ids.id(this.#terms.of(value, path, reveal))
   }

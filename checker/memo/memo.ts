@@ -115,7 +115,7 @@ interface FunctionEntries<T> {
   readonly frontRoot: number
 }
 
-/** A function stays with the tracker once its direct runs have failed this often, and in more than a quarter of the cases. */
+/** The number of failed direct runs from which a function stays with the tracker, if they are more than a quarter of its direct runs. */
 const failedRunsMin = 8
 
 /** A model function with a cache. See the invariants above. */

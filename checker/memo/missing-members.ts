@@ -9,7 +9,10 @@ export interface MissingMember {
   readonly isNear: boolean
 }
 
-/** @param path leads to `owner`, which has no member `name` */
+/**
+ * Describes a read of a missing member, and says whether its name resembles an existing one.
+ * @param path leads to `owner`, which has no member `name`
+ */
 export function describeMissing(path: readonly string[], name: string, owner: object): MissingMember {
   const place = path.join('.') || 'a value'
   const known = Object.keys(owner)

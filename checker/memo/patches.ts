@@ -6,7 +6,7 @@ import type { DraftChange } from './drafts.ts'
 export class TermPatch {
   readonly #terms: TermTable
   readonly #keys: TermKey[] = []
-  /** For each key, the new term, `noTerm` to remove the member, or a patch for its contents. */
+  /** The change to the member at each key: its new term, `noTerm` to remove it, or a patch for its contents. */
   readonly #members: (number | TermPatch)[] = []
   /** The new length of a list, or -1 to keep it. */
   #length = -1

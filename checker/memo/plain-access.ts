@@ -70,14 +70,20 @@ class PlainAccess implements DirectAccess {
   readonly #operations: ReusedList<readonly [number, number]> = new ReusedList()
   /** The objects that were passed to operations, with their terms at that time. */
   readonly #sent: ReusedList<SentObject> = new ReusedList()
-  /** By name, a map from slot and argument term to operation ID. */
+  /** Caches operation IDs. Each operation name has a map from a slot and an argument term to the ID. */
   readonly #operationIds: Map<string, PairMap> = new Map()
   /** Maps the term of a query's argument to its argument ID. */
   readonly #argumentIds: Map<number, number> = new Map()
-  /** By question, a map from slot and value ID to the term of a primitive answer. A monitor's question may run a whole consistency check. */
+  /**
+   * Caches the primitive answers of queries, because a monitor's query may run a whole consistency check. Each query name has a map from a
+   * slot and a value ID to the term of the answer.
+   */
   readonly #answers: Map<string, PairMap> = new Map()
 
-  /** By slot, the read-only copies for `#sharedState`. One is valid if `#sharedIn` has the current `#generation`. */
+  /**
+   * The read-only copies of the cells of `#sharedState`, indexed by slot. A copy is valid only while its entry in `#sharedIn` equals
+   * `#generation`.
+   */
   readonly #shared: (ReadOnlyCopy | null)[] = []
   readonly #sharedIn: number[] = []
   #sharedState: Int32Array = new Int32Array(0)
@@ -86,7 +92,7 @@ class PlainAccess implements DirectAccess {
   readonly #lent: ReusedList<ReadOnlyCopy> = new ReusedList()
   /** Whether the shared copies were intact after their last use. A function that throws leaves this unknown. */
   #isVerified = true
-  /** In a step property, the layout. `null` if the property is about one cell. */
+  /** The layout of the state that a step property reads, or `null` if the property is about one cell. */
   #stepShape: StateShape | null = null
   readonly #after: SlotAccess
 
@@ -303,7 +309,10 @@ class PlainAccess implements DirectAccess {
     return this.#shared[slot] as ReadOnlyCopy
   }
 
-  /** Another state gets other objects even for equal cells, so a cache in the model that is keyed by one never answers for another state. */
+  /**
+   * Invalidates the shared read-only copies if the state has changed, or if they were not verified. Another state gets other objects even
+   * for equal cells, so a cache in the model that is keyed by one never answers for another state.
+   */
   #dropOutdatedCopies(): void {
     const state = this.#state
     const length = this.#afterOffset ?? state.length

@@ -18,10 +18,13 @@ import { IntMatrix } from './int-matrix.ts'
 import { TermPatch } from './patches.ts'
 
 export type ReadPart =
-  /** `peek` reads a primitive, or the kind of an object and the length of an array. `keys` reads its keys, and `whole` all of it. */
+  /**
+   * A read at a path within a slot. `peek` reads a primitive, or the kind of an object and the length of an array. `keys` reads its keys,
+   * and `whole` all of it.
+   */
   | { readonly kind: 'peek' | 'keys' | 'whole'; readonly path: readonly string[] }
   | Query
-  /** `is` tests whether the slot has a value ID, and `keeps` whether a patch would leave it unchanged. */
+  /** A test of a whole slot. `is` tests whether the slot has a value ID, and `keeps` whether a patch would leave it unchanged. */
   | { readonly kind: 'is'; readonly value: number }
   | { readonly kind: 'keeps'; readonly changes: readonly DraftChange[] }
   | Equality
@@ -51,14 +54,20 @@ interface Probe {
 
 /** The cached values of one probe, shared by the slots of a family. */
 interface PartTable {
-  /** Has one row per value ID of the slot, with the probe's value plus 1, or 0 if that is not computed yet or is too large to store. */
+  /**
+   * The matrix that stores the probe's values, with one row per value ID of the slot. An entry is the probe's value plus 1, or 0 if that is
+   * not computed yet or is too large to store.
+   */
   readonly sheet: IntMatrix
   readonly column: number
   /** Maps each key to the probe's value. */
   readonly idOf: Map<number | string, number>
 }
 
-/** The parts of a value are read in sequence, so their entries share a row of one cache line. */
+/**
+ * The number of columns in a matrix of probe values. The parts of a value are read in sequence, so their entries share a row of one cache
+ * line.
+ */
 const partsPerMatrix = 64
 
 export interface ProbeContext {
@@ -85,9 +94,9 @@ export class Probes {
   /** Interned read sets, by hash. */
   readonly #readSets: Map<number, readonly number[]> = new Map()
   readonly #seen: Occurrences = new Occurrences()
-  /** Keyed by family and part. */
+  /** The key functions and tables that probes share if they read the same part of slots in the same family. */
   readonly #shared: Map<string, Pick<Probe, 'keyOf' | 'table'>> = new Map()
-  /** For each family, the matrix that receives new columns. */
+  /** The matrix that receives the columns of new probes, indexed by slot family. */
   readonly #openMatrices: IntMatrix[] = []
   readonly #matrices: IntMatrix[] = []
 

@@ -8,7 +8,10 @@ export class ReadOnlyCopy {
   readonly slot: number
   readonly value: object
   readonly #objects: readonly object[]
-  /** For each object in turn: the length and elements of a list, or the names and members of a record and then `null`. */
+  /**
+   * A flat record of the copy's contents, used to detect changes. A list contributes its length and elements. A record contributes its
+   * names and members, followed by `null`.
+   */
   readonly #snapshot: unknown[] = []
   #paths: Map<unknown, CellPath> | null = null
 

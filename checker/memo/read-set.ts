@@ -17,7 +17,7 @@ export interface CoarseSlots {
   add(slot: number): void
 }
 
-/** Tracking more parts of one slot costs more than it saves, so the slot is then tracked as a whole. */
+/** The most parts of one slot that are tracked separately. More would cost more than they save, so the whole slot is then tracked. */
 const partsMax = 48
 
 export class ReadSet {
@@ -25,7 +25,7 @@ export class ReadSet {
   probes: number[] = []
   /** The running function's set of slots to track as a whole, to which reads may add. */
   coarse: CoarseSlots = new Set()
-  /** `null` unless the function is a step property. */
+  /** The access paths into the states before and after a step, or `null` unless the function is a step property. */
   readonly step: StepPaths | null
   readonly #table: Probes
   #state: Int32Array = new Int32Array(0)
@@ -76,7 +76,10 @@ export class ReadSet {
     this.#addPart(slot, this.#table.of(slot, query))
   }
 
-  /** @param probe negative if it has no ID yet */
+  /**
+   * Returns whether a probe is in the read set.
+   * @param probe negative if it has no ID yet
+   */
   has(probe: number): boolean {
     return probe >= 0 && this.#seen.has(probe)
   }

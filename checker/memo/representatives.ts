@@ -18,7 +18,7 @@ interface RepresentedSlot {
   readonly parts: readonly number[]
   /** The root of the trie from the values of `parts` to the representative. */
   readonly root: number
-  /** Indexed by value ID: the representative plus 1, or 0 if it is not computed yet. */
+  /** Caches the representative of each value ID. An entry is the representative plus 1, or 0 if it is not computed yet. */
   known: Int32Array
 }
 

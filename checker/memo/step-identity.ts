@@ -16,7 +16,7 @@ export interface StepPaths {
 
 export class StepIdentity {
   readonly #places: StepPaths
-  /** For the states before and after, the readers that have no partner yet. */
+  /** The readers that have no partner on the other side of the step yet: first those of the state before, then those of the state after. */
   readonly #unpaired: readonly [Map<AccessPath, Reader>, Map<AccessPath, Reader>] = [new Map(), new Map()]
 
   constructor(places: StepPaths) {

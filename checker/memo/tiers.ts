@@ -57,7 +57,7 @@ const samplesPerReview = 16
  */
 const earlyReview = { samples: 4, total: 64 }
 const [checkedFirst, checkIntervalMax] = [64, 8192]
-/** Above this miss rate the entries are mostly a waste of memory, and are freed. */
+/** The cache miss rate above which the entries are freed, because they are mostly a waste of memory. */
 const wastefulMissRate = 0.75
 /** Samples become up to this many times rarer while a cache is cheaper than direct evaluation, so that they add little to its cost. */
 const backoffMax = 64
@@ -71,7 +71,7 @@ export interface ReleasableCache {
 
 /** The state shared by the tiers of one machine. */
 export class Tiers {
-  /** Set while all caches are bypassed, to check their results. */
+  /** Whether all caches are currently bypassed, in order to check their results. */
   isBypassed = false
   /** The number of samples that all tiers have taken. */
   samples = 0
@@ -276,7 +276,10 @@ export class Tier {
 /** The error for two ways of evaluating the model that have given different results. */
 export class MismatchError extends UserError {}
 
-/** @param what names the results that differ */
+/**
+ * Creates the error for two evaluations of one state that disagree.
+ * @param what names the results that differ
+ */
 export function cacheMismatchError(what: string): UserError {
   return new MismatchError(
     'impure',

@@ -70,9 +70,9 @@ export class Tracker implements SlotAccess {
   #watching = false
   /** The values that were assigned to cells. */
   #assigned: Set<unknown> = new Set()
-  /** By slot, the current value of a cell: a draft, an assigned value, or a decoded one. */
+  /** Maps the slot of a cell to its current value, which is a draft, an assigned value or a decoded value. */
   #drafts: Map<number, unknown> = new Map()
-  /** By slot, the draft of the cell's original value. */
+  /** Maps the slot of a cell to the draft of its original value, even if the cell has since been assigned another value. */
   #opened: Map<number, object> = new Map()
   readonly #parts: Drafts
   /** Patch operation IDs, keyed by slot and by the key of their changes. */
@@ -82,7 +82,7 @@ export class Tracker implements SlotAccess {
   readonly #readerCallbacks: { run: number } & Omit<ReaderReads, 'run'>
   /** The readers of the current run, by slot. */
   #readers: Map<number, Reader> = new Map()
-  /** In a watching run, the readers of arguments and elements, by the object behind them. */
+  /** Maps each argument or collection element to the reader that watches it, in a run that watches such objects. */
   #watchers: Map<object, Reader> = new Map()
   #stepIdentity: StepIdentity | null = null
   /** Whether the function tried to change an argument or an element in this run. Only a watching run detects it. */
@@ -237,7 +237,7 @@ export class Tracker implements SlotAccess {
     return view instanceof Reader && view.place.slot !== noSlot ? view.place : this.#decodedCells?.locate(value)
   }
 
-  /** In a step property, whether a slot has the same value before and after. */
+  /** Returns whether a slot has the same value before and after the step. Only step properties may call it. */
   readonly isUnchanged = (slot: number): boolean => {
     const { twinOf, areEqual } = this.readSet.step as StepPaths
     return areEqual(this.readSet.rootPathOf(slot), twinOf(this.readSet.rootPathOf(slot)))

@@ -15,7 +15,7 @@ interface ViewComponent {
   readonly size: () => number
 }
 
-/** The canonical form is the vector of component IDs. */
+/** Maps a state to its canonical form under a VIEW, which is the vector of the IDs of the view's components. */
 export class ViewCanonicalizer implements Canonicalizer {
   readonly layout: StateLayout
   readonly size = 1

@@ -99,7 +99,10 @@ class SplitArrayCounter implements ValueCounter {
   /** The words of a state that hold the slots, at least two, and the bits of the slots in each of them. */
   readonly #words: Int32Array
   readonly #masks: Int32Array
-  /** Table `i` interns the result of the previous table, or the first word, together with word `i + 1`. */
+  /**
+   * The tables that number the distinct combinations. Table `i` interns the result of the previous table, or the first word, together with
+   * word `i + 1`.
+   */
   readonly #tables: readonly PairTable[]
 
   constructor({ words, wordOf, shiftOf, maskOf }: StateLayout, slots: readonly number[], reserve: (bytes: number) => void) {

@@ -137,7 +137,7 @@ function* findPath(search: Search, target: Int32Array, level?: UnfinishedLevel):
 
 /** The visited states among which `findPath` looks for a predecessor of its target. */
 interface CandidateQueue {
-  /** State IDs. The iteration includes those that are added during it. */
+  /** The IDs of the candidate states. The iteration includes those that are added during it. */
   readonly states: Iterable<number>
   /** Returns -1 for an initial state. */
   readonly parentOf: (state: number) => number

@@ -21,7 +21,10 @@ const conventionalFields: readonly string[] = [itself, 'kind', 'type', 'tag', '_
 /** Fields that are preferred to others as the discriminant, provided that they have several values. */
 const preferredFields: readonly string[] = [tags.type, '0', 'op']
 
-/** @param message as a network stores it, so a class instance is a record with `tags.type` */
+/**
+ * Reduces a message to its field names and the values that could name its kind.
+ * @param message as a network stores it, so a class instance is a record with `tags.type`
+ */
 export function outlineMessage(message: Json): MessageOutline {
   if (typeof message === 'string') return { [itself]: message }
   if (typeof message !== 'object' || message === null) return {}

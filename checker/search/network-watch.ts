@@ -10,13 +10,18 @@ import type { CheckResult, Progress } from './result.ts'
 import type { Search, SearchRun } from './search.ts'
 import { UnhandledMessages } from './unhandled-messages.ts'
 
-/** `possible` means that the search is not reduced, but could be, and that the user has not ruled it out. */
+/**
+ * The status of the option `reduce` in a search. `possible` means that the search is not reduced, but could be, and that the user has not
+ * ruled it out.
+ */
 export type ReducePlan = 'applied' | 'possible' | 'off'
 
 /** Ends a reduced search that has turned out to be unsound. The message is the reason, as a clause. The check then starts again. */
 export class NetworkReadError extends MismatchError {}
 
-/** The advice rests on at most this many first states, so it does not depend on when it is computed. */
+/**
+ * The number of first states on which the advice to use `reduce` rests. It is fixed, so the advice does not depend on when it is computed.
+ */
 const advisedFromStates = 10_000
 
 export class NetworkWatch {

@@ -26,9 +26,9 @@ export interface Progress {
   readonly expected?: { readonly least: number; readonly most: number } | null
   /** Slots whose values keep growing, which suggests an infinite state space. BFS only. */
   readonly growing?: readonly string[]
-  /** Set during the searches of the option `probeBounds`. The counts are then the final ones of the check. */
+  /** Whether the extra searches of the option `probeBounds` are running. The counts are then the final ones of the check. */
   readonly isProbing?: true
-  /** Set once a sample of the states has shown that the search would gain from the option `reduce`. */
+  /** Whether a sample of the states has shown that the search would gain from the option `reduce`. */
   readonly suggestsReduce?: true
 }
 
@@ -76,7 +76,10 @@ export interface BoundProbe {
   readonly alsoRaised?: readonly { readonly constant: string; readonly value: number }[]
   /** The violated property, or `null` if the model failed with an error. Absent if the search found neither. */
   readonly property?: string | null
-  /** If the search found neither: whether it explored every state. If it did not, a violation is still possible. */
+  /**
+   * Whether the search explored every state. If it did not, a violation is still possible. The field is present only if the search found
+   * neither a violation nor an error.
+   */
   readonly isComplete?: boolean
   /** The options that reproduce the violation or the error, if they are added to those of the check. */
   readonly options?: {
@@ -111,11 +114,17 @@ export interface CheckResult extends SharedCheckResult {
   readonly limit: Limit | null
   /** Structurally different states reached, initial ones included. `simulate` and `swarm` store no states, so they count every visit. */
   readonly distinct: number
-  /** With symmetry reduction: the number of orbits explored, which equals `distinct`, and the total number of states in them. */
+  /**
+   * The statistics of symmetry reduction, if it was used: the number of orbits explored, which equals `distinct`, and the total number of
+   * states in them. An orbit is a set of states that differ only by a renaming of processes.
+   */
   readonly symmetry: {
     readonly orbits: number
     readonly states: number
-    /** Set if the orbits may contain unreachable states, as when a CHOOSE breaks a tie. `states` then counts one state per orbit. */
+    /**
+     * Whether `states` is only a lower bound, which counts one state per orbit. This is the case if the orbits may contain unreachable
+     * states, as when a CHOOSE breaks a tie.
+     */
     readonly isLowerBound?: true
   } | null
   /** Why symmetry reduction was not used although the model requests it; otherwise `null`. */
@@ -172,11 +181,11 @@ export interface CheckResult extends SharedCheckResult {
   readonly properties: Readonly<Record<string, PropertyResult>>
   /** Actions that were taken, but whose every step led back to the state in which it started. */
   readonly ineffective: readonly string[]
-  /** `leadsTo` properties that hold vacuously, because no state satisfies their first condition. */
+  /** The names of the `leadsTo` properties that hold vacuously, because no state satisfies their first condition. */
   readonly unasked: readonly string[]
   /** A description of each field that the model read, that no value has, and whose name is close to that of an existing field. */
   readonly misspelt: readonly string[]
-  /** If a limit ended an exhaustive search: the slots whose values were still growing, and which may need a `boundary`. */
+  /** The slots whose values were still growing when a limit ended an exhaustive search. They may need a `boundary`. */
   readonly growing: readonly string[]
   /** Properties of the model that were not selected. */
   readonly unchecked: readonly string[]

@@ -14,12 +14,12 @@ export interface ThreadSetup {
 
 /** A request to expand consecutive states. */
 export interface ExpansionOrder {
-  /** Present if the thread must discard its states and values, and start with a new channel. */
+  /** The settings for a fresh start. If they are present, the thread must discard its states and values, and use a new channel. */
   readonly setup?: ThreadSetup
   /** The steps that have stored new classes or constants since the last order. */
   readonly registeringSteps: readonly RegisteringStep[]
   readonly terms: TermBatch
-  /** For each state, the reference of the value in each slot. */
+  /** The states to expand, one after another. Each consists of one value reference per slot. */
   readonly states: Int32Array
 }
 
@@ -41,7 +41,10 @@ export interface ExpansionReceipt {
 /** The record of a state that the search must expand itself. */
 export const declined = -1
 
-/** Another thread that answers orders in the order in which they were sent. The search never waits for it, so it may fail at any time. */
+/**
+ * A handle to a thread that expands states, and answers requests in the order in which they were sent. The search never waits for it, so it
+ * may fail at any time.
+ */
 export interface ExpansionThread {
   send(order: ExpansionOrder): void
   /** Returns the next receipt if it has arrived, and otherwise `null`. */

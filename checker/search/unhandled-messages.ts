@@ -34,7 +34,7 @@ export class UnhandledMessages {
     return this.#earlier && Object.fromEntries(this.#networks.map((network) => [network.name, this.#measureCoverage(network)]))
   }
 
-  /** Call it only after a complete search. */
+  /** Returns a warning for each kind of message that is sent but never accepted. Call it only after a complete search. */
   listWarnings(): string[] {
     // A property that was not selected may be the one that reads the messages.
     if (this.#earlier === undefined || this.#space.machine.program.unchecked.length > 0) return []
@@ -97,7 +97,10 @@ function listGuards({ actions }: Program, { name }: ProgramNetwork): Guard[] {
   return actions.filter(({ receives }) => receives === name).map(({ when }) => (when && generatedInfoOf(when)?.own) ?? null)
 }
 
-/** A handler without a guard accepts every message, and guards that do not use the message treat all kinds alike. */
+/**
+ * Returns whether handlers with these guards could leave some kind of message unhandled. A handler without a guard accepts every message,
+ * and guards that do not use the message treat all kinds alike.
+ */
 function mayRefuseKinds(guards: readonly Guard[]): boolean {
   return guards.length === 0 || (!guards.includes(null) && guards.some(usesMessage))
 }

@@ -1,6 +1,6 @@
 /**
  * A visited set that stores one state per equivalence class, for symmetry and VIEW. Lookups use the canonical form, but the stored
- * representative is the first state reached. Paths between stored states are therefore real executions of the model.
+ * representative is the first state reached. Paths between stored states are therefore real paths of the model.
  */
 import type { StateLayout } from './layout.ts'
 import { TreeCompressedSet } from './tree-compressed-set.ts'

@@ -7,20 +7,22 @@
 import { hashPair } from '../../core/pair-table.ts'
 import { type Paging, type ReadStates, StatePageCache } from './page-cache.ts'
 
-/** Parent IDs are signed 32-bit integers, which limits every search. */
+/** The most states that any search can store, because parent IDs are signed 32-bit integers. */
 export const statesMax: number = 2 ** 31 - 1
 
 /**
  * A 32-bit word with ID + 1 in its low bits and fingerprint bits above, then one more fingerprint byte. A zero word marks an empty entry.
  */
 const entryBytes = 5
-/** The table is split into segments, so that growing it needs no second copy. */
+/**
+ * The base-2 logarithm of the number of entries in a segment. The table is split into segments, so that growing it needs no second copy.
+ */
 const segmentBits = 15
 const segmentEntries = 2 ** segmentBits
 const loadMax = 0.85
 /** The growth factor. Each resize reads all states again. */
 const growth = 1.25
-/** States are hashed in batches of this size, so that the CPU overlaps their cache misses. */
+/** The number of states that are hashed together, so that the CPU overlaps their cache misses. */
 const batchStates = 256
 const batch = { parts: new Int32Array(batchStates), entries: new Int32Array(batchStates), tags: new Int32Array(batchStates) }
 

@@ -17,7 +17,7 @@ export class CallCounter {
     this.#earlier = earlier
   }
 
-  /** Call before each batch of expansions. */
+  /** Starts to count the calls of a batch of expansions. Call it before each batch. */
   begin(): void {
     const { machine } = this.#space
     this.#runsBefore = machine.memo.runs
@@ -25,7 +25,10 @@ export class CallCounter {
       this.#rate = this.calls / this.states
   }
 
-  /** @param isCompiled whether WebAssembly has taken over */
+  /**
+   * Updates the counts after a batch of expansions.
+   * @param isCompiled whether WebAssembly has taken over
+   */
   end(isCompiled: boolean): void {
     if (isCompiled && this.#rate === null) return
     const { table, machine } = this.#space

@@ -13,9 +13,10 @@ import type { ParallelWalks } from './walks.ts'
 /** The options of `check` and `explore`: what to check, how to search, and when to stop. */
 export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, 'signal'> {
   /**
-   * `bfs` and `dfs` explore every state, and `bfs` finds shortest counterexamples. The others take random walks: `swarm` with other
-   * rates and delays in each walk, which finds deep bugs best, `random` uniformly, `pct` by random priorities, and `simulate` as TLC does.
-   * By default, the search is `bfs`, but a long one shares its time with `swarm`, whose counterexamples may not be the shortest.
+   * The search strategy. `bfs` and `dfs` explore every state, and `bfs` finds shortest counterexamples. The others take random walks:
+   * `swarm` with other rates and delays in each walk, which finds deep bugs best, `random` uniformly, `pct` by random priorities, and
+   * `simulate` as TLC does. By default, the search is `bfs`, but a long one shares its time with `swarm`, whose counterexamples may not be
+   * the shortest.
    */
   readonly strategy?: Strategy
   /** Reproduces a randomized run; 1 by default. */
@@ -86,7 +87,7 @@ export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, '
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
 }
 
-/** The rules for the options of `check`. Those without a rule are validated where the program, the plan and the limits are built. */
+/** The rules for the options of `check`. Those without a rule are validated where the compiled model, the plan and the limits are built. */
 export const checkOptionRules: OptionRules<CheckOptions> = {
   ...(Object.fromEntries(checkOptionNames.map((name) => [name, true])) as OptionRules<CheckOptions>),
   ...sharedOptionRules,

@@ -52,8 +52,8 @@ export class Checkpointer {
   }
 
   /**
-   * Call it after every expansion, even if no checkpoint is due. Encoding a new finding may expand a state, which must not happen at a time
-   * that the clock chooses.
+   * Encodes the search's new findings for the next checkpoint. Call it after every expansion, even if no checkpoint is due. Encoding a new
+   * finding may expand a state, which must not happen at a time that the clock chooses.
    */
   encodeNewFindings(): void {
     const { violations, first } = this.#search.findings

@@ -30,7 +30,10 @@ export interface Companion {
   /** Whether many walks have all come to an end, which suggests that no value grows without bound. */
   readonly seemsFinite: boolean
   takeTurn(position: SearchPosition): Generator<Progress, TurnOutcome, void>
-  /** @param addsWitnesses whether to add the witnesses that the first search lacks to its findings */
+  /**
+   * Ends the second search, and returns its statistics.
+   * @param addsWitnesses whether to add the witnesses that the first search lacks to its findings
+   */
   close(addsWitnesses: boolean): Pick<Exploration, 'swarm' | 'seemsFinite'>
 }
 
@@ -45,7 +48,10 @@ export interface WalkReceipt extends WalkCounts {
   readonly work: number
 }
 
-/** Another thread that has the same model. The search repeats any walk that it has not received, so the thread may fail at any time. */
+/**
+ * A handle to a thread that takes random walks of the same model. The search repeats any walk that it has not received, so the thread may
+ * fail at any time.
+ */
 export interface WalkThread {
   /** Starts an order, and returns false if the thread cannot take it yet. The first call starts the thread. */
   submit(order: WalkOrder): boolean

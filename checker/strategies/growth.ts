@@ -48,7 +48,10 @@ export class GrowthWatch {
     this.#space = space
   }
 
-  /** @param seconds since the search began */
+  /**
+   * Returns the names of the growing slots. They are recomputed whenever the elapsed time has doubled.
+   * @param seconds since the search began
+   */
   at(seconds: number): readonly string[] {
     if (seconds < this.#nextRefresh) return this.#names
     this.#names = growingSlots(this.#space)

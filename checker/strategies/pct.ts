@@ -21,7 +21,10 @@ export interface PctOptions {
   readonly maxDepth: number
 }
 
-/** @param reached maxima over all walks, shared with the schedulers of other batches, and updated in place */
+/**
+ * Creates a scheduler for probabilistic concurrency testing (PCT), which picks steps by random priorities.
+ * @param reached maxima over all walks, shared with the schedulers of other batches, and updated in place
+ */
 export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached: WalkMaxima): Scheduler {
   let priorities = new Map<string, number>()
   let inFlight = new Map<string, string[]>()

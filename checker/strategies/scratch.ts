@@ -9,7 +9,7 @@ import { sameJson } from '../../core/json.ts'
 import { Machine } from '../engine/machine.ts'
 import type { Search, SearchLimits } from '../search/search.ts'
 
-/** Creates an empty machine for the program of a search. The initial states of the search are valid in it. */
+/** Creates an empty machine for the compiled model of a search. The initial states of the search are valid in it. */
 export function createScratchMachine({ space, initial }: Search, memoize: boolean): Machine {
   const { given, memo, settings, ignoresSymmetry } = space.machine
   const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize, settings, splitsArrays: true, ignoresSymmetry })
@@ -40,7 +40,7 @@ export class MachineMeter {
   readonly #growthMax: number
   #measuredAt = 0
   #firstEstimate: number | null = null
-  /** The heap still holds a discarded machine until the next garbage collection, so its growth counts from its lowest size. */
+  /** The smallest heap size seen, from which growth is measured. The heap holds a discarded machine until the next garbage collection. */
   #lowestHeap: number = Number.POSITIVE_INFINITY
 
   /** @param factor multiplies the usual growth, unless the memory limit is too low for that */
@@ -49,7 +49,10 @@ export class MachineMeter {
     this.#growthMax = Math.min(factor * space.machine.settings.scratchBytes, limits.memoryMax / 12)
   }
 
-  /** @param generated the number of states visited so far, which paces the measurements */
+  /**
+   * Returns whether a scratch machine has grown enough to be replaced.
+   * @param generated the number of states visited so far, which paces the measurements
+   */
   isFull(machine: Machine, generated: number): boolean {
     if (generated - this.#measuredAt < machine.settings.scratchReviewStates) return false
     this.#measuredAt = generated

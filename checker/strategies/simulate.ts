@@ -62,7 +62,7 @@ interface Counters {
 
 /** Runs numbered walks within the limits of a search, checks their states and steps, and records their findings. */
 export class Simulator {
-  /** `walks` is also the number of the next walk. */
+  /** The statistics of the walks so far. `walks` is also the number of the next walk. */
   readonly counts: WalkCounts
   readonly lassos: Trace[] = []
   limit: Limit | null = null

@@ -14,13 +14,16 @@ interface LevelProgress {
   readonly found: number
 }
 
-/** Extrapolation needs this many levels, and a last level that grew by at most this factor. */
+/** The conditions for extrapolating: the fewest levels, and the greatest factor by which the last level may have grown. */
 const [levelsMin, growthMax] = [7, 1.6]
 /** Caps the extrapolation, which for a long chain of states would take as long as the search. */
 const levelsMax = 10_000
 /** Window sizes for the fit. Short windows react early and long ones are stable; the smallest estimate is used. */
 const fitWindows = [5, 8, 50]
-/** Estimates are usually within a factor of three once a sixth of the states has been discovered. */
+/**
+ * The error factor of an estimate, and the share of states from which it applies. Estimates are usually within a factor of three once a
+ * sixth of the states has been discovered.
+ */
 const [uncertainty, shareMin] = [Math.sqrt(10), 1 / 6]
 
 function isEndInSight(levels: readonly number[]): boolean {

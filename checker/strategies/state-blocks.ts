@@ -14,7 +14,7 @@ import { copyPackedStates } from '../store/visited-set.ts'
 
 /** The maximum number of states per block. */
 const blockStatesMax = 2 ** 16
-/** A block takes no further values once they and their terms have this many words, which bounds the memory that writing it needs. */
+/** The words of values and their terms at which a block is full. This bounds the memory that writing a block needs. */
 const blockValueWordsMax = 2 ** 18
 
 interface Block {
@@ -197,7 +197,9 @@ export class BlockStateLog implements ExternalStateLog {
     this.#parents.setAll(first, parents)
   }
 
-  /** Consecutive blocks with equal widths share one layout object, and so one converter. */
+  /**
+   * Returns the state layout for the given slot widths. Consecutive blocks with equal widths share one layout object, and so one converter.
+   */
   #layoutOf(bits: readonly number[]): StateLayout {
     const last = this.#blocks.at(-1)?.layout
     const layout = this.#space.table.layout.withBits(bits)

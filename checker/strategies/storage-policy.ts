@@ -44,7 +44,7 @@ export class StoragePolicy {
   readonly #disk: BlockStateLog | null
   readonly #isCompilable: boolean
   #isOnDisk = false
-  /** Compilation is attempted once in memory and once on disk. */
+  /** Whether the switch to WebAssembly has been tried. It is tried once in memory and once on disk. */
   #hasTriedCompiling = false
   #stoppedCounts: CompiledCounts = { generated: 0, terminal: 0, workers: 1, sharedStates: 0 }
 
@@ -129,7 +129,10 @@ export class StoragePolicy {
     this.compiled = null
   }
 
-  /** Disk-backed search is single-threaded. Spill at a quarter of the memory limit, because the workers' shared memory may not be freed promptly. */
+  /**
+   * Returns whether the states should move to disk. That makes the search single-threaded, so a parallel search waits, but only until a
+   * quarter of the memory limit, because the workers' shared memory may not be freed promptly.
+   */
   #shouldSpill(totalWords: number): boolean {
     if (this.#disk === null) return false
     // Workers also store the canonical form of each state.

@@ -20,7 +20,7 @@ export class WalkCursor {
   space: Space
   readonly #search: Search
   #meter: MachineMeter
-  /** By family and value ID in the scratch machine, the ID in the machine of the search. */
+  /** Maps value IDs of the scratch machine to those of the search's machine. There is one map for each slot family. */
   #copies: Map<number, number>[] = []
 
   constructor(search: Search) {

@@ -324,7 +324,7 @@ export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth' |
   readonly walks: number
   /** The limit that cut the batch short, if any. */
   readonly limit: Limit | null
-  /** Per family, the values that the thread interned since its previous batch. */
+  /** The values that the thread has interned since its previous batch, indexed by slot family. */
   readonly values: readonly (readonly Json[])[]
   /** The layout of the packed states in `words`, as bits per family. */
   readonly bits: readonly number[]

@@ -39,10 +39,13 @@ const shares = [
   { growth: 0, share: 0.12 },
 ] as const
 
-/** Within this many levels of its end, a search gives the walks the lowest share, whatever its growth. */
+/** The number of levels before its expected end from which a search gives the walks the lowest share, whatever its growth. */
 const finalLevels = 3
 
-/** This many walks show how long executions get. Several of them are allowed the maximum length, and reach it if the model lets them. */
+/**
+ * The number of walks that suffices to show how long the model's paths get. Several of them are allowed the maximum length, and reach it if
+ * the model lets them.
+ */
 const convincingWalks = 64
 
 /**
@@ -60,7 +63,7 @@ export class SwarmCompanion implements Companion {
   readonly #search: Search
   readonly #settings: CompanionSettings
   readonly #thread: WalkThread | undefined
-  /** `null` until the first order. */
+  /** The walks that accompany the search, or `null` until the first are requested. */
   #walks: SideWalks | null = null
   /** The total work that has been ordered. */
   #ordered = 0

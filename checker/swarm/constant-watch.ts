@@ -16,7 +16,7 @@ const sampleGrowth = 4
 export class ConstantWatch {
   readonly #program: Program
   readonly #fields: readonly string[]
-  /** The program's own registry may learn a constant only in a step of the engine. */
+  /** A separate registry for the constants that walks store. That of the compiled model may learn one only in a step of the engine. */
   readonly #registry: ValueRegistry
   /** The sampling schedule of each action: the number of its steps so far, and the number at which the next sample is due. */
   readonly #schedules: { taken: number; dueAt: number }[]

@@ -11,7 +11,7 @@ type AnyEnvelope = Envelope<unknown>
  * that a network uses of a bag, a set or a fifo. A message is copied when it is sent, and is encoded only if it has to be compared.
  */
 export class Inbox implements Iterable<AnyEnvelope> {
-  /** An envelope keeps its identity for as long as it is in flight, so that a policy can hold it back. */
+  /** The messages in flight. An envelope keeps its identity for as long as it is in flight, so that a policy can hold it back. */
   readonly envelopes: AnyEnvelope[] = []
   readonly #codec: MessageCodec
   readonly #isOrdered: boolean

@@ -1,5 +1,5 @@
 /**
- * A program that runs on ordinary objects. An effect changes one state in place, and nothing is encoded, cached or stored.
+ * A compiled model that runs on ordinary objects. An effect changes one state in place, and nothing is encoded, cached or stored.
  *
  * Plain fields behave exactly as in the engine. Cells and collections may not, if a model relies on their sorted order, so a walk on
  * these objects only proposes a counterexample, which the engine has to confirm.
@@ -37,13 +37,13 @@ export interface LiveState {
   /** The object that model functions receive. */
   readonly root: StateObject
   readonly messages: MessageCodec
-  /** Must run after each effect, to do what the engine does when it stores a state. */
+  /** Does to this state what the engine does when it stores one. It must run after each effect. */
   readonly settle: () => void
 }
 
 export class LiveModel {
   readonly program: Program
-  /** Its slots and actions serve all walks. */
+  /** The model's declared slots and actions, which all walks share. */
   readonly declaration: Declaration
   readonly #monitors: Map<Accumulator, MonitorCache> = new Map()
 
@@ -79,7 +79,10 @@ export class LiveModel {
     return { root, messages, settle }
   }
 
-  /** Only plain fields need a new call of `state`. Their objects may refer to its result, which is therefore the root. */
+  /**
+   * Creates the root object of a walk's state. Only plain fields need a new call of `state`. Their objects may refer to its result, which
+   * is therefore the root.
+   */
   #createRoot(): StateObject {
     const { model, parameters, shape } = this.program
     if (shape.fields === undefined) return {}

@@ -1,4 +1,4 @@
-/** Evaluates the properties of a program on ordinary objects. It reports only that one seems violated; the engine then says how. */
+/** Evaluates the properties of a compiled model on ordinary objects. It reports only that one seems violated; the engine then says how. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Program } from '../language/program.ts'
 import { type LivenessProperty, propertyBuilder, type StepProperty } from '../language/properties.ts'
@@ -10,7 +10,7 @@ type Predicate = (s: StateObject) => unknown
 /** A liveness property, and its status in the current state of a walk. */
 interface Claim {
   readonly property: LivenessProperty
-  /** For `remains`, whether the initial state satisfied its `from`. */
+  /** Whether the initial state satisfied the `from` of a `remains` property. */
   applies: boolean
   /** Whether the walk would violate the property if it stopped here. */
   isOwed: boolean
@@ -88,7 +88,7 @@ function advanceClaim(claim: Claim, s: StateObject, isInitial: boolean): void {
   claim.isOwed = (wasOwed || isTriggered) && check(s) !== true
 }
 
-/** Returns the selected properties as the model declares them. Those of the program expect the engine's objects. */
+/** Returns the selected properties as the model declares them. Those of the compiled model expect the engine's objects. */
 function declareProperties({ model, parameters, properties }: Program): Program['properties'] {
   return new Map(Object.entries(model.spec.properties(propertyBuilder, ...parameters)).filter(([name]) => properties.has(name)))
 }

@@ -1,4 +1,4 @@
-/** Takes the steps of a program on ordinary objects, and records them by position, so that they can be repeated on another state. */
+/** Takes the steps of a compiled model on ordinary objects, and records them by position, so that they can be repeated on another state. */
 import type { Json } from '../../core/json.ts'
 import { labelCandidates } from '../audit/ordinary-slots.ts'
 import type { ActionCall } from '../engine/action-table.ts'
@@ -14,7 +14,7 @@ export interface LiveStep {
   readonly member: number
   /** The index of its argument in the result of `over`, or 0 if the action has none. */
   readonly position: number
-  /** For each call of `choose`, the index of the result. */
+  /** The index of the value that each call of `choose` returned, in call order. */
   readonly choices: number[]
 }
 

@@ -34,7 +34,7 @@ export interface LiveWalk {
   effects: number
 }
 
-/** Undoing a step repeats all earlier ones, so a walk ends after this many. */
+/** The number of undone steps at which a walk ends. Undoing a step is costly, because it repeats all earlier ones. */
 const undosMax = 10
 
 /** The cost of a step for `poll`, which then reads the clock every 16 steps. */
@@ -79,7 +79,10 @@ export class LiveWalker implements StepSource<unknown> {
     this.#picker = new StepPicker(this, random)
   }
 
-  /** @throws UserError if the walk has changed a module constant, or a driver has failed */
+  /**
+   * Takes one random walk of at most `length` steps.
+   * @throws UserError if the walk has changed a module constant, or a driver has failed
+   */
   walk(initial: StoredState, length: number): LiveWalk {
     const walk: LiveWalk = { initial, steps: [], end: 'suspect', witnessedAt: -1, exits: [], effects: 0 }
     try {

@@ -11,7 +11,7 @@ export interface Member {
   readonly redelivers: boolean
 }
 
-/** Lists the members of a program's actions in the model's order, as a policy sees them. */
+/** Lists the members of a compiled model's actions in the model's order, as a policy sees them. */
 export function listMembers({ actions, shape }: Program): Member[] {
   return actions.flatMap(({ each, process, receives }, action) => {
     const redelivers = shape.slots.some(

@@ -6,12 +6,12 @@ import { CellCodec } from '../values/cell-codec.ts'
 import { ValueRegistry } from '../values/registry.ts'
 
 /**
- * Copies and encodes the messages of one walk. It names classes in a registry of its own: the program's registry may learn a name only in a
- * step of the engine, because a checkpoint lists those steps.
+ * Copies and encodes the messages of one walk. It names classes in a registry of its own: the compiled model's registry may learn a name
+ * only in a step of the engine, because a checkpoint lists those steps.
  */
 export class MessageCodec {
   readonly #program: Program
-  /** Most walks encode nothing, so it is created on first use. */
+  /** The codec that encodes sent messages. It is created on first use, because most walks encode nothing. */
   #codec: CellCodec | null = null
 
   constructor(program: Program) {

@@ -11,7 +11,7 @@ interface MonitorValue {
   readonly answers: Map<string, Json>
 }
 
-/** The cache is emptied between two walks once it has this many values. */
+/** The number of values at which the cache is emptied between two walks. */
 const valuesMax = 20_000
 
 /**

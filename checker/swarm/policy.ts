@@ -3,7 +3,7 @@
  *
  * A uniform walk uses up its timeouts and crashes at once, so no election ever finishes. Each walk therefore draws its own rates, as in
  * swarm testing (Groce et al., ISSTA 2012), and most of them are far below that of a delivery. A walk also runs in phases, during which it
- * holds back some links or processes. A step that is held back only becomes unlikely, so every execution remains possible.
+ * holds back some links or processes. A step that is held back only becomes unlikely, so every path remains possible.
  *
  * A policy sees nothing but actions, processes, senders and the identity of arguments. It uses only arithmetic that IEEE 754 defines
  * exactly, so a seed gives the same walk on every machine.

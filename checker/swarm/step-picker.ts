@@ -71,7 +71,10 @@ export class StepPicker<Option> {
     return false
   }
 
-  /** Each message is a candidate of its own, so that a full inbox gets more deliveries than an almost empty one. */
+  /**
+   * Collects the candidates for the next step, with their weights. Each message is a candidate of its own, so that a full inbox gets more
+   * deliveries than an almost empty one.
+   */
   #listCandidates(): void {
     const { policy } = this
     const source = this.#source

@@ -37,7 +37,7 @@ const usualLength = 100
 /** The number of walks of the trial. The engine repeats the first of them, and the suspect ones. */
 const trialWalks = 8
 
-/** Creating the state of a walk costs as much as this many effects. */
+/** The cost of creating the state of a walk, as an equivalent number of effects. */
 const setupEffects = 8
 
 /** The cost of repeating a step on a new machine, in the same unit. */
@@ -53,7 +53,10 @@ export function estimateStepCost(program: Program): number {
   return hasValueSlots(program.shape) ? 3 : hasMonitor ? 1.5 : 0.5
 }
 
-/** Whether a program cannot walk on ordinary objects. Outside its boundary, values may double in every step, which only a machine notices. */
+/**
+ * Whether a compiled model cannot walk on ordinary objects. Outside its boundary, values may double in every step, which only a machine
+ * notices.
+ */
 export function needsMachine({ tlc, ignoresBoundary }: Program): boolean {
   return tlc !== null || ignoresBoundary
 }
@@ -67,7 +70,7 @@ export class Swarm {
   readonly #stepCost: number
   #stream: RandomStream = new RandomStream()
   readonly #random: Fractions = () => this.#stream.next()
-  /** `null` if the walks run on machines, and `undefined` before the trial. */
+  /** The walker on ordinary objects. It is `undefined` until they have been tried, and `null` if the walks run on the engine instead. */
   #live: LiveWalker | null | undefined
   #guide: PolicyGuide | null = null
 

@@ -11,11 +11,11 @@ import type { ExpansionThread, ThreadSetup, ThreadStarter } from '../search/thre
 
 /** The distance between the search and a new chunk, in states, if the frontier is large enough. */
 const leadMax = 8192
-/** The distance is this many chunks, so that a thread has answered its orders before the search can get there. */
+/** The number of chunks into which the threads' lead over the search is divided, so that a thread answers before the search arrives. */
 const chunksPerLead = 32
 /** Chunks end within this distance, which bounds the memory of their records. */
 const windowStates = 8 * leadMax
-/** A thread has this many orders at a time, so that it does not idle while the search is busy. */
+/** The most unanswered requests per thread. Having several keeps it from idling while the search is busy. */
 const ordersMax = 4
 
 /** A thread and what it has been told. */
@@ -23,7 +23,7 @@ export interface Connection {
   readonly thread: ExpansionThread
   /** The chunks that have no receipt yet, oldest first. */
   readonly unanswered: Chunk[]
-  /** `null` until the first order. */
+  /** The channel through which values are exchanged with the thread, or `null` until the first request. */
   channel: ValueChannel | null
   /** The number of states sent through the current channel, and the number of registering steps sent in all. */
   states: number
@@ -41,7 +41,7 @@ export interface Chunk {
   /** The state whose record is at index `cursor`. */
   state: number
   cursor: number
-  /** `null` until the receipt has arrived. */
+  /** The thread's encoded results for these states, or `null` until they have arrived. */
   records: Int32Array | null
 }
 

@@ -15,7 +15,7 @@ import { declined, type ExpansionOrder, type ExpansionReceipt, type ThreadSetup 
 
 /**
  * Returns a function that fills the orders of one search.
- * @param createSearch returns a new search of the program without symmetry reduction
+ * @param createSearch returns a new search of the compiled model without symmetry reduction
  */
 export function createOrderFiller(
   instance: Program,

@@ -17,7 +17,9 @@ export const threadMismatchReason = 'the model behaved differently when another 
 
 /** The number of states between two exchanges with the threads, unless a record is missing. */
 const exchangeInterval = 32
-/** After a thread's first expansions, the main thread repeats one in this many. */
+/**
+ * The interval at which another thread's results are verified. After a thread's first expansions, the main thread repeats one in this many.
+ */
 const verificationInterval = 256
 
 interface ThreadExpanderOptions {
@@ -41,7 +43,7 @@ export class ThreadExpander implements Expander {
   readonly #mayDispatch: () => boolean
   readonly #dispatcher: Dispatcher
   readonly #successor: Int32Array
-  /** By action, one more than the ID of the last state in which it was enabled. */
+  /** The ID, plus 1, of the last state in which each action was enabled. It ensures that a state counts only once for an action. */
   readonly #enabledIn: Int32Array
   #generated = 0
   #terminal = 0

@@ -14,7 +14,7 @@ export class AnchorTracker {
   readonly #table: FormTable
   readonly #nodes: CopyNodes
   readonly #names: readonly string[]
-  /** For each node, the anchor that the references so far call for, and the anchor of the term that the encoder has given to it. */
+  /** The anchor that each node needs, given the references so far. `#kept` has the anchor of the term that the encoder gave the node. */
   readonly #needed: (Anchor | undefined)[] = []
   readonly #kept: (Anchor | undefined)[] = []
   /** The nodes that have an entry in either array. A node may be listed more than once. */

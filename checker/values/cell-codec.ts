@@ -21,7 +21,10 @@ export class CellCodec {
     this.#scratch = new ScratchForms(registry)
   }
 
-  /** @throws UserError `not-plain-data`, naming the path inside the cell `name` */
+  /**
+   * Encodes the value of a cell as tagged JSON.
+   * @throws UserError `not-plain-data`, naming the path inside the cell `name`
+   */
   encode(value: unknown, name: string): Json {
     return plain({ [tags.cell]: this.encodeCopy(value, name, { sortsKeys: true }) })
   }

@@ -15,7 +15,7 @@ export interface ValueCodec<T = any, Data = any> {
 export type ObjectKind = 'record' | 'array' | 'map' | 'set' | 'date' | 'error' | 'codec'
 
 export interface ObjectClass {
-  /** Empty for plain objects, arrays, maps, sets and dates. */
+  /** The name of the class. It is empty for plain objects, arrays, maps, sets and dates. */
   readonly name: string
   readonly kind: ObjectKind
   readonly prototype: object | null
@@ -28,7 +28,7 @@ function createBuiltIn(kind: ObjectKind, prototype: object): ObjectClass {
   return { name: '', kind, prototype, codec: null, hidden: null }
 }
 
-/** By constructor name, because a test runner such as Jest has several realms. */
+/** The supported built-in classes. They are keyed by constructor name, because a test runner such as Jest has several realms. */
 export const builtInClasses: ReadonlyMap<string, ObjectClass> = new Map([
   ['Object', createBuiltIn('record', Object.prototype)],
   ['Array', createBuiltIn('array', Array.prototype)],

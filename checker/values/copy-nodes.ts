@@ -4,7 +4,10 @@ import { extended } from '../../core/growing-array.ts'
 /** The node of the record of the fields. */
 export const rootNode = 0
 
-/** Each object is a node. Decoded nodes are numbered in preorder, and foreign ones follow in the order in which the encoder finds them. */
+/**
+ * The objects of a working copy, stored as numbered nodes in parallel arrays. Decoded nodes are numbered in preorder, and foreign ones
+ * follow in the order in which the encoder finds them.
+ */
 export class CopyNodes {
   count = 0
   decodedCount = 0
@@ -19,9 +22,9 @@ export class CopyNodes {
   next = 0
   /** Whether to notice that an object has been frozen or sealed, or that an array has got a named property. These tests are slow. */
   checksShapes = true
-  /** For each node, the last pass that has reached it. */
+  /** The number of the last pass that reached each node. */
   reachedIn: Float64Array = new Float64Array(64)
-  /** For each node that this pass has reached, the node that holds its first occurrence. */
+  /** The parent of each node that this pass has reached, which is the node that holds its first occurrence. */
   holders: Int32Array = new Int32Array(64)
   /** The position of that occurrence in its holder; see `ObjectShape.findPosition`. */
   positions: Int32Array = new Int32Array(64)

@@ -33,7 +33,7 @@ interface Occurrence {
   readonly position: number
   readonly form: ObjectForm
   readonly values: readonly unknown[]
-  /** For each member so far, its term or its own first occurrence. */
+  /** The members visited so far, each as its term or as its own first occurrence. */
   readonly members: (number | Occurrence)[]
   anchor: Anchor | null
 }
@@ -70,7 +70,10 @@ export class GraphEncoder {
     return this.#objects.length > this.#decodedCount
   }
 
-  /** @param fields in the order of the state. They must include every field that shares an object with one of them. */
+  /**
+   * Encodes plain fields, and returns the term of each.
+   * @param fields in the order of the state. They must include every field that shares an object with one of them.
+   */
   encodeFields(fields: readonly FieldValue[]): number[] {
     const visited = fields.map(({ name, value }) => {
       this.#field = name

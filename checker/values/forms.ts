@@ -62,10 +62,10 @@ export class FormTable {
   readonly paths: PathTable = new PathTable()
   /** The form of an ordinary array, whose term is a list. */
   readonly list: ObjectForm
-  /** Set while the initial state is encoded, whose key orders need no tag. */
+  /** Whether the initial state is being encoded. The key orders of that state need no tag. */
   isInitial = false
   readonly #forms: Form[] = []
-  /** By term. 0, the ID of `list`, if the form is not known yet. */
+  /** Caches the ID of each term's form, indexed by term. An entry is 0, which is also the ID of `list`, until the form is known. */
   #formIds: Int32Array = new Int32Array(1024)
   /** The forms without an anchor. The edges are the type, the integrity and then the keys. */
   readonly #trie: FormNode = createNode()

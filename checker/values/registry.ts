@@ -1,6 +1,6 @@
 /**
- * The things outside the state that encoded values refer to by name: classes and module constants. A program learns them as its effects
- * store them, so two programs agree on the names if they take the steps that stored new ones in the same order.
+ * The things outside the state that encoded values refer to by name: classes and module constants. A compiled model learns them as its
+ * effects store them, so two compiled models agree on the names if they take the steps that stored new ones in the same order.
  */
 import { types } from 'node:util'
 import { UserError } from '../../core/errors.ts'
@@ -26,14 +26,14 @@ export interface ObjectType extends ObjectClass {
 
 /** A step that stored a new class or constant. */
 export interface RegisteringStep {
-  /** By slot name. */
+  /** The state in which the step is taken, as a map from slot name to value. */
   readonly state: Readonly<Record<string, Json>>
   readonly action: string
   readonly args: readonly Json[]
 }
 
 export class ValueRegistry {
-  /** The engine appends these in order, so that another process can repeat them to learn the same names. */
+  /** The steps that registered a class or constant, in order. Another process can repeat them to learn the same names. */
   readonly steps: RegisteringStep[] = []
   readonly classes: Classifier
   /** Maps each constant to its encoding. */
@@ -42,7 +42,7 @@ export class ValueRegistry {
   readonly elements: WeakSet<object> = new WeakSet()
   /** The key orders of the initial state, by the canonical key of the sorted keys. */
   readonly initialOrders: Map<string, readonly string[]> = new Map()
-  /** The registry of another program of the model, whose states this one can then decode. */
+  /** The registry of another compilation of the model, whose states this one can then decode. */
   peer: ValueRegistry = this
   /** Whether learning a name throws. Set during a step that has no labels, and so cannot be added to `steps`. */
   isSealed = false
@@ -53,7 +53,7 @@ export class ValueRegistry {
   readonly #typesByName: Map<string, ObjectType> = new Map()
   readonly #watched: Set<object> = new Set()
   readonly #snapshots: { readonly path: string; readonly snapshot: ObjectSnapshot }[] = []
-  /** Retained, because repeating the offending call may undo its change. */
+  /** The path of the first stored constant that was found changed. It stays set, because repeating the call may undo the change. */
   #changedPath: string | undefined
 
   constructor(classes: Classifier) {
@@ -102,7 +102,10 @@ export class ValueRegistry {
     return this.#constantsByKey.get(key) ?? this.peer.#constantsByKey.get(key) ?? rejectUnknown(`the constant ${key}`)
   }
 
-  /** @param path where the state first held it */
+  /**
+   * Registers a module constant and its parts, so that states can refer to them by name.
+   * @param path where the state first held it
+   */
   addConstant(value: object | symbol, path: string): void {
     this.#requireUnsealed()
     if (typeof value === 'object') this.#watch(value, path)
@@ -163,7 +166,10 @@ function rejectUnknown(what: string): never {
   )
 }
 
-/** @param name the class that needs the codec, or '' if there is none */
+/**
+ * Creates the error for a value that cannot be stored without a codec.
+ * @param name the class that needs the codec, or '' if there is none
+ */
 export function createCodecError(problem: string, name: string): UserError {
   const test = name === '' ? '...' : `x instanceof ${name}`
   const example = `${name || 'Name'}: { is: (x) => ${test}, encode: (x) => /* its state as data */, decode: (data) => /* a new one */ }`

@@ -146,7 +146,7 @@ export function findIntegrity(object: object): Integrity {
   return Object.isSealed(object) ? 'sealed' : 'non-extensible'
 }
 
-/** `Object.is`, in a form that V8 compiles without a call in most cases. */
+/** Compares two values like `Object.is`, in a form that V8 compiles without a call in most cases. */
 function isSameValue(one: unknown, other: unknown): boolean {
   return one === other ? Object.is(one, -0) === Object.is(other, -0) : Number.isNaN(one) && Number.isNaN(other)
 }

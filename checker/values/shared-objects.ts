@@ -30,7 +30,10 @@ export function isLinked(field: string, value: Json): boolean {
   return link?.slice(1).some((other) => other !== field) === true || Object.values(value).some((member: Json) => isLinked(field, member))
 }
 
-/** @param fields must include every field that shares an object with one of them */
+/**
+ * Separates the shared objects from the encoded fields that contain them.
+ * @param fields must include every field that shares an object with one of them
+ */
 export function detachSharedObjects(fields: ReadonlyMap<string, Json>): DetachedFields {
   const objects = new Map<string, Json>()
   const detach = (value: Json): Json => {

@@ -7,7 +7,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { ObjectForm } from './forms.ts'
 import type { ObjectShape } from './shapes.ts'
 
-/** A site has code for at most this many forms. A record that serves as a dictionary can have thousands. */
+/** The most object forms for which a site generates code. A record that serves as a dictionary can have thousands. */
 const formsMax = 16
 /** Containers that are nested more deeply share the sites of their contents. */
 const nestingMax = 4
@@ -69,7 +69,7 @@ export class Site implements SiteFunctions {
 }
 
 export class SiteTable {
-  /** By ID. */
+  /** All sites created so far, indexed by ID. */
   readonly all: Site[] = []
   readonly #host: SiteHost
   readonly #properties: Map<ObjectShape, readonly Site[]> = new Map()

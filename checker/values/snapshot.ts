@@ -10,7 +10,7 @@ export class ObjectSnapshot {
   readonly #classes: Classifier
   readonly #objects: readonly object[]
   readonly #types: readonly ObjectClass[]
-  /** For each object in turn: the number of its contents, those contents, its keys and values, and `null`. */
+  /** A flat record of all objects. Each contributes the number of its contents, those contents, its keys and values, and `null`. */
   readonly #members: unknown[] = []
 
   constructor(objects: readonly object[], classes: Classifier) {

@@ -33,7 +33,7 @@ export class StepGraph {
   /** The state object that the model sees in place of the root's record, or `null`. */
   rootProxy: object | null = null
 
-  // By node.
+  // The following arrays are indexed by node.
   readonly objects: object[] = []
   readonly forms: ObjectForm[] = []
   readonly terms: number[] = []
@@ -45,7 +45,7 @@ export class StepGraph {
   readonly starts: number[] = []
   readonly counts: number[] = []
 
-  // By member.
+  // The following arrays are indexed by member.
   /** The values that the objects were built from. */
   readonly values: unknown[] = []
   readonly memberTerms: number[] = []
@@ -57,7 +57,7 @@ export class StepGraph {
   /** The later occurrences of shared objects, as pairs of the holder and the shared node. */
   readonly #references: number[] = []
   #refersToRoot = false
-  /** During `load`, the number of nodes of the previous state that may be kept. */
+  /** The number of nodes of the previous state that the current call of `load` may reuse. */
   #reusableSize = 0
 
   /** @param prototype that of the root's record */

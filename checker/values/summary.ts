@@ -9,10 +9,13 @@ import { escapeKey, formatLiteral, isJsonPrimitive, tags } from '../../core/valu
 import { type Classifier, isReference, listContents } from './classes.ts'
 import { setMember } from './terms.ts'
 
-/** A graph with cycles has too many paths to unfold. After this many objects, each is expanded only once. */
+/** The number of objects after which each is expanded only once, because a graph with cycles has too many paths to unfold. */
 const unfoldedMax = 100
 
-/** @param isConstant keeps key orders, and abbreviates the value itself if it is an instance */
+/**
+ * Returns a JSON description of any value, including one with cycles.
+ * @param isConstant keeps key orders, and abbreviates the value itself if it is an instance
+ */
 export function summarize(root: unknown, classes: Classifier, isConstant: boolean = false): Json {
   if (isJsonPrimitive(root)) return root
   const expanded: object[] = []
@@ -64,7 +67,10 @@ export class LabelledArguments {
     }
   }
 
-  /** @param label from an earlier listing in the same state */
+  /**
+   * Returns the element that has a label.
+   * @param label from an earlier listing in the same state
+   */
   find(label: unknown): unknown {
     if (!isReference(label)) return label
     const key = canonicalKey(label)

@@ -20,7 +20,7 @@ export const noTerm = 0
 /** A member name, resolved for both records (`name`, its term) and lists (`index`). */
 export interface TermKey {
   readonly name: number
-  /** -1 if the name is not an array index. */
+  /** The name as an array index, or -1 if it is not one. */
   readonly index: number
 }
 

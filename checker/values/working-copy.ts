@@ -32,7 +32,7 @@ export class WorkingCopy implements SlowPaths {
   readonly #rootShape: ObjectShape
   readonly #fieldPaths: readonly ValuePath[]
   #sites: SiteTable = new SiteTable(this)
-  /** `null` until the first copy, and after the sites have been discarded. */
+  /** The functions that decode and encode the fields. They are `null` until the first copy, and after the sites have been discarded. */
   #fields: FieldFunctions | null = null
   /** The value of `ValueRegistry.variantCount` for which the sites are valid. */
   #variantCount = 0

@@ -18,7 +18,7 @@ const tailBuckets = 64
 /** Bytes after the buckets, for the overflow list and the scratch space of a resize. */
 const scratchBytes = 2 ** 18
 const page = 2 ** 16
-/** An entry has 3 to 16 bytes, of which six bits hold its distance from the home bucket. */
+/** The sizes of an entry, in bits. An entry has 3 to 16 bytes, of which six bits hold its distance from the home bucket. */
 const entryBits = { most: 128, least: 24, distance: 6 }
 /** A resize aims at `bytesPerState`, but allocates between `least` and `most` times the minimum, so that resizes stay rare. */
 const growth = { least: 1.2, most: 2, bytesPerState: 5.5 }

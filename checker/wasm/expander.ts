@@ -87,7 +87,7 @@ export class WasmExpander implements Expander {
     }
   }
 
-  /** Also ends the batch before a state that only the JavaScript expander can handle. */
+  /** Expands a batch of states in WebAssembly. The batch ends early before a state that only the JavaScript expander can handle. */
   expand(head: number, end: number, sizeMax: number): number {
     const states = this.#prepare()
     if (states === null) return 0
@@ -278,7 +278,10 @@ export class WasmExpander implements Expander {
   }
 }
 
-/** Unwinding a round would lose the parents of its new states. A halt therefore stays pending, and `ending` is the answer that ends the round. */
+/**
+ * Returns `answer()`, or the value `ending`, which ends the round, if the search is halted meanwhile. The halt stays pending, because
+ * unwinding a round would lose the parents of its new states.
+ */
 function answerUnlessHalted(ending: number, answer: () => number): number {
   try {
     return answer()

@@ -20,7 +20,7 @@ import { WasmVisitedSet } from './visited-set.ts'
 export interface ExternalSetOptions {
   readonly settings: EngineSettings
   readonly store: ExternalStateLog
-  /** Only on disk is the slower fingerprint index worth using for wide states. */
+  /** Whether the states are stored on disk. Only then is the slower fingerprint index worth using for wide states. */
   readonly isOnDisk: boolean
   readonly orbits: CompiledSymmetry | null
   readonly host: HostCallbacks

@@ -88,7 +88,7 @@ export class HashTable {
   }
 }
 
-/** Must match `quickHash` in `assembly/maps.ts`. */
+/** Hashes the `length` words that start at index `key`. It must match `quickHash` in `assembly/maps.ts`. */
 function hash(words: Int32Array, key: number, length: number): number {
   let sum = 0
   for (let i = 0; i < length; i++) sum = (sum + Math.imul(words[key + i] as number, factors[i] as number)) | 0

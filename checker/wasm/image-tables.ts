@@ -2,7 +2,7 @@ import type { PermutationImages } from '../reduction/symmetry/images.ts'
 import type { StateLayout } from '../store/layout.ts'
 import type { SearchExports } from './module.ts'
 
-/** Small adjacent slots share a piece of up to this many bits, which keeps its table in the CPU cache. */
+/** The most bits of a piece that small adjacent slots share. The limit keeps the piece's table in the CPU cache. */
 const pieceBits = 9
 /** Words per piece descriptor; see `PIECE` in `assembly/canonical-form.ts`. */
 const pieceWords = 4

@@ -1,7 +1,7 @@
 import { type Independence, outcomesMax } from '../engine/independence.ts'
 import type { WasmVisitedSet } from './visited-set.ts'
 
-/** Sleep sets are bitsets while all outcome numbers are below this. */
+/** The number of bits in a sleep set that is stored as a bitset. That form is used while all outcome numbers fit. */
 const bitsetSize = 64
 const [no, yes] = [1, 2]
 

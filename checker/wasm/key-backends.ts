@@ -36,7 +36,7 @@ export interface KeyBackend {
   begin(instance: ExternalInstance): void
   /** Ensures capacity for all states that can be added before the next call. */
   makeRoom(instance: ExternalInstance): void
-  /** Call after all states have been written to the log. */
+  /** Notifies the backend that all states have been written to the log. */
   flushed(): void
 }
 
@@ -135,7 +135,7 @@ export class FingerprintKeyBackend implements KeyBackend {
     }
   }
 
-  /** Grow in advance, because running out of memory in the middle of a round would leave states without parents. */
+  /** Grows the set before a round, because running out of memory in the middle of one would leave states without parents. */
   makeRoom(): void {
     this.set.ensureCapacity(this.set.size + candidatesMax)
   }

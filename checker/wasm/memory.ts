@@ -10,7 +10,7 @@ const maxMemoryBytes = 2 ** 32 - page
 export interface MemoryLayout {
   /** The workspace for sequential rounds; see `assembly/layout.ts`. */
   readonly round: number
-  /** For symmetry reduction, the tables of `image-tables.ts`. */
+  /** The start of the tables for symmetry reduction. See `image-tables.ts`. */
   readonly images: number
   /** Start of the transition cache, which ends at `knownEnd`. */
   readonly known: number

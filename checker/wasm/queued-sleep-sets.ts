@@ -9,7 +9,7 @@ import type { WasmVisitedSet } from './visited-set.ts'
  */
 export class DiskSleepSets extends SleepSets {
   readonly #queue: ByteQueue
-  /** For each chunk on disk, the ID after the last state that it covers. */
+  /** The exclusive end of the range of state IDs that each chunk on disk covers. */
   #ends: number[] = []
   /** The ID after the last state covered by the read buffer. */
   #readEnd = 0

@@ -2,7 +2,7 @@ import type { MemoryLayout } from './memory.ts'
 import type { IndexOperations } from './module.ts'
 import type { WasmVisitedSet } from './visited-set.ts'
 
-/** The queue is compacted each time this share of all states has been expanded, but at least `least` states. */
+/** The number of expansions between two compactions of the queue: a `share` of all states, but no fewer than `least`. */
 const compactionInterval = { share: 1 / 24, least: 2 ** 14 }
 /** The value of `sleepFrom` when there are no sleep sets. */
 const none = -1

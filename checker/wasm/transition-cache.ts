@@ -138,7 +138,10 @@ export class WasmTransitionCache implements HostCallbacks {
     }
   }
 
-  /** Call it after JavaScript has expanded a state, which may have shown that an action is effective. */
+  /**
+   * Stops watching the actions that are now known to change a state. Call it after JavaScript has expanded a state, which may have shown
+   * that an action is effective.
+   */
   releaseEffectiveActions(): void {
     this.#lists.releaseEffectiveActions()
   }

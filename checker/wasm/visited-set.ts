@@ -23,11 +23,11 @@ const indexEntriesMin = 2 ** 12
 const parallelLoadMax = 0.95
 /** The memory budget for the index and sleep sets, per word of each state. It keeps a two-word state with its parent below 24 bytes. */
 const bytesPerWord = 5.9
-/** Subtracted from the budget, because the index grows one round early and parents are allocated in chunks. */
+/** A margin that is subtracted from the memory budget, because the index grows one round early and parents are allocated in chunks. */
 const reservedBytes = 2 ** 17
 /** The index grows as far as the budget allows, within these factors. */
 const growth = { least: 1.25, most: 2 }
-/** Resizing leaves room for sleep sets to grow by this factor. */
+/** The factor by which a resize leaves room for the sleep sets to grow. */
 const sleepHeadroom = 1.15
 
 export interface WasmSetOptions {
@@ -110,7 +110,7 @@ export abstract class WasmVisitedSet<P extends MemoryLayout = MemoryLayout, E ex
     return to
   }
 
-  /** With symmetry reduction, checks the model's symmetry in the states that the last rounds expanded or pruned. */
+  /** Checks the model's symmetry in the states that the last rounds expanded or pruned. It does nothing without symmetry reduction. */
   checkSymmetry(from: number, count: number): void {
     this.#orbits?.verify(this, from, count)
   }

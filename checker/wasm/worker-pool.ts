@@ -60,7 +60,7 @@ const host: HostCallbacks & SymmetryCallbacks = {
 export interface PhaseRange {
   readonly from: number
   readonly to: number
-  /** The phase ends at this many states, or when there is room for fewer than `spare` more. */
+  /** The number of visited states at which the phase ends. It also ends when there is room for fewer than `spare` more. */
   readonly sizeMax: number
   readonly spare: number
 }

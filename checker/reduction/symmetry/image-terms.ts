@@ -187,7 +187,7 @@ function mix(word: number): number {
   return hash ^ (hash >>> 16)
 }
 
-/** Up to this length, an insertion sort is faster than creating a view for the native sort. */
+/** The longest range that is sorted by insertion. Up to this length, that is faster than creating a view for the native sort. */
 const insertionSortMax = 24
 
 function sortRange(array: Int32Array, from: number, end: number): void {

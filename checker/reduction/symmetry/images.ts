@@ -13,9 +13,9 @@ export class PermutationImages {
   readonly count: number
   readonly #transpositions: Transpositions
   readonly #values: SlotValues
-  /** For each process, its transpositions with later processes. Each permutation is a product of at most one from each list. */
+  /** The transpositions of each process with later processes. Each permutation is a product of at most one from each list. */
   readonly #choices: readonly (readonly Transposition[])[]
-  /** For each family, one of its slots and the number of its values whose images have been interned. */
+  /** The progress in each slot family: one of its slots, and the number of its values whose images have been interned. */
   readonly #closedFamilies: readonly { readonly slot: number; count: number }[]
 
   private constructor(transpositions: Transpositions, values: SlotValues, count: number) {

@@ -11,7 +11,10 @@ import { isLinked } from '../../values/shared-objects.ts'
 import { noTerm, type TermKey, type TermTable } from '../../values/terms.ts'
 import { blameSymmetry } from './symmetry-error.ts'
 
-/** @throws SymmetryError if the program's declaration of symmetry is invalid */
+/**
+ * Returns a state shape that stores plain fields together if they share objects and the symmetry describes them.
+ * @throws SymmetryError if the compiled model's declaration of symmetry is invalid
+ */
 export function joinLinkedFields(program: Program, shape: ExpandedShape): ExpandedShape {
   const { fields } = shape
   const joiner = fields && blameSymmetry(() => program.symmetry?.().joiner)

@@ -2,7 +2,10 @@ import type { SlotValues } from '../../engine/slot-values.ts'
 import { transpose } from '../../language/symmetry.ts'
 import { type Transpositions, ValueIdMap } from './transpositions.ts'
 
-/** A value with a larger orbit is treated as uninformative, since enumerating it would cost more than trying the permutations. */
+/**
+ * The largest orbit of a value that is enumerated. A value with a larger orbit is treated as uninformative, since enumerating it would cost
+ * more than trying the permutations.
+ */
 const maxOrbitSize = 1000
 /** The class of an uninformative value. */
 const uninformative = 1
@@ -11,7 +14,7 @@ interface Process {
   readonly id: number
   /** The slots that belong to this process, and those that no permutation of its list moves. */
   readonly slots: readonly number[]
-  /** For each slot, the class of each value relative to this process. */
+  /** The class of each value relative to this process, indexed by slot and then by value ID. */
   readonly classes: readonly ValueIdMap[]
 }
 

@@ -32,9 +32,9 @@ interface Watched<T> {
 
 export interface OrbitCheckInputs {
   readonly symmetry: ValueSymmetry
-  /** In the order of `symmetry.generators`. */
+  /** The permutations of states that generate the symmetry group, in the order of `symmetry.generators`. */
   readonly generators: readonly StatePermutation[]
-  /** `null` if the permutations do not map slots to slots. */
+  /** The swaps of two processes, or `null` if the permutations do not map slots to slots. */
   readonly transpositions: Transpositions | null
   readonly canonicalizer: Canonicalizer
 }
@@ -49,7 +49,7 @@ export class OrbitCheck implements SymmetryVerifier {
   readonly #predicates: readonly Watched<SymmetricPredicate>[]
   readonly #actions: readonly Watched<number>[]
   readonly #view: Omit<Watched<readonly MemoizedFunction<unknown>[]>, 'isSuspectIn'> | null
-  /** Indexed by action, and filled on first use. */
+  /** The symmetry check of each action, indexed by action and created on first use. */
   readonly #exactSteps: ActionSymmetry[] = []
   /** The number of states still to be checked whose properties were evaluated by an earlier process. */
   #restored = 0

@@ -17,13 +17,13 @@ import { requireSmallOrbit, type Transposition, type Transpositions } from './tr
 interface Position {
   readonly ids: readonly number[]
   readonly at: number
-  /** `[i][j]` swaps the processes at positions i and j for i < j, and is `null` otherwise. */
+  /** The transpositions of the list's processes. `[i][j]` swaps the processes at positions i and j for i < j, and is `null` otherwise. */
   readonly exchanges: readonly (readonly (Transposition | null)[])[]
   /** The state after a process has been swapped into this position. */
   readonly state: Int32Array
   /** The key of the process at each position. */
   readonly keys: Int32Array
-  /** Per candidate, the number of equivalent candidates that it represents, itself included. 0 if it need not be tried. */
+  /** The number of equivalent candidates that each candidate represents, itself included. It is 0 if the candidate need not be tried. */
   readonly multiplicity: Int32Array
 }
 

@@ -31,21 +31,24 @@ interface OrbitCounts {
 export class SymmetryReduction {
   /** Symmetry support for WebAssembly; `null` if there are too many permutations to tabulate, or they do not act on slots. */
   readonly orbits: CompiledSymmetry | null
-  /** `null` if the permutations do not act on slots. */
+  /** The swaps of two processes, or `null` if the permutations do not act on slots. */
   readonly transpositions: Transpositions | null
   readonly #space: Space
   readonly #symmetry: Symmetry
   readonly #generators: readonly StatePermutation[]
   readonly #createCanonicalizer: (layout: StateLayout) => Canonicalizer
   readonly #byValues: ValueCanonicalizer | null
-  /** `null` if the model is symmetric by construction, or is trusted to be. */
+  /** Verifies that the model is symmetric. It is `null` if the model is symmetric by construction, or is trusted to be. */
   readonly #check: SymmetryVerifier | null
-  /** Present for every symmetry of values, even if it is not used for verification. */
+  /** The check that the states of an orbit behave alike. Every symmetry of values has one, even if it is not used for verification. */
   readonly #orbitCheck: OrbitCheck | null
   readonly #reserve: (bytes: number) => void
   #areInitialStatesSymmetric = true
 
-  /** @throws SymmetryError if the declaration is invalid or not supported */
+  /**
+   * Creates the reduction for the symmetry that the model declares.
+   * @throws SymmetryError if the declaration is invalid or not supported
+   */
   static create(space: Space, reserve: (bytes: number) => void): SymmetryReduction {
     return blameSymmetry(() => new SymmetryReduction(space, reserve))
   }
@@ -126,7 +129,7 @@ export class SymmetryReduction {
     })
   }
 
-  /** Call before the first expansion of a resumed search, with the number of its unexpanded states. */
+  /** Tells the symmetry check how many unexpanded states a resumed search has. Call it before the first expansion. */
   resume(frontier: number): void {
     this.#orbitCheck?.resume(frontier)
   }
@@ -204,7 +207,7 @@ function canonicalizeByValues({ machine, boundary }: Space, symmetry: Symmetry, 
 /** The parts of a symmetry reduction that a WebAssembly set needs. */
 export interface CompiledSymmetry {
   readonly images: PermutationImages
-  /** `null` if the model is symmetric by construction, or is trusted to be. */
+  /** Verifies that the model is symmetric. It is `null` if the model is symmetric by construction, or is trusted to be. */
   readonly check: SymmetryVerifier | null
   /** Creates the equivalent JavaScript set, as a fallback. */
   createVisitedSet(layout: StateLayout, store: ExternalStateLog | null, recycled: FingerprintIndex | null): VisitedSet

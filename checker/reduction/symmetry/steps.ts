@@ -39,7 +39,7 @@ export class ActionSymmetry {
   #sourceMembers: readonly { readonly member: Member; readonly source: Source; readonly byValue: StepsPart[][] }[] = []
 
   /**
-   * @param index the action's index in the program
+   * @param index the action's index in the compiled model
    * @param state any state
    */
   constructor(machine: Machine, transpositions: Transpositions, index: number, state: Int32Array) {
@@ -216,7 +216,10 @@ function listTargets({ actions, successors, evaluator }: Machine, action: number
   return targets
 }
 
-/** @param partial the symmetry whose collections keep their operations unapplied, or `null` to apply them all and check the whole step */
+/**
+ * Describes a step's effect on a state, for comparison with the effect of its permuted counterpart.
+ * @param partial the symmetry whose collections keep their operations unapplied, or `null` to apply them all and check the whole step
+ */
 function describeChange(
   { actions, successors, values }: Machine,
   instance: number,

@@ -1,6 +1,6 @@
 import { isUserError, messageWithoutFix, UserError } from '../../../core/errors.ts'
 
-/** The symmetry cannot be used, although a search without it may succeed. */
+/** The error for a symmetry that cannot be used. A search without it may still succeed. */
 export class SymmetryError extends UserError {
   /** The text for the warning of a search that continues without symmetry. */
   readonly reason: string

@@ -12,10 +12,13 @@ export interface Transposition {
   readonly other: number
   /** The slot to which each slot's value moves. */
   readonly slots: Int32Array
-  /** For each slot, the images of its value IDs. `elements` does the same for the argument IDs of collection elements. */
+  /**
+   * Caches the image of each value ID under the swap, indexed by slot. `elements` does the same for the argument IDs of collection
+   * elements.
+   */
   readonly values: readonly ValueIdMap[]
   readonly elements: readonly ValueIdMap[]
-  /** For a symmetry of values, the effect on decoded values, which need no conversion to plain data. */
+  /** Applies the swap to a decoded value, without converting it to plain data. Only a symmetry of values has this function. */
   readonly onDecoded: ((value: unknown) => unknown) | null
 }
 

@@ -16,13 +16,19 @@ export interface OrbitComponents {
   readonly order: number
   /** The components of one family share the IDs of their images. Families are numbered from 0. */
   readonly familyOf: readonly number[]
-  /** For each component, the one that each permutation moves to its place. `null` if that is always the component itself. */
+  /**
+   * The origin of each component: `sources[i][p]` is the component that permutation `p` moves to place `i`. `sources[i]` is `null` if no
+   * permutation moves that component.
+   */
   readonly sources: readonly (Int32Array | null)[]
   /** Writes the term of each component. */
   readonly read: (state: Int32Array, terms: Int32Array) => void
 }
 
-/** Hashes are computed for the whole group at once, which does not pay if less than one permutation in this many is left. */
+/**
+ * The threshold for eliminating permutations by hash. Hashes are computed for the whole group at once, which does not pay if less than one
+ * permutation in this many is left.
+ */
 const hashedOneIn = 32
 
 export class ValueCanonicalizer implements Canonicalizer {

@@ -47,7 +47,10 @@ export class ValueClasses implements ProbeValues {
     return this.#verified.findBy(this.#root, this, state) >= 0
   }
 
-  /** @param slots the slots of all probes so far, and their images */
+  /**
+   * Records that the symmetry has been verified for a state's classes of values in these slots.
+   * @param slots the slots of all probes so far, and their images
+   */
   markVerified(slots: readonly number[], state: Int32Array): void {
     this.#verified.record(this.#root, slots, this, state, 0)
   }

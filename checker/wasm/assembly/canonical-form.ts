@@ -24,8 +24,8 @@ const IMAGE: usize = WORDS > 2 ? 16 : 8
 export let recordsPruned: bool = false
 
 /**
- * In a parallel search, a candidate holds a canonical form, and the address this many bytes above it holds the successor itself and the
- * size of its orbit. Candidates therefore fill only half of their buffer.
+ * The offset in bytes from a candidate of a parallel search, which holds a canonical form, to the successor itself and the size of its
+ * orbit. Candidates therefore fill only half of their buffer.
  */
 export const MIRROR: usize = <usize>(CANDIDATES / 2) * CANDIDATE
 

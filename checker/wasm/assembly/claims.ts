@@ -50,7 +50,7 @@ export function claim(candidate: usize, claimValue: u32, shift: u32): usize {
   return claimSlow(candidate, claimValue, tag, at)
 }
 
-/** Implements the slow path of `claim`: probes linearly from entry `first` and resolves conflicts with other claims. */
+/** Implements the slow path of `claim`: probes linearly from entry `first` and resolves collisions with other claims. */
 function claimSlow(candidate: usize, claimValue: u32, tag: u32, first: u32): usize {
   const entries = entryCount
   const w0 = load<u32>(candidate)

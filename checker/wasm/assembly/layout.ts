@@ -11,10 +11,13 @@ export let operations: usize = 0
 export let verdicts: usize = 0
 /** Address of the map that caches the boundary predicate, or 0 if the model has no boundary. */
 export let bounded: usize = 0
-/** Nonzero if the model has a predicate for valid terminal states. */
+/** A flag that is nonzero if the model has a predicate for valid terminal states. */
 export let hasEnds: u32 = 0
 export let actionWords: u32 = 0
-/** Nonzero in the instance that can call the host. It runs on the thread that writes the cache, so it never sees a half-written entry. */
+/**
+ * A flag that is nonzero in the WebAssembly instance that can call the host. It runs on the thread that writes the cache, so it never sees
+ * a half-written entry.
+ */
 export let canAsk: u32 = 0
 
 // Bytes per transition group descriptor. The first word is the address of the group's map. If it is 0, the group's instances depend on a

@@ -76,7 +76,7 @@ export let placesEach: u32 = 0
 const NEXT_ROUND: usize = 256
 const ROUND_LIMIT: usize = 260
 const ROUNDS_ENDED: usize = 264
-/** Nonzero once a worker has failed, so that the coordinator does not wait for its round. */
+/** The address of a flag that is set once a worker has failed, so that the coordinator does not wait for its round. */
 const FAILED: usize = 268
 // Two futexes, for the coordinator and for the workers. Each is a sequence word followed by a count of waiters. Threads wait in JavaScript,
 // because on Node 20 a loop that waited in WebAssembly resumed with corrupted locals.
@@ -98,13 +98,13 @@ class ParallelPhase {
   from: u32 = 0
   to: u32 = 0
   each: u32 = 0
-  /** For `EXPANDING`: the sleep set of the first state. No round starts while more than `room` states are reserved. */
+  /** The address of the first state's sleep set, in the phase `EXPANDING`. No round starts while more than `room` states are reserved. */
   sleep: usize = 0
   room: u32 = 0
-  /** For `INSERTING`: the state IDs of the batch. */
+  /** The start of the batch's range of state IDs, in the phase `INSERTING`. */
   batchFrom: u32 = 0
   batchTo: u32 = 0
-  /** For `MOVING`: destination minus source, in bytes. */
+  /** The destination address minus the source address, in the phase `MOVING`. */
   distance: usize = 0
 }
 
@@ -150,7 +150,7 @@ export let reached: u32 = 0
 // Worker state: the first round of the phase it last worked on, and the state that its sleep-set cursor points to.
 let lastPhase: u32 = u32.MAX_VALUE
 let sleepCursorState: u32 = 0
-/** This thread's workspaces from this index on are free. Most are needed only while another thread is descheduled. */
+/** The index from which all of this thread's workspaces are free. Most are needed only while another thread is descheduled. */
 let workspacesUsed: u32 = 0
 /** Number of states expanded by this instance since the host reset it. */
 export let expanded: u32 = 0

@@ -86,7 +86,7 @@ export class SharedRound {
   terminal: u32 = 0
   cut: u32 = 0
   edge: i32 = 0
-  /** Under symmetry reduction, the total size of the new states' orbits. */
+  /** The total size of the new states' orbits, if symmetry reduction is on. */
   represented: u32 = 0
   /** End of the new states' sleep sets, or 0 if they did not fit. */
   asleepEnd: usize = 0

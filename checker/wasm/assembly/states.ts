@@ -19,7 +19,7 @@ export { formAll, isIndexed, keys } from './keys'
 export { partCount } from './shards'
 
 export let states: usize = 0
-/** With external storage, the base address for new states: state `id` is written at `found + id * STATE`. */
+/** The base address for new states in a search with external storage: state `id` is written at `found + id * STATE`. */
 export let found: usize = 0
 export let index: usize = 0
 export let size: u32 = 0
@@ -27,7 +27,7 @@ export let size: u32 = 0
 export let entryCount: u32 = 0
 /** Number of entry values above `entryCount` that denote claims instead of state IDs (see `claims.ts`). */
 export let claimCount: u32 = 0
-/** Under symmetry reduction, the total size of the visited states' orbits. */
+/** The total size of the visited states' orbits, if symmetry reduction is on. */
 export let represented: f64 = 0
 /** A sink for prefetching loads, which the compiler could otherwise remove. */
 export let fetched: u32 = 0

@@ -53,7 +53,7 @@ const distanceBits: u64 = 6
 const maxProbes: u32 = 63
 /** Extra buckets at the end, so that probing never wraps around. */
 const tailBuckets: u32 = 64
-/** `move` buffers this many of the lowest buckets. States in higher ones always move to buckets that have already been migrated. */
+/** The number of lowest buckets that `move` buffers. States in higher ones always move to buckets that have already been migrated. */
 const bufferedBuckets: u32 = 512
 
 /** Returns the address of a position's home bucket. */
