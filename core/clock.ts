@@ -12,11 +12,14 @@ const readUptimeMs = (): number => 1000 * uptime()
  * process.
  */
 export interface TimeSource {
-  /** For time limits, progress and reported durations. In our tests, it advances by a fixed step on every read. */
+  /**
+   * Returns the time in milliseconds for time limits, progress and reported durations. In our tests, it advances by a fixed step on every
+   * read.
+   */
   now: () => number
   /** The clock of the limit checks inside inner loops; see `halt.ts`. It equals `now`, except that in our tests a read advances it less. */
   poll: () => number
-  /** Always elapsed real time: for deadlines on I/O, waiting for other threads, and timestamps. */
+  /** Returns the elapsed real time in milliseconds, even in tests. It serves deadlines on I/O, waits for other threads, and timestamps. */
   wall: () => number
 }
 

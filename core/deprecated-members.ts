@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { badArgument } from './errors.ts'
 
-/** By type, the current name of each deprecated member. */
+/** Maps each deprecated member to its current name. The members are grouped by the type that declares them. */
 const currentNames = {
   ModelSpec: { isReduced: 'symmetryByDefault', alikeBy: 'equivalence' },
   Column: { words: 'labels' },

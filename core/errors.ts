@@ -18,7 +18,7 @@ export type ErrorCode =
   | 'bad-trace'
   | 'bad-log'
   | 'bad-file'
-  /** Unlike the others, its message has further lines, which quote the exchange with the driver and its stderr. */
+  /** A driver has failed. Unlike other messages, this one has further lines, which quote the exchange with the driver and its stderr. */
   | 'bad-driver'
 
 /** An error caused by the user's model, options or files. It has a stable `code` and a one-line message with the location and a fix. */

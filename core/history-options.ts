@@ -30,7 +30,7 @@ export interface LimitOptions {
   readonly timeMs?: number
   /** The memory limit, in bytes; 1 GiB by default. */
   readonly memoryBytes?: number
-  /** `limits.seconds` and `limits.megabytes` are aliases of `timeMs` and `memoryBytes`, in other units. */
+  /** The limits as one object. `limits.seconds` and `limits.megabytes` are aliases of `timeMs` and `memoryBytes`, in other units. */
   readonly limits?: Limits
 }
 

@@ -7,7 +7,10 @@ const reducedFlags = '--max-inlined-bytecode-size-cumulative=300'
 const defaultFlags = '--max-inlined-bytecode-size-cumulative=920'
 /** The newest Node major version tested. A later one might not have the flag, and would print a warning on every run. */
 const newestTestedNode = 26
-/** Key in the environment data. V8 flags are process-wide, so other threads and other copies of this module must see the setting. */
+/**
+ * The key in the threads' environment data that records that inlining has been reduced. V8 flags are process-wide, so other threads and
+ * other copies of this module must see the setting.
+ */
 const reducedInliningKey = 'counterpoint.inlinesLess'
 
 /** Reduces inlining for the whole process. Call it only in our own processes, never from library code. */

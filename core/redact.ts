@@ -7,13 +7,16 @@
 
 const secretName = /pass|pwd|secret|token|credential|^auth$|(?:api|access|private)[-_]?key/i
 
-/** `[userinfo@]host[:port][/path]`, up to the `?` that starts a query. */
+/** Matches the part of a URL before the `?` that starts its query: `[userinfo@]host[:port][/path]`. */
 const beforeQuery = /^(?:.*?@)??(?:\[[^\]]*\]|[^:/?@]*)(?::\d*)?(?:\/[^?@]*)?(?=\?[^=&@]*=)/s
 
 /** A libpq `keyword = value` pair; the value may be quoted. */
 const keywordPair = /(^|\s+)(\w+)\s*=\s*(?:'(?:\\.|[^'\\])*'?|(?:\\.|\S)*)/gs
 
-/** Narrower than `secretName`, because an argument such as `--set tokens=3` looks like a keyword string too. */
+/**
+ * Matches the keywords of a connection string whose values are secret. It is narrower than `secretName`, because an argument such as
+ * `--set tokens=3` looks like such a string too.
+ */
 const secretKeyword = /^(?:(?:ssl)?password|pwd|oauth_client_secret)$/i
 
 const windowsPath = /^[a-z]:(?:\\|\/(?!\/))/i
@@ -56,7 +59,7 @@ interface UrlParts {
   readonly scheme: string
   /** Userinfo, host, port and path. */
   readonly address: string
-  /** Empty, or starts with `?`. */
+  /** The query string with its leading `?`, or an empty string. */
   readonly query: string
 }
 
@@ -86,13 +89,19 @@ function redactQuery(query: string): string {
   return kept.length === 0 ? '' : `?${kept.join('&')}`
 }
 
-/** Also looks inside the value: mysql2 takes JSON such as `ssl={"passphrase":"..."}`, and some users separate parameters with `;`. */
+/**
+ * Returns whether a query parameter contains a secret. It also looks inside the value: mysql2 takes JSON such as
+ * `ssl={"passphrase":"..."}`, and some users separate parameters with `;`.
+ */
 function isSecretParameter(parameter: string): boolean {
   const names = parameter.matchAll(/(?:^|[;?&\s])([^=;?&\s]+)\s*=|"([^"]+)"\s*:/g)
   return [...names].some(([, name, field]) => field === 'key' || secretName.test(name ?? field ?? ''))
 }
 
-/** Unlike `decodeURIComponent`, never throws. Only ASCII matters, because the result is only compared with names. */
+/**
+ * Decodes percent escapes without ever throwing, unlike `decodeURIComponent`. Only ASCII matters, because the result is only compared with
+ * names.
+ */
 function decodePercents(text: string): string {
   return text.replace(/%([0-9a-f]{2})/gi, (_escape, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 }

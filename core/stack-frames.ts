@@ -11,7 +11,7 @@ export interface Frame {
 /** A file URL, a POSIX path or a Windows path, then line and column. Paths may contain spaces and parentheses. */
 const position = String.raw`((?:file:\/\/|\/|[A-Za-z]:[\\/]|\\\\).*):(\d+):(\d+)`
 const anonymousFrame = new RegExp(String.raw`^\s+at (?:async )?${position}$`)
-/** A frame of `eval` code has two positions, and does not match. */
+/** Matches a stack frame with a function name. A frame of `eval` code has two positions, and does not match. */
 const namedFrame = new RegExp(String.raw`^\s+at (?!.*\(eval at ).*? \(${position}\)$`)
 
 /** Returns the stack frames that are in files, innermost first. */

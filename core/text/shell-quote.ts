@@ -16,7 +16,10 @@ export function shellQuote(argument: string): string {
 /** Matches a flag with an argument that `shellQuote` has put in quotes. */
 export const quotedOptionPattern: RegExp = /--[a-z-]+ \$?'[^']*'(?:\\''[^']*')*/
 
-/** Octal escapes have a fixed maximum length in every shell, and bytes do not depend on the locale. */
+/**
+ * Escapes each UTF-8 byte of a character in octal. Octal escapes have a fixed maximum length in every shell, and bytes do not depend on the
+ * locale.
+ */
 function escapeBytes(character: string): string {
   return [...new TextEncoder().encode(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')
 }
