@@ -18,13 +18,13 @@ export interface AttemptPlan {
   readonly isConflict: (result: unknown) => boolean
   /** Called if every retry has failed. */
   readonly onExhausted: () => void
-  /** Does what the servers do when the process of an attempt dies. */
+  /** Cleans up after a crashed attempt, as the servers would when its process dies. */
   readonly endAttempt: (call: RunCall) => Promise<void>
   /** Starts the process again. */
   readonly restart: () => unknown
 }
 
-/** Each attempt numbers its steps from a multiple of this, so that their IDs do not depend on how the attempts interleave. */
+/** The size of the range of step IDs that each attempt gets, so that the IDs do not depend on how the attempts interleave. */
 const stepsPerAttempt = 1_000_000
 /**
  * The maximum number of times that an interval may fire before the last retry. Beyond it the clock leaps, so that the run keeps its

@@ -167,7 +167,7 @@ function explainFault(steps: readonly Step[]): StatedCause | undefined {
   return undefined
 }
 
-/** An expiry is the cause if a call that has used the key is still running. */
+/** Explains a race by the early expiry of a key, if a call that has used the key was still running. */
 function explainExpiry(steps: readonly Step[]): StatedCause | undefined {
   for (const { text, at } of steps) {
     const [, key] = /\bkey (\S+).* expires early \(/.exec(text) ?? []
@@ -178,7 +178,7 @@ function explainExpiry(steps: readonly Step[]): StatedCause | undefined {
   return undefined
 }
 
-/** A late reply is the cause if it is the only point at which a call resumes after another has run. */
+/** Explains a race by a late reply, if that is the only point at which a call resumes after another has run. */
 function explainLateReply(steps: readonly Step[]): StatedCause | undefined {
   const [reply, ...others] = steps.filter(({ call }, i) => steps[i - 1]?.call !== call && steps.findIndex((one) => one.call === call) < i)
   const request = steps.find(({ entry }) => entry === reply?.replyTo)

@@ -27,6 +27,7 @@ const maxSchedulesAfterMinor = 20
 const maxDisturbances = 4
 
 /**
+ * Implements `checkRaces`: validates the options and runs the search.
  * @param callerFiles the files of the calling frames, from which the project's packages are resolved
  * @param saveHtml implements the option `html`
  */
@@ -81,7 +82,7 @@ class RaceSearch {
   #disturbances = 0
   /** The worst failure so far. */
   #found: (FailedExecution & { readonly schedules: number }) | undefined
-  /** The latest execution of a concurrent schedule. */
+  /** The latest run of a concurrent schedule. */
   #last: RaceExecution | undefined
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor, coverage: SearchCoverage) {

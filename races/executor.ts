@@ -50,13 +50,16 @@ export interface RaceExecution {
   readonly replay: string
   /** The names of the calls that never finished. If there are any, nothing was checked or observed. */
   readonly stuck: readonly string[]
-  /** Its state is the effects, and the stored data or the value of `observe` under the name `observed`. With `check`, it has no state. */
+  /**
+   * The results of the calls and the final state. The state consists of the outgoing effects, and either the stored data or the value of
+   * `observe` under the name `observed`. With `check`, there is no state.
+   */
   readonly outcome: RaceOutcome
   /** Why `check` failed, or `null`. */
   readonly checkFailure: { readonly message: string; readonly cause: unknown } | null
   /** The names of the calls whose results `check` has read. */
   readonly inspected: ReadonlySet<string>
-  /** The names of the calls that were refused as a conflict. */
+  /** The names of the calls that were refused as a retryable conflict. */
   readonly conflicts: readonly string[]
   /** Whether a call that a fault has broken has failed in every retry. */
   readonly hasExhaustedRetries: boolean
@@ -71,7 +74,7 @@ const unwindTimeoutMs = 250
 export class RaceExecutor {
   /** Whether runs record their generated IDs, which costs further queries. */
   tracksIds: boolean
-  /** Set by `close` if the user's code has outlived an abort. It resolves when that code has ended. */
+  /** A promise that resolves when user code that has outlived an abort ends. `close` sets it if there is such code. */
   straggler: Promise<unknown> | undefined
   /** Whether time may move between steps, and whether any run has noticed. */
   readonly movingTime: ReplayMark
@@ -89,7 +92,7 @@ export class RaceExecutor {
   readonly #restartErrors: unknown[] = []
   /** The runs in which every retry has failed. */
   readonly #exhaustedRuns: WeakSet<ManagedRun> = new WeakSet()
-  /** The latest execution and its calls. */
+  /** The latest run and its calls. */
   #userCode: Promise<unknown>[] = []
 
   /** @param origins files from which to resolve the project's packages */
@@ -126,6 +129,7 @@ export class RaceExecutor {
   }
 
   /**
+   * Runs `setup` and the calls under the schedule that a strategy chooses.
    * @throws whatever `setup`, `restart`, `observe` or `teardown` throws; Error if the calls or a server do not come to an end; the signal's reason as
    * soon as it is aborted
    */

@@ -10,7 +10,7 @@ import { replayPattern } from './search/replay-string.ts'
 /** The calls that run concurrently, by name. Each receives what `setup` returned. */
 export type RaceCalls<App> = Readonly<Record<string, (app: App) => unknown>>
 
-/** By call, its return value, or the error that it threw. */
+/** The results of one run. It maps the name of each call to its return value, or to the error that it threw. */
 export type RaceResults<Calls extends RaceCalls<never>> = { readonly [Name in keyof Calls]: Awaited<ReturnType<Calls[Name]>> | Error }
 
 /** The options of `checkRaces`. */
@@ -40,7 +40,7 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
      */
     // biome-ignore lint/suspicious/noExplicitAny: a predicate reads the fields of arbitrary errors
     readonly conflict?: ((result: any) => boolean) | (abstract new (...args: never[]) => Error)
-    /** With `true`, the results of successful calls are not compared. Data, effects, refusals and errors still are. */
+    /** Whether to leave the results of successful calls out of the comparison. Data, effects, refusals and errors are still compared. */
     readonly ignore?: boolean
   }
   /**
@@ -48,7 +48,7 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
    * order without faults.
    */
   readonly faults?: RaceFaults | readonly RaceFaultKind[]
-  /** With `false`, a call that a fault has broken is not retried, and must have happened entirely or not at all. */
+  /** Whether to retry a call that a fault has broken. With `false`, the call must have happened entirely or not at all. */
   readonly retry?: boolean
   /** Runs after a crash, to discard the state in memory. If it returns an application, the retry and `recover` get that one. */
   readonly restart?: (app: App) => unknown
@@ -69,7 +69,10 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
   readonly requireExhaustive?: boolean
   /** The virtual milliseconds by which a timer may overtake other steps; 1,000 by default. */
   readonly latency?: number
-  /** A key to which a call gives a time to live of up to this many milliseconds may expire at any moment; 30,000 by default. */
+  /**
+   * The longest pause of a process to allow for, in milliseconds; 30,000 by default. A key to which a call gives a time to live of up to
+   * this length may expire at any moment.
+   */
   readonly maxPause?: number
   /**
    * Declares that the calls share only servers, and no memory, pool or connection. It makes searches much smaller. If it is untrue, races

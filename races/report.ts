@@ -27,7 +27,7 @@ export interface RaceReport {
 
 /** The rejection of `checkRaces` if it finds a race. Its message shows the schedule. */
 export class RaceError extends Error {
-  /** Pass this as the option `replay` to run the failing schedule again. */
+  /** The failing schedule, encoded as a string. Pass it as the option `replay` to run that schedule again. */
   readonly replay: string
   /** The number of schedules that were run until the race was found. */
   readonly schedules: number
@@ -123,7 +123,7 @@ function listDifferingData({ outcome }: RaceReport, serial: readonly SerialOutco
     .map((name) => name.replace(/^file .*\/|^(table|collection) [^.]+\.|^effect [A-Z]+ |^\S+ /, '').toLowerCase())
 }
 
-/** Damaged data outweighs any number of results. */
+/** Scores how far two outcomes are apart. A difference in stored data weighs far more than one in a result. */
 function countDifferences({ results, actualState, expectedState }: OutcomeDifference): number {
   return 100 * (actualState.length + expectedState.length) + results.length
 }
@@ -134,7 +134,10 @@ function clipPart(part: string): string {
   return clip(part.slice(0, part.length - count.length), maxBrief.width) + count
 }
 
-/** @param isBrief whether each part gets a line of its own, with data and effects first */
+/**
+ * Formats the parts in which the failing outcome differs from the serial outcomes.
+ * @param isBrief whether each part gets a line of its own, with data and effects first
+ */
 function formatOutcomes({ outcome, serial }: RaceReport, isBrief = false): string[] {
   const patterns = serial.map(({ pattern }) => pattern)
   const { actual, expected, names } = formatDifference(outcome, patterns)

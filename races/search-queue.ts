@@ -9,12 +9,12 @@ import type { AnyRaceOptions } from './options.ts'
 import { runOutside } from './scheduler/context.ts'
 import { withSchedulerRuntime } from './scheduler/runtime.ts'
 
-/** Code that has not ended this long after an abort is assumed to wait forever. */
+/** The time after an abort at which user code that has not ended is assumed to wait forever. */
 const fenceTimeoutMs = 60_000
 
 /** The end of the latest task. */
 let queue: Promise<unknown> = Promise.resolve()
-/** For each aborted search whose code is still running, the files from which its packages are resolved. */
+/** The aborted searches whose code is still running. It maps the promise of each to the files from which its packages are resolved. */
 const stragglers = new Map<Promise<unknown>, readonly string[]>()
 /** Keeps the adapters installed between searches. */
 let idleExecutor: RaceExecutor | undefined

@@ -6,7 +6,7 @@ import type { Run, RunCall } from '../scheduler/run.ts'
 import type { ModuleEntry } from './project-modules.ts'
 
 export interface AdapterEnvironment {
-  /** The search restores these when it ends. */
+  /** The registry through which the adapter patches functions. The search restores the originals when it ends. */
   readonly patches: Patches
   readonly cancellation: SearchCancellation
   /**
@@ -21,7 +21,7 @@ export interface AdapterEnvironment {
 
 /** Asks an adapter to fill in `Run.idRanges`. */
 export interface IdTracking {
-  /** If present, the run repeats the previous one, and its IDs should differ from that run's and from these numbers. */
+  /** The numbers that generated IDs should avoid. If they are given, the run repeats the previous one, and should avoid its IDs too. */
   readonly avoided: readonly number[] | undefined
 }
 
@@ -47,5 +47,5 @@ export interface AdapterSession {
 /** Patches a client library, so that its requests become operations of the current call (`currentCall`, `scheduleOperation`). */
 export type RaceAdapter = (environment: AdapterEnvironment) => AdapterSession
 
-/** In a snapshot, matches any value and also an absent one. */
+/** The placeholder for an expired value in a snapshot. It matches any value, and also an absent one. */
 export const expiredValue = '<expired>'

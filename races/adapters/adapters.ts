@@ -15,7 +15,10 @@ import { adaptProtocols } from './wire/socket-layer.ts'
 
 const wireAdapters: readonly WireAdapter[] = [adaptPostgres, adaptMysql, adaptMongodb, adaptResp]
 
-/** The socket layer must precede the HTTP adapter, whose patch of `connect` then hides HTTP connections from it. */
+/**
+ * The adapters for sockets, files and embedded databases. The socket layer must precede the HTTP adapter, whose patch of `connect` then
+ * hides HTTP connections from it.
+ */
 export const lowLevelAdapters: readonly RaceAdapter[] = [...adaptProtocols(wireAdapters), filesAdapter, sqliteAdapter]
 
 /** The adapters whose steps are in every replay string; see replay-string.ts. */

@@ -22,7 +22,10 @@ import { databaseClients } from './wire/socket-layer.ts'
 const timeoutFiles =
   /node_modules[\\/]((pg|pg-pool|mysql2|knex|tarn|generic-pool|sequelize-pool)[\\/]|ioredis[\\/]built[\\/](Redis|Command)\.js$)/
 
-/** A longer timer is assumed to be a timeout, a heartbeat or the delay before a retry. */
+/**
+ * The longest timer with which a client library merely defers work. A longer timer is assumed to be a timeout, a heartbeat or the delay
+ * before a retry.
+ */
 const maxDeferralMs = 20
 
 type Timeout = TimerResource & Pick<NodeJS.Timeout, 'refresh'> & { _onTimeout: (...args: unknown[]) => void }

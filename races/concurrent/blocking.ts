@@ -16,7 +16,7 @@ import type { ClientCall } from './program.ts'
 const staysBlocked = '~stays blocked'
 
 export class BlockingJudge {
-  /** For each removal that has been tried on an empty system, whether it waited instead of returning null. */
+  /** Records whether each kind of removal waited, instead of returning null, when it was tried on an empty system. */
   readonly waitsIfEmpty: Map<string, boolean> = new Map()
   /** The state of each object before any operation. */
   readonly initial: Value

@@ -53,9 +53,12 @@ const unscheduled = new AsyncLocalStorage<DependencyWrapper>()
 
 export class DependencyWrapper {
   readonly #run: Run
-  /** By original, the value that the system sees. Objects that the system passed in map to themselves, which preserves their identity. */
+  /**
+   * Maps each original object to the view of it that the system under test sees. Objects that the system passed in map to themselves, which
+   * preserves their identity.
+   */
   readonly #views: WeakMap<object, object> = new WeakMap()
-  /** By view, a function that returns the original. */
+  /** Maps each view to a function that returns the original object. It is the inverse of `#views`. */
   readonly #originals: WeakMap<object, () => unknown> = new WeakMap()
   readonly #callbacks: WeakMap<AnyFunction, AnyFunction> = new WeakMap()
 
@@ -97,6 +100,7 @@ export class DependencyWrapper {
   }
 
   /**
+   * Creates a proxy that turns the calls of a dependency into scheduling points.
    * @param scheduled which calls of `target` and of its methods are scheduled
    * @param owner the `this` of `target`, if it is a method
    */
@@ -266,7 +270,10 @@ function isGenericMethod(member: unknown, key: PropertyKey): boolean {
   return [Object.prototype, Function.prototype].some((prototype) => Reflect.get(prototype, key) === member)
 }
 
-/** A proxy of a frozen object cannot return other values than the object's own, so it needs a copy as its target. */
+/**
+ * Returns a shallow copy that is not frozen. A proxy of a frozen object cannot return other values than the object's own, so it needs a
+ * copy as its target.
+ */
 function copyUnfrozen(frozen: object): object {
   if (typeof frozen === 'function') return frozen.bind(undefined)
   return Array.isArray(frozen) ? [...frozen] : Object.setPrototypeOf({ ...frozen }, Object.getPrototypeOf(frozen))

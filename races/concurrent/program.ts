@@ -1,8 +1,8 @@
-/** Programs of concurrent clients, and how they shrink. Each client runs its operations in sequence. */
+/** Generated tests of concurrent clients, and how they shrink. Each client runs its operations in sequence. */
 import { showValue, type Value } from '../../properties/index.ts'
 import { shortened } from '../../properties/operation-text.ts'
 
-/** One operation of a generated program: its name `f` and its argument. */
+/** One operation of a generated test: its name `f` and its argument. */
 export interface ClientCall {
   readonly f: string
   readonly input: Value
@@ -29,15 +29,15 @@ export function formatCall({ f, input, key }: ClientCall): string {
   return `${key === undefined ? '' : `${shortened(showValue(key), 20)}: `}${f}${argument}`
 }
 
-/** An operation of a program that is being shrunk. */
+/** An operation of a generated test that is being shrunk. */
 interface Ranked {
   /** The index of its command. Lower ranks are simpler. */
   readonly rank: number
 }
 
 /**
- * Yields the programs that are one shrinking step smaller. A step removes operations, moves an operation to an earlier client, or moves
- * a simpler operation forward, in that order. The minimal program therefore does not depend on which client ran which operation.
+ * Yields the tests that are one shrinking step smaller. A step removes operations, moves an operation to an earlier client, or moves
+ * a simpler operation forward, in that order. The minimal test therefore does not depend on which client ran which operation.
  */
 export function* shrinkProgram<T extends Ranked>(
   clients: readonly (readonly T[])[],
@@ -62,7 +62,7 @@ function compareRanks(a: readonly Ranked[], b: readonly Ranked[]): number {
   return at < 0 ? 0 : (a[at]?.rank ?? 0) - (b[at]?.rank ?? 0)
 }
 
-/** Returns a copy of the program in which one operation is replaced. */
+/** Returns a copy of the test in which one operation is replaced. */
 export function replaceCall<T>(clients: readonly (readonly T[])[], client: number, at: number, call: T): readonly (readonly T[])[] {
   return clients.map((calls, i) => (i === client ? calls.with(at, call) : calls))
 }

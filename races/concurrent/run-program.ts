@@ -1,6 +1,6 @@
 /**
- * Runs a program of concurrent clients against an asynchronous system, and records its history. The steps are the start of each operation,
- * the request and the reply of each call to a scheduled dependency, and timers.
+ * Runs a generated test of concurrent clients against an asynchronous system, and records its history. The steps are the start of each
+ * operation, the request and the reply of each call to a scheduled dependency, and timers.
  */
 
 import { memoize } from '../../core/collections.ts'
@@ -22,10 +22,10 @@ import { DependencyWrapper, type Schedule } from './dependency-wrapper.ts'
 import { createFastCheckStrategy, describeStep, type TaskScheduler } from './fast-check-strategy.ts'
 import { type ClientCall, type ConcurrentProgram, formatCall } from './program.ts'
 
-/** The number of programs and interleavings that a property has run so far. */
+/** The number of generated tests and interleavings that a property has run so far. */
 export interface ProgramCounts {
   readonly programs: number
-  /** The number of programs whose interleavings were explored exhaustively. */
+  /** The number of generated tests whose interleavings were explored exhaustively. */
   readonly whole: number
   readonly interleavings: number
 }
@@ -39,7 +39,7 @@ export interface ClientSchedule extends Schedule {
   client(): number
 }
 
-/** The options for running one interleaving of a program. */
+/** The options for running one interleaving of a generated test. */
 export interface RunOptions {
   /** Classifies an error that an operation throws, as in `recorder`. Without it, such an error ends the run. */
   readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'info'
@@ -59,9 +59,9 @@ export interface RunStep {
   readonly text: string
 }
 
-/** What happened in one interleaving of a program. */
+/** What happened in one interleaving of a generated test. */
 export interface ProgramRun {
-  /** A blocked operation has no completion. Times are numbers of steps. */
+  /** The history of the clients' operations. A blocked operation has no completion. Times are numbers of steps. */
   readonly history: History
   readonly steps: readonly RunStep[]
 }
@@ -85,12 +85,16 @@ type SystemFactory = (schedule: ClientSchedule) => object
 type SystemUnderTest = Readonly<Record<string, ((input: Value, key?: Value) => unknown) | undefined>>
 
 const maxSteps = 10_000
-/** By default no timer overtakes a step, so that the timeouts of a system do not expire merely because it is being tested. */
+/**
+ * The default of the option `latency`. With 0, no timer overtakes a step, so the timeouts of a system do not expire merely because it is
+ * being tested.
+ */
 const defaultLatencyMs = 0
 
 /**
- * When unfinished operations count as blocked: after `idleTimeoutMs` of real time without a step, or after `maxIdleTimers` timers during
- * which no operation started or returned, as with polling. If blocking is allowed, it is frequent, and giving up early causes no failure.
+ * The limits after which unfinished operations count as blocked: `idleTimeoutMs` of real time without a step, or `maxIdleTimers` timers
+ * during which no operation started or returned, as with polling. If blocking is allowed, it is frequent, and giving up early causes no
+ * failure.
  */
 const blockingLimits = {
   allowed: { idleTimeoutMs: 0, maxIdleTimers: 50 },
@@ -134,14 +138,17 @@ export async function attemptProgram(
   const steps: RunStep[] = []
   const failures: unknown[] = []
   const record = recorder({ clock: () => steps.length, ...(errors === undefined ? {} : { errors }) })
-  /** By client, the process of its latest operation. A client gets a new process after an indeterminate operation. */
+  /**
+   * Maps each client's index to the process ID of its latest operation in the history. A client gets a new process after an indeterminate
+   * operation.
+   */
   const processes = new Map<number, number | string | undefined>()
   /** The operations that have started and not finished. */
   const running = new Set<RunCall>()
-  /** For each operation that waits for its start step, a function that starts it at once. */
+  /** Maps each operation that waits for its start step to a function that starts it at once. */
   const starters = new Map<RunCall, () => void>()
   let idleTimers = 0
-  /** By the length of the history, because a run asks repeatedly while it waits. */
+  /** Returns the limits on waiting for a blocked operation. It is cached by history length, because a waiting run asks repeatedly. */
   const findLimits = memoize((_length: number) => blockingLimits[mayBlock(record.history) ? 'allowed' : 'forbidden'])
   const isPolling = (): boolean =>
     idleTimers > blockingLimits.allowed.maxIdleTimers && idleTimers > findLimits(record.history.length).maxIdleTimers

@@ -20,7 +20,7 @@ export interface ComparisonRules {
 
 /** The outcomes of one serial order with the same expiries. */
 export interface SerialReference {
-  /** The names of the calls in order, without those that a conflict has aborted or a fault has left undone. */
+  /** The names of the calls in order, without those that a retryable conflict has aborted or a fault has left undone. */
   readonly order: readonly string[]
   /** Whether a key expires between the calls. */
   readonly hasExpiry: boolean
@@ -51,7 +51,7 @@ export type SerialViolation = {
 
 /** The verdict on a run, and the facts that a report notes about it. */
 export interface Comparison {
-  /** It is `null` if the run is acceptable. */
+  /** The way in which the run differs from the serial orders, or `null` if the run is acceptable. */
   readonly violation: SerialViolation | null
   /** The calls that an acceptable run refuses in other words than the serial orders do. */
   readonly reworded: readonly string[]

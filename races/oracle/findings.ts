@@ -14,7 +14,7 @@ export class OracleFindings {
   hasUntriedVariants = false
   /** The first late unlock of the search. */
   lateUnlock: LateUnlock | undefined
-  /** Where the serial runs were not serial, as sentences. */
+  /** The sentences that tell the user which calls overlapped even in the serial runs. */
   readonly #overlaps: Set<string> = new Set()
 
   /** Records that a call of a serial run was still under way when something else started. */
@@ -22,7 +22,10 @@ export class OracleFindings {
     this.#overlaps.add(`${name} seems to wait for ${awaited}, so the two overlap even in the serial orders; give check.`)
   }
 
-  /** @param patterns the serial outcomes with which the data was compared */
+  /**
+   * Returns the sentences that tell the user what the comparison has assumed.
+   * @param patterns the serial outcomes with which the data was compared
+   */
   listNotes(patterns: readonly RaceOutcomePattern[]): string[] {
     const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
     return [

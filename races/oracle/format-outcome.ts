@@ -17,7 +17,10 @@ export interface FormattedDifference {
   readonly names: readonly string[]
 }
 
-/** A table with more rows than this is reduced to the rows that differ, and a longer text to the columns that differ. */
+/**
+ * The size up to which a table is printed whole. A table with more rows than this is reduced to the rows that differ, and a longer text to
+ * the columns that differ.
+ */
 const maxWhole = { rows: 5, width: 320 }
 const maxValueWidth = 1000
 /** The number of columns that identify a row which differs from another only in generated values. */
@@ -77,7 +80,10 @@ function formatEffects(value: Json, counterparts: readonly Json[], name: string,
   return `sent ${plural(count, 'time')}${payloads.length === 0 ? '' : ` with ${formatJson(payloads)}`}`
 }
 
-/** @param isActual whether the value is that of the schedule, whose number of rows is compared with those of the serial orders */
+/**
+ * Formats one item of stored data, and shortens a large table to the parts that differ.
+ * @param isActual whether the value is that of the schedule, whose number of rows is compared with those of the serial orders
+ */
 function formatData(
   value: Json,
   counterparts: readonly Json[],
@@ -140,7 +146,7 @@ function abridgeRow(row: Json, tables: readonly (readonly Json[])[], path: strin
   return abridge(row, closest, path, isGenerated, identifies)
 }
 
-/** Generated values differ only from `null`. */
+/** Counts the values that differ between two outcomes. Generated values count as equal unless one of them is `null`. */
 function countDifferences(a: Json, b: Json, path: string, isGenerated: GeneratedTest): number {
   const [rows, otherRows] = [elementsOf(a), elementsOf(b)]
   if (rows !== undefined && otherRows !== undefined) {

@@ -18,9 +18,9 @@ const maxPausePoints = 4
 /** Runs random schedules in which a lock expires and passes to another call before its holder releases it. */
 export class LateUnlockProbe {
   readonly #executor: RaceExecutor
-  /** By holder, the first seed that has not passed. */
+  /** Maps the index of each call that holds a lock to the next seed to try. All lower seeds have passed. */
   readonly #seeds: Map<number, number> = new Map()
-  /** By replay string, the seed of the schedule's latest follow-up, so that a replay repeats a failure. */
+  /** Maps a schedule's replay string to the seed of the latest random schedule that followed it, so that a replay repeats a failure. */
   readonly #latestSeeds: Map<string, number> = new Map()
 
   constructor(executor: RaceExecutor) {

@@ -7,7 +7,7 @@ export interface MatchConditions {
    * have the same `claim`, which is the counterpart within the scope in which it is unique.
    */
   readonly pairs: (readonly [expected: unknown, actual: unknown, claim: unknown])[]
-  /** For each row of an unordered collection, the rows that it may be paired with. One alternative of each must hold. */
+  /** The alternative pairings of each row of an unordered collection. One alternative of each must hold. */
   readonly choices: (readonly MatchConditions[])[]
 }
 
@@ -29,7 +29,7 @@ export function findMaximumMatching(neighbours: readonly (readonly number[])[]):
   return owners
 }
 
-/** The problem is as hard as graph isomorphism, so the search is bounded. */
+/** The most pairings that the search tries. It needs a bound, because the problem is as hard as graph isomorphism. */
 const maxAttempts = 200_000
 
 /** Returns whether the conditions can hold together, or `undefined` if the backtracking search gives up. */
@@ -38,7 +38,7 @@ export function isSatisfiable(conditions: MatchConditions): boolean | undefined 
   /** The entries that have been added to the maps, in order. */
   const trail: (readonly [Map<unknown, unknown>, unknown])[] = []
   const agenda: (readonly MatchConditions[])[] = [[conditions]]
-  /** For each decided element of the agenda, the next alternative and the state before the decision. */
+  /** The backtracking stack. Each decided element of the agenda has a frame with its next alternative and the state before the decision. */
   const frames = [{ next: 0, trailLength: 0, agendaLength: 1 }]
   const bind = (map: Map<unknown, unknown>, key: unknown, value: unknown): boolean => {
     if (!map.has(key)) trail.push([map.set(key, value), key])

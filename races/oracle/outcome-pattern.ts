@@ -20,7 +20,7 @@ interface ValuePattern {
 /** The names of the results and the stored data that differ between two outcomes. */
 export interface OutcomeDifference {
   readonly results: readonly string[]
-  /** Names can contain generated IDs, so each side has its own. */
+  /** The names of the differing data in the expected outcome. Names can contain generated IDs, so each side has its own. */
   readonly expectedState: readonly string[]
   readonly actualState: readonly string[]
 }
@@ -33,7 +33,10 @@ const durationField = /duration|time|ttl|(_m|M)s$|^ms$/i
 const countdownField = /^ttl|expires_?in|resets?_?(in|after)|(seconds|time)_?(left|remaining)|remaining_?(sec|time)/i
 /** Matches a decimal fraction that is too small to be a time since 1970. */
 const fraction = /^-?\d{1,9}\.\d+(e-\d+)?$/
-/** Shorter IDs often coincide, so they count as references only within their field, unless their generator is known. */
+/**
+ * The length from which an ID is assumed to be unique. Shorter IDs often coincide, so they count as references only within their field,
+ * unless their generator is known.
+ */
 const minUniqueIdLength = 6
 
 export class RaceOutcomePattern {
@@ -247,7 +250,10 @@ class Place {
     return this.#keys
   }
 
-  /** @param names matches the names of the members, if those are generated */
+  /**
+   * Returns the place of a member of the values at this place.
+   * @param names matches the names of the members, if those are generated
+   */
   member(name: string, names?: RegExp): Place {
     const select = (value: Json): Json[] =>
       isJsonObject(value) ? Object.keys(value).flatMap((key) => ((names?.test(key) ?? key === name) ? [value[key] as Json] : [])) : []

@@ -8,7 +8,7 @@ import { realDateNow, realTimers } from '../../runtime/real-time.ts'
 import type { Run } from '../scheduler/run.ts'
 
 export interface RaceOutcome {
-  /** By call, its return value, or `{ [thrownKey]: message }`. */
+  /** Maps the name of each call to its return value, or to `{ [thrownKey]: message }` if it threw. */
   readonly results: Readonly<Record<string, Json>>
   /** The stored data and the effects, by names such as `table users`. Unchanged data has no entry. */
   readonly state: Readonly<Record<string, Json>>
@@ -36,6 +36,7 @@ const bodyTimeoutMs = 10_000
 const maxObjects = 1_000_000
 
 /**
+ * Copies the results of a run's calls and its stored data to JSON.
  * @param state `null` to copy only the errors of the calls
  * @param firstMs the real time before `setup`
  * @throws Error if a value is too large, or the body of a response does not end
@@ -102,7 +103,7 @@ function readGetters(value: object): [string, unknown][] {
 }
 
 class ValueCopier {
-  /** Each of these completes the copy of an HTTP response. */
+  /** The pending reads of HTTP response bodies. The copy is complete once all have resolved. */
   readonly bodyReads: Promise<void>[] = []
   readonly #ancestors: Set<object> = new Set()
   #objects = 0
@@ -160,13 +161,18 @@ class ValueCopier {
     return Object.fromEntries(entries.map(([key, member]) => [key, this.copy(member)]))
   }
 
-  /** Random bytes can be valid UTF-8 by chance, so only printable text of some length is decoded. */
+  /**
+   * Converts bytes to text or to hexadecimal. Random bytes can be valid UTF-8 by chance, so only printable text of some length is decoded.
+   */
   #copyBytes(bytes: Buffer): Json {
     const text = bytes.length > 8 && isUtf8(bytes) ? bytes.toString() : ''
     return /^[\P{Cc}\s]+$/u.test(text) ? this.#copyText(text) : `<bytes ${bytes.toString('hex')}>`
   }
 
-  /** @param body `undefined` if the call has read the body itself */
+  /**
+   * Copies an HTTP response. Its body is filled in once it has been read.
+   * @param body `undefined` if the call has read the body itself
+   */
   #copyResponse(status: number, body: Promise<string> | undefined): Json {
     const copy: Record<string, Json> = { status }
     const read = async (text: Promise<string>): Promise<void> => {

@@ -8,7 +8,7 @@ import type { AnyRaceOptions } from '../options.ts'
 import { InjectedFault } from '../scheduler/faults.ts'
 import { errorOf } from './outcome.ts'
 
-/** A shorter start of a server's message could occur in any text. */
+/** The shortest prefix of a server's error message that is searched for. A shorter one could occur in any text. */
 const minMessageLength = 8
 /** The HTTP statuses that mean "busy, try again": Conflict, Locked and Too Many Requests. */
 const conflictStatuses: readonly unknown[] = [409, 423, 429]

@@ -7,7 +7,8 @@
  *
  * A background poller may also run between two calls. Those serial runs are tried only to explain a schedule in which it polls early.
  *
- * A call that is refused as a conflict is like an aborted transaction: the orders without it count too. They run only when needed.
+ * A call that is refused as a retryable conflict is like an aborted transaction: the orders without it count too. They run only when
+ * needed.
  */
 import { sortBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
@@ -87,11 +88,17 @@ export type RaceProblem = SerialViolation &
     readonly followUp?: RaceExecution
   }
 
-/** With `check`, serial runs only show which errors are normal, so a sample of the orders is enough. */
+/** The most serial orders to run if the test has a `check`. They then only show which errors are normal, so a sample is enough. */
 const maxOrdersWithCheck = 24
-/** Two runs may differ by chance, for example if a rate limiter's window ends between them. */
+/**
+ * The most repetitions of a serial order whose outcome varies. Two runs may differ by chance, for example if a rate limiter's window ends
+ * between them.
+ */
 const maxRepetitions = 3
-/** Variants can be exponentially many. Further ones run only to explain an outcome, up to `maxDeferredVariants` in a search. */
+/**
+ * The most variants of a serial order that run in advance, since there can be exponentially many. Further ones run only to explain an
+ * outcome, up to `maxDeferredVariants` in a search.
+ */
 const maxVariantsPerOrder = 32
 const maxDeferredVariants = 256
 /** The element of `SerialRun.ttls` that stands for a poll. */
@@ -112,12 +119,12 @@ export class SerialOracle {
   readonly #logs: Map<string, readonly RaceLogEntry[]> = new Map()
   /** The effects and files whose contents differ between runs of one serial order, so that only their number can be compared. */
   readonly #counted: Set<string> = new Set()
-  /** By the key of `#samples`, the variants that have yet to run, and the sleeps of the calls. */
+  /** The variants of serial runs that have yet to run. This map and `#sleeps` have the same keys as `#samples`. */
   readonly #deferred: Map<string, SerialVariant> = new Map()
   readonly #sleeps: Map<string, CallSleeps> = new Map()
   /** The sets of calls, as JSON, without which the orders have run since the last `runSerialOrders`. */
   readonly #omissions: Set<string> = new Set()
-  /** By call, the result of `#isRepeatable`. */
+  /** Caches the result of `#isRepeatable` for each call name. */
   readonly #repeatable: Map<string, boolean> = new Map()
   #deferredBudget: number = maxDeferredVariants
   /** The shortest time to live whose expiry the test does not allow, and a clause that says why. */

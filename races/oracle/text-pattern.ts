@@ -8,7 +8,10 @@ import type { RunClock } from './outcome.ts'
 
 /** A generated part of a text. `source` is a regular expression without capturing groups. */
 export interface TextHole {
-  /** An `id` may be referred to elsewhere, a `time` has a fixed distance from the clock, and `noise` matches anything of its shape. */
+  /**
+   * The kind of generated value. An `id` may be referred to elsewhere, a `time` has a fixed distance from the clock, and `noise` matches
+   * anything of its shape.
+   */
   readonly kind: 'id' | 'time' | 'noise'
   readonly text: string
   readonly source: string
@@ -20,7 +23,7 @@ const uuid = '[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}'
 const streamId = String.raw`1\d{12}-\d{1,3}`
 const isoTime = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?`
 const httpTime = String.raw`[A-Z][a-z]{2}, \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d GMT`
-/** Seconds, milliseconds or microseconds since 1970, between 2001 and 2096. */
+/** The pattern of a Unix timestamp between 2001 and 2096, in seconds, milliseconds or microseconds. */
 const epochTime = String.raw`[1-3]\d{9}(?:\d{3}){0,2}(?:\.\d+)?`
 const timeSource = `${isoTime}|${httpTime}|${epochTime}`
 /** The characters of Base64, Nano IDs and JSON Web Tokens. */
@@ -34,7 +37,7 @@ const wholeStreamId = new RegExp(`^${streamId}$`)
 
 /** A shorter value that differs between runs is more likely a counter that `setup` does not reset. */
 const minGeneratedLength = 6
-/** So is a number that differs by less than this. */
+/** The least difference between runs at which a number counts as a generated ID. A closer one is more likely a counter. */
 const minIdDistance = 1000
 /** The number of characters by which the lengths of two tokens from one generator may differ. */
 const lengthSlack = 3

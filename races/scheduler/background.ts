@@ -122,7 +122,10 @@ export class WorkerNames {
   readonly #numbers: Map<string, number> = new Map()
   #count = 0
 
-  /** @param cause the step that has created `step`, if any */
+  /**
+   * Sets `currentName` to the name of the background worker that takes a step.
+   * @param cause the step that has created `step`, if any
+   */
   enter(step: PendingStep, cause: PendingStep | undefined): void {
     let number = 1
     if (step.call.index < 0) {

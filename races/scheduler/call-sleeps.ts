@@ -6,11 +6,11 @@
  */
 import type { StepChoice } from './types.ts'
 
-/** Belongs to one serial order and variant, since the IDs of timers depend on the schedule. */
+/** Records which timers of each call are plain sleeps. Timer IDs depend on the schedule, so create one per serial order and variant. */
 export class CallSleeps {
   /** The calls that have waited for a timer other than their sleeps, so that a job has overlapped them. */
   readonly waitingCalls: Set<number> = new Set()
-  /** By call, the IDs of its sleeps. */
+  /** Maps each call's index to the IDs of those of its timers that are plain sleeps. */
   readonly #sleeps: Map<number, readonly string[]> = new Map()
   /** The first call of the current run whose sleeps are unknown. That run is then a trial. */
   #unknownCall: number | undefined
@@ -31,7 +31,7 @@ export class CallSleeps {
     return -1
   }
 
-  /** Call it after each run. Returns whether that was a trial, which must be discarded. */
+  /** Learns a call's sleeps if the run was a trial, and returns whether it was. Call it after each run, and discard a trial. */
   endRun(trace: readonly StepChoice[]): boolean {
     const tried = this.#unknownCall
     if (tried === undefined) return false

@@ -16,7 +16,7 @@ export const cleanupTimeoutMs = 10_000
 export class SearchCancellation {
   readonly #controller: AbortController = new AbortController()
   readonly signal: AbortSignal = this.#controller.signal
-  /** Set from the abort until `close`. Requests from outside the search must wait for it. */
+  /** A promise that requests from outside the search must wait for. It exists from the abort until `close`. */
   barrier: Promise<void> | undefined
   readonly #requests: Set<Promise<unknown>> = new Set()
   /** What `close` does, in order. */

@@ -22,7 +22,10 @@ const resultCounts = new WeakMap<RunCall, number>()
  * would only multiply the schedules.
  */
 const maxYieldSteps = 8
-/** By call, the positions of the steps in which it has yielded. The yields of one step are treated alike, which keeps their order. */
+/**
+ * Maps each call to the positions in the trace of the steps in which it has yielded. The yields of one step are treated alike, which keeps
+ * their order.
+ */
 const yieldingSteps = new WeakMap<RunCall, Set<number>>()
 
 /**

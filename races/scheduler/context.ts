@@ -4,7 +4,7 @@ import type { Run, RunCall } from './run.ts'
 
 export interface CallContext {
   readonly call: RunCall
-  /** Present inside a function that the user marked as an operation. Called when that function starts real I/O. */
+  /** A callback for when a function that the user marked as an operation starts real I/O. It is present only inside such a function. */
   readonly onRealIo?: () => void
 }
 

@@ -15,7 +15,10 @@ export interface LateUnlock {
 export class RunLeases {
   /** The first late unlock of the run. */
   lateUnlock: LateUnlock | undefined
-  /** By lock, the calls that have taken it and not released it, each with the call that took it over after it had expired. */
+  /**
+   * Maps each lock to the calls that have taken it and not released it. The inner map gives the call, if any, that took the lock over from
+   * that holder after it had expired.
+   */
   readonly #holders: Map<string, Map<RunCall, RunCall | undefined>> = new Map()
   /** The locks that have expired since they were last taken. */
   readonly #expired: Set<string> = new Set()

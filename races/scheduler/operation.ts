@@ -18,7 +18,9 @@ export interface OperationSpec<T> {
   readonly describe: (result: T) => string
   /** Operations on one connection are sent one at a time, and their replies keep their order. */
   readonly connection?: object
-  /** Required if the operation can wait for a lock. Without it, the run waits until the operation finishes. */
+  /**
+   * Detects whether the operation is waiting for a lock, and is required if it can. Without it, the run waits until the operation finishes.
+   */
   readonly locks?: LockMonitor
   /**
    * Whether `send` is application code, which may wait for other calls or for timers. It then runs inside the call, and the run

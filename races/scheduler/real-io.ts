@@ -109,7 +109,7 @@ function holdForRequest(context: CallContext, { what, resource, isPending }: Rea
   context.call.run.holdWhile(isUncontrolled, what)
   // Other requests only compute, or belong to an adapter.
   if (what !== fileCall) return
-  // By the next microtask, an adapter has claimed the request if it is going to, and the request cannot have ended.
+  // Wait one microtask. An adapter that handles the request has claimed it by then, and the request cannot have ended yet.
   void Promise.resolve().then(() => {
     // The requests of one `readFile` share a context.
     const owner = (resource as { readonly context?: object }).context ?? resource

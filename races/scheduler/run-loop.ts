@@ -63,7 +63,7 @@ class RunLoop extends RunRecord implements ManagedRun {
   readonly #listeners: Record<RunEvent, (() => void)[]> = { start: [], fault: [], idle: [], end: [] }
   /** The index from which calls get no faults, which is that of `finalCall`. */
   #faultFreeIndex = 0
-  /** For each job that has started, a function that returns whether it has finished. */
+  /** The background jobs that have started, each as a function that returns whether it has finished. */
   readonly #jobs: (() => boolean)[] = []
   /** The virtual time at which the last call or job finished. */
   #finishedAtMs: number | undefined
@@ -375,7 +375,10 @@ class RunLoop extends RunRecord implements ManagedRun {
     }
   }
 
-  /** @param hasAlternative whether another step could have run instead, so that nothing depends on the passing of this time */
+  /**
+   * Advances the virtual clock to the time at which a step runs.
+   * @param hasAlternative whether another step could have run instead, so that nothing depends on the passing of this time
+   */
   #advanceTime(step: PendingStep, hasAlternative: boolean): void {
     const previous = this.#executed.at(-1)
     const isSimultaneous =

@@ -62,7 +62,7 @@ export interface RunCall {
   readonly index: number
   /** The number of steps created so far, which numbers the next one. */
   stepCount: number
-  /** Set when the call has returned or thrown. */
+  /** The value that the call returned or threw. It is absent until the call ends. */
   outcome?: { readonly isError: boolean; readonly value: unknown } | undefined
   /** Whether its process has crashed. A retry is another `RunCall` with the same index. */
   hasCrashed?: boolean

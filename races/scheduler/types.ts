@@ -1,7 +1,7 @@
 /** The data that a run shares with its scheduling strategy, its adapters and its report. */
 import type { Footprint } from './footprint.ts'
 
-/** `send` performs an operation at its server, and `reply` passes the result to the application. */
+/** The kind of a scheduled step. `send` performs an operation at its server, and `reply` passes the result to the application. */
 export type RaceStepKind = 'start' | 'send' | 'reply' | 'timer'
 
 /** An enabled step, as a strategy sees it. */
@@ -73,14 +73,14 @@ export interface DelegatingStrategy extends Omit<SchedulingStrategy, 'choose'> {
 export interface IdRange {
   readonly setupStart: number
   readonly setupEnd: number
-  /** Above `setupEnd` if IDs were skipped. */
+  /** The start of the range of IDs issued to the calls. It is above `setupEnd` if IDs were skipped. */
   readonly callStart: number
   readonly callEnd: number
 }
 
 /** Something that a call has sent to the outside world, such as a mail or a charge. */
 export interface OutgoingEffect {
-  /** Equal for effects of one kind, such as `POST /charges`. */
+  /** The kind of effect, such as `POST /charges`. */
   readonly name: string
   /** What the option `harmless` is matched against. */
   readonly text: string
@@ -103,9 +103,9 @@ export interface RaceLogEntry {
   result?: string
   /** Whether the server reported that the operation waits for a lock. */
   isBlocked?: boolean
-  /** If this line is a late reply, the line of its operation. */
+  /** The line of the operation that this line answers, if it is a late reply. */
   readonly replyTo?: RaceLogEntry
-  /** If this line is a further step of an operation, the line of that operation. */
+  /** The line of the operation that this line continues, if it is a further step of one. */
   readonly partOf?: RaceLogEntry
   /** The application's source location, such as `src/stock.ts:12`. */
   readonly location?: string

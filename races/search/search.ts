@@ -60,7 +60,10 @@ export async function searchSchedules<Failure>(
   options: ScheduleSearchSettings,
 ): Promise<ScheduleSearchResult<Failure>> {
   const { maxSchedules, maxCost = Number.POSITIVE_INFINITY, shouldStop } = options
-  /** By cost, the prefixes that remain to be run, each as the path of an earlier run, a length, and a different last choice. */
+  /**
+   * The schedule prefixes that remain to be run, with one queue for each cost. A prefix consists of the first `depth` choices on the path
+   * of an earlier run, followed by a different choice, `last`.
+   */
   const queues: { readonly path: readonly ScheduleEdge[]; readonly depth: number; readonly last: ScheduleEdge }[][] = []
   let [schedules, diverged, known] = [0, 0, 1]
   for (let prefix: ScheduleEdge[] = []; ; ) {
@@ -130,7 +133,7 @@ class ExploringStrategy implements SchedulingStrategy {
     return this.#exit === 'diverged' || this.#depth < this.#prefixLength
   }
 
-  /** For each race of this run, queues a schedule that starts to reverse it, unless one is already covered. */
+  /** Queues a schedule that starts to reverse each race of this run, unless such a schedule is already covered. */
   queueReversals(): void {
     if (!this.#isReduced) return
     for (const { position, initials } of findRaces(this.#executed.map(({ step }) => step))) {
@@ -203,8 +206,9 @@ export class CostMeter implements SchedulingStrategy {
 }
 
 /**
- * Switching calls is free if the last call cannot continue. A timer that overtakes any step is a preemption, and so is a poll that `setup`
- * has left pending. A call that starts within such a poll costs less, so that the two together count as one switch.
+ * Returns the cost of a scheduling choice. Cheaper schedules run first. Switching calls is free if the last call cannot continue. A timer
+ * that overtakes any step is a preemption, and so is a poll that `setup` has left pending. A call that starts within such a poll costs
+ * less, so that the two together count as one switch.
  */
 function costOf(steps: ChoicePoint['steps'], choice: number, lastCall: number | undefined): number {
   if (choice === 0) return 0
@@ -217,7 +221,7 @@ function costOf(steps: ChoicePoint['steps'], choice: number, lastCall: number | 
   return first.kind === 'reply' ? scheduleCosts.lateReply : scheduleCosts.preemption
 }
 
-/** Steps that an earlier sibling covers stay asleep until a conflicting step runs. */
+/** Returns the sleep set after a choice: the steps that an earlier sibling covers, unless they do not commute with the chosen step. */
 function listAsleepAfter({ point: { steps, tried, asleep }, choice }: ScheduleEdge): string[] {
   const earlier = tried.slice(0, tried.indexOf(choice))
   const chosen = steps?.[choice] as StepChoice
@@ -227,11 +231,11 @@ function listAsleepAfter({ point: { steps, tried, asleep }, choice }: ScheduleEd
 }
 
 /**
- * Yields the races of a trace: pairs of conflicting steps that no chain of causes and conflicts orders. `position` is the index of the
- * earlier step, and `initials` are the IDs of the steps with which the opposite order can begin there.
+ * Yields the races of a trace: pairs of conflicting steps that no chain of causes and footprint conflicts orders. `position` is the index
+ * of the earlier step, and `initials` are the IDs of the steps with which the opposite order can begin there.
  */
 function* findRaces(trace: readonly StepChoice[]): Generator<{ readonly position: number; readonly initials: readonly string[] }> {
-  /** By step, the steps that happen before it, as a bit set. */
+  /** The happens-before relation: entry `i` is the bit set of the steps that happen before step `i`. */
   const before: bigint[] = []
   const bit = (index: number): bigint => 1n << BigInt(index)
   const upTo = (index: number): bigint => (before[index] as bigint) | bit(index)

@@ -34,7 +34,7 @@ export async function searchServerOrders<Failure>(
  * @param onSharedConnection called if a request has waited behind that of another call. Without it, all steps conflict.
  */
 function withPromptReplies(strategy: SchedulingStrategy, onSharedConnection?: () => void): SchedulingStrategy {
-  /** By step of the run, its call, and the index of the step in which `strategy` sees it. */
+  /** The steps of the run so far, each with its call and the index of the step in which `strategy` sees it. */
   const executed: { readonly call: number; readonly position: number }[] = []
   let count = 0
   const restrict = (step: StepChoice): StepChoice => {

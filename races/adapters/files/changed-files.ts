@@ -7,7 +7,7 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 
-/** A longer file is compared by its digest. */
+/** The largest file that is compared as text. A longer file is compared by its digest. */
 const maxTextBytes = 65_536
 
 interface TrackedFile {
@@ -21,7 +21,10 @@ interface TrackedFile {
 
 export class ChangedFiles {
   readonly #files: Map<string, TrackedFile> = new Map()
-  /** By origin, whether every run without a fault has removed the new file again, as happens to a temporary file. */
+  /**
+   * Records whether each new file is temporary, which means that every run without a fault has removed it again. The key is
+   * `TrackedFile.origin`, which does not depend on the file's name.
+   */
   readonly #isTemporary: Map<string, boolean> = new Map()
 
   /** The directories that the first run uses, each as its segments. */
@@ -33,7 +36,7 @@ export class ChangedFiles {
     this.#files.clear()
   }
 
-  /** Call it for every path that `setup` or a call uses. */
+  /** Records a directory that the first run uses. Call it for every path that `setup` or a call uses. */
   noteDirectory(directory: string): void {
     if (this.#stableNames === undefined) this.#directories.set(directory, directory.split(sep))
   }
@@ -46,7 +49,7 @@ export class ChangedFiles {
     for (const name of listContents(source)) for (const directory of changed) this.track(call, join(directory, name), false)
   }
 
-  /** Call it before a file may change. */
+  /** Saves a file's initial contents, unless it is a log. Call it before the file may change. */
   track(call: RunCall, path: string, appends: boolean): void {
     if (isLog(path)) return
     const create = (): TrackedFile => {
@@ -75,8 +78,8 @@ export class ChangedFiles {
   }
 
   /**
-   * Call it after each run. Labels include only the path segments that the first run used, which excludes random temporary directories.
-   * They also omit numbers, which may be IDs, and the ancestors that all directories share.
+   * Fixes the names that label files, and must be called after each run. Labels include only the path segments that the first run used,
+   * which excludes random temporary directories. They also omit numbers, which may be IDs, and the ancestors that all directories share.
    */
   endRun(): void {
     const paths = [...this.#directories.values()]
@@ -107,7 +110,10 @@ function listContents(directory: string): string[] {
   })
 }
 
-/** Reading a device or a pipe could block, so anything but a regular file has a placeholder. */
+/**
+ * Returns the contents of a file, or null if it cannot be read. Reading a device or a pipe could block, so anything but a regular file has
+ * a placeholder.
+ */
 function readContent(path: string): Buffer | null {
   return runOutside(() => {
     try {

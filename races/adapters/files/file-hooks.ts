@@ -5,7 +5,10 @@
 import type { Runtime } from 'node:inspector'
 import type { Patches } from '../../../runtime/patches.ts'
 
-/** By the name of a function, its hook. A hook returns a promise for the result, or `undefined` to let Node make the call. */
+/**
+ * Maps the names of file system functions to their hooks. A hook returns a promise for the result, or `undefined` to let Node make the
+ * call.
+ */
 type FileHooks = Readonly<Record<string, (...args: never[]) => Promise<unknown> | undefined>>
 
 interface HookRegistry {

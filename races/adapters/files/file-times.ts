@@ -13,7 +13,7 @@ type StatusArray = Float64Array | BigInt64Array
 const field = { dev: 0, ino: 7, mtime: 12, ctime: 14, birthtime: 16 } as const
 
 export class FileTimes {
-  /** By device and inode, the virtual times in milliseconds by their field. */
+  /** The virtual timestamps of each file, keyed by device and inode. An inner map goes from a `stat` field's index to milliseconds. */
   readonly #times: Map<string, Map<number, number>> = new Map()
   #changes = 0
 
@@ -23,7 +23,8 @@ export class FileTimes {
   }
 
   /**
-   * Call it before a system call that may change a file, and call the result once that has succeeded.
+   * Returns a function that updates a file's virtual timestamps. Call this method before a system call that may change the file, and the
+   * function once that has succeeded.
    * @param mtime whether the system call modifies the content, or sets the time to a value of the application
    * @param mayCreate false if a new name would denote an existing file, as with `rename`
    */

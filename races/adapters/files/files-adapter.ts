@@ -33,7 +33,10 @@ interface OpenFile {
   transfers: number
 }
 
-/** The first argument of each call is a path or a file descriptor. That of `openFileHandle` and `open` changes according to the flags. */
+/**
+ * The calls of Node's file system binding, grouped by their effect on their arguments. The first argument of each call is a path or a file
+ * descriptor. That of `openFileHandle` and `open` changes according to the flags.
+ */
 const callsByEffect = {
   reads: ['open', 'openFileHandle', 'read', 'readBuffers', 'access', 'stat', 'lstat', 'readdir', 'readlink', 'realpath'],
   changesFirst: [
@@ -55,7 +58,7 @@ const callsByEffect = {
   ],
   changesSecond: ['copyFile', 'cpSyncOverrideFile', 'cpSyncCopyDir', 'link', 'symlink'],
   changesBoth: ['rename'],
-  /** No other call can observe these, or they only prepare the next step. */
+  /** The system calls that no concurrent call can observe, or that only prepare the next step. */
   commutes: ['close', 'fstat', 'fsync', 'fdatasync', 'fchmod', 'fchown', 'mkdtemp', 'statfs'],
 } as const
 type FileEffect = keyof typeof callsByEffect
@@ -63,9 +66,9 @@ type FileEffect = keyof typeof callsByEffect
 /** The calls that affect everything in a directory. */
 const treeCalls: ReadonlySet<string> = new Set(['rename', 'rmSync', 'cpSyncCopyDir'])
 const writeFlags = constants.O_WRONLY | constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC
-/** Modules are read only in the run that first imports them, so they cannot be steps. */
+/** Matches the paths of source modules. Modules are read only in the run that first imports them, so they cannot be steps. */
 const modulePath = /[\\/]node_modules[\\/]|\.([cm]?[jt]sx?|map)$/
-/** A stream would otherwise add a step for every chunk. */
+/** The most reads and writes of an open file that become steps. A stream would otherwise add a step for every chunk. */
 const maxTransferSteps = 4
 /** Links, renames and descriptors give a file many names, so all files count as one resource. */
 const resource = ['file/']
@@ -80,7 +83,10 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
   /** A descriptor that was opened before `setup`, such as a logger's, has an unknown path. */
   const isUnknownDescriptor = (file: unknown): boolean => typeof file === 'number' && !descriptors.has(file)
 
-  /** @param perform makes the call, with a promise for its result if it is asynchronous */
+  /**
+   * Handles one file system call of the application, as a scheduled operation if necessary.
+   * @param perform makes the call, with a promise for its result if it is asynchronous
+   */
   function intercept(name: string, effect: FileEffect, args: readonly unknown[], isAsync: boolean, perform: () => unknown): unknown {
     const [first, second] = args
     const file = typeof first === 'number' ? descriptors.get(first) : undefined

@@ -100,7 +100,10 @@ function watchUndici(patches: Patches, begin: ExchangeFactory): void {
   })
 }
 
-/** `fetch` passes a body as a generator, which pulls from the application's stream in the context of the connection. */
+/**
+ * Makes the generator of a request body run in the context of the call that sent the request. `fetch` passes a body as a generator, which
+ * pulls from the application's stream in the context of the connection.
+ */
 function bindGenerator(body: unknown, context: CallContext): void {
   const generator = body as Partial<AsyncGenerator> | null
   const next = generator?.next?.bind(generator)

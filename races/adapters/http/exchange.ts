@@ -39,7 +39,7 @@ interface SocketInternals {
   readonly secureConnecting?: boolean
 }
 
-/** A response from this process is paused at this size until its reply step, in case its handler writes without end. */
+/** The size at which a response from this process is paused until its reply step, in case its handler writes without end. */
 const maxHeldBytes = 16 * 2 ** 20
 
 export class HttpExchange {
@@ -49,9 +49,9 @@ export class HttpExchange {
   /** Called before the end of a run closes the connection. */
   onCancel: () => void = () => {}
   readonly #servers: LocalServers
-  /** Absent if the request needs both of its steps. */
+  /** Decides whether the request's send and reply steps can be merged. It is absent if the request needs both. */
   readonly #merger: StepMerger | undefined
-  /** Reserved when the request is created, since the order in which connections open depends on real time. */
+  /** The ID of the send step. It is reserved when the request is created, since connections open in an order that depends on real time. */
   readonly #id: string
   readonly #location: string | undefined
   readonly #patches: Patches = new Patches()
@@ -62,7 +62,7 @@ export class HttpExchange {
   /** The ends of the connection that have emitted `close`. */
   readonly #closed: Set<Socket> = new Set()
   #step: PendingStep | undefined
-  /** Set by the send step: its line in the report, and the number of steps up to it. */
+  /** The send step's line in the report, and the number of steps up to it. It is `undefined` until that step has run. */
   #sent: { readonly entry: RaceLogEntry; readonly position: number } | undefined
   #effect: OutgoingEffect | undefined
   /** The write that waits for the send step. A stream starts no other write until it finishes; for a mock, it flushes them all. */
@@ -311,7 +311,7 @@ export class HttpExchange {
   }
 }
 
-/** By client socket, the exchange that used it last. */
+/** Maps each client socket to the HTTP exchange that used it last. */
 const owners = new WeakMap<Socket, HttpExchange>()
 
 /** Returns the steps that the step at this index created, directly or through others. */

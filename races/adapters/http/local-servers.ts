@@ -13,7 +13,7 @@ const unixKey = 'unix'
 export class LocalServers {
   /** The sockets that servers have accepted and that are not yet paired with a client, by the key of their connection. */
   readonly #accepted: Map<string, Socket> = new Map()
-  /** By client socket, the server's end. */
+  /** Maps each client socket to the server's end of the same connection. */
   readonly #peers: WeakMap<Socket, Socket> = new WeakMap()
   readonly #paired: WeakSet<Socket> = new WeakSet()
 

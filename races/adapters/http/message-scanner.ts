@@ -4,7 +4,7 @@ export class MessageScanner {
   startLine: readonly string[] | undefined
   /** Whether the message is a stream of server-sent events, which need not end. */
   isEventStream = false
-  /** By lowercase name, once the head is complete. */
+  /** The message's headers, keyed by lowercase name. The map is empty until the head is complete. */
   headers: ReadonlyMap<string, string> = new Map()
   /** The parts of the body so far; absent for a response. */
   readonly body: Buffer[] | undefined
@@ -23,7 +23,7 @@ export class MessageScanner {
       request === undefined ? 'if-declared' : request.startLine?.[0] === 'HEAD' || /^(101|204|304)$/.test(status) ? 'never' : 'always'
   }
 
-  /** Remains false for a response whose body ends with its connection. */
+  /** Whether the whole message has been scanned. It remains false for a response whose body ends with its connection. */
   get isComplete(): boolean {
     return this.#state === 'complete'
   }

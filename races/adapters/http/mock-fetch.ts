@@ -27,7 +27,7 @@ interface InterceptorEmitter {
 /** The calls of mocks, by the context in which each runs. */
 export const mockInvocations: WeakMap<CallContext, MockInvocation> = new WeakMap()
 
-/** By wrapper, the mock that it wraps. */
+/** Maps each of our `fetch` wrappers to the test's mock that it wraps. */
 const mocks = new WeakMap<object, typeof fetch>()
 
 /** Wraps the global `fetch`, unless it is Node's own, whose requests are scheduled at their sockets. */

@@ -7,7 +7,7 @@ export interface SentRequest {
   readonly method: string
   /** A URL or a path. */
   readonly target: string
-  /** By lowercase name. */
+  /** The request's headers, keyed by lowercase name. */
   readonly headers: ReadonlyMap<string, string>
   /** Called after the run. */
   readonly readBody: () => Buffer | Promise<Buffer>

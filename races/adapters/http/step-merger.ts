@@ -13,7 +13,10 @@ export class StepMerger {
   readonly #requests: Set<string> = new Set()
   /** The requests whose handlers certainly had operations. The steps during the others may have been concurrent work of the client. */
   readonly #applicationRequests: Set<string> = new Set()
-  /** By the index of a call, the number of requests that its start step created. Several must be able to arrive in any order. */
+  /**
+   * The number of requests that each call created in its start step, indexed by call. A request is merged with that step only if it is the
+   * only one, because several must be able to arrive in any order.
+   */
   readonly #initialRequests: number[] = []
 
   /** Called when a call creates a request. */

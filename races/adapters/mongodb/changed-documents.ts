@@ -16,11 +16,11 @@ interface TrackedCollection {
   readonly envelope: MongoDocument
   /** The connections that have written to it. Other connections may have other privileges. */
   readonly wires: Set<Wire>
-  /** By the text of its ID, each document that may have changed. `initial` is `undefined` if it did not exist. */
+  /** The documents that may have changed, keyed by the text of their IDs. `initial` is `undefined` if the document did not exist. */
   readonly documents: Map<string, { readonly id: unknown; readonly initial: MongoDocument | undefined }>
   /** Whether `documents` has all that existed, and the collection may have gained any others. */
   isComplete: boolean
-  /** `undefined` until the first write. */
+  /** Whether the collection may be capped, so that a write can remove any document. It is `undefined` until the first write. */
   mayBeCapped?: boolean
 }
 
@@ -104,7 +104,10 @@ async function listChanges(tracked: TrackedCollection): Promise<MongoDocument[]>
   ]
 }
 
-/** @throws Error if the server refuses the query */
+/**
+ * Returns all documents that match a query, reading its cursor to the end.
+ * @throws Error if the server refuses the query
+ */
 async function findAll(wire: Wire, { collection, envelope }: TrackedCollection, query: MongoDocument): Promise<MongoDocument[]> {
   const batches: MongoDocument[][] = []
   for (let command: MongoDocument = { find: collection, ...query }; ; ) {

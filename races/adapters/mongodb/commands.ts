@@ -18,10 +18,10 @@ export interface MongoWrite extends Namespace {
 export interface MongoCommand {
   readonly name: string
   readonly body: MongoDocument
-  /** A `schema` command takes an exclusive lock. The effects of an `unknown` one cannot be told. */
+  /** The category of the command. A `schema` command takes an exclusive lock. The effects of an `unknown` one cannot be told. */
   readonly kind: 'session' | 'read' | 'write' | 'schema' | 'end' | 'unknown'
   readonly database: string
-  /** `undefined` if the command can read other collections too. */
+  /** The collection that the command accesses, or `undefined` if it can read other collections too. */
   readonly collection: string | undefined
   readonly writes: readonly MongoWrite[]
 }

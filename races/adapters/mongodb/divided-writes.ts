@@ -19,7 +19,7 @@ export interface WriteSteps {
   reportUndivided(what: string): void
 }
 
-/** Every step multiplies the schedules, so the last part of a bulk write has all remaining statements. */
+/** The most steps into which a bulk write is divided. Every step multiplies the schedules, so the last has all remaining statements. */
 const maxParts = 3
 /** The limits for the length of a message that is encoded again, and for the output of a pipeline. */
 const maxMessageLength = 1_000_000
@@ -154,7 +154,10 @@ function listEqualities(filter: MongoDocument): string[] {
   })
 }
 
-/** @param replies those of the parts of a command, of which only the last can have several statements */
+/**
+ * Combines the replies to a divided write into the reply to the whole command.
+ * @param replies those of the parts of a command, of which only the last can have several statements
+ */
 function mergeReplies(replies: readonly MongoDocument[]): MongoDocument {
   const merged: Record<string, unknown> = Object.assign({}, ...replies)
   for (const field of ['n', 'nModified']) if (field in merged) merged[field] = replies.reduce((sum, reply) => sum + Number(reply[field]), 0)

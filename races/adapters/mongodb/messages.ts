@@ -60,7 +60,10 @@ export function decodeMessage(message: Buffer, keepsTypes = false): MongoDocumen
   return body
 }
 
-/** @param request the message to which this is the reply */
+/**
+ * Encodes a document as an `OP_MSG` message.
+ * @param request the message to which this is the reply
+ */
 export function encodeMessage(body: MongoDocument, request?: Buffer): Buffer {
   const message = Buffer.concat([Buffer.alloc(offsets.sections + 1), loadBson().serialize(body, { ignoreUndefined: true })])
   message.writeInt32LE(message.length, 0)

@@ -52,7 +52,7 @@ interface ScheduledCommand {
 class MongoProtocol implements WireProtocol {
   readonly recognize: (bytes: Buffer) => boolean = isRequest
   readonly #cancellation: SearchCancellation
-  /** By footprint name, whether a collection may be a view. */
+  /** Caches whether each collection may be a view. The key is the name that footprints use for the collection. */
   readonly #views: Map<string, boolean> = new Map()
   /** The IDs of the cursors that the run's operations have opened. None of them waits for writes. */
   readonly #cursors: Set<unknown> = new Set()
@@ -62,7 +62,7 @@ class MongoProtocol implements WireProtocol {
   #transactions: MongoTransactions = new MongoTransactions()
   /** The number of unanswered requests that may be waiting for a write. */
   #tailingCount = 0
-  /** `undefined` if the search takes no snapshots. */
+  /** Tracks the documents that the run changes. It is `undefined` if the search takes no snapshots. */
   #changes: ChangedDocuments | undefined
 
   constructor(cancellation: SearchCancellation) {

@@ -19,7 +19,7 @@ export interface MongoRequest {
 }
 
 export interface MongoTransaction {
-  /** `undefined` if it began before the calls, and so is not ours to end. */
+  /** The call that began the transaction, or `undefined` if it began before the calls and so is not ours to end. */
   readonly call: RunCall | undefined
   /** The footprint names of the collections that it has used, and of those that it has written. */
   readonly used: Set<string>
@@ -37,10 +37,10 @@ interface Waiter {
 const writeConflictCode = 112
 
 export class MongoTransactions implements LockMonitor {
-  /** By session ID. */
+  /** The open transactions, keyed by session ID. */
   readonly #open: Map<string, MongoTransaction> = new Map()
   readonly #waiters: Map<ServerOperation, Waiter> = new Map()
-  /** By call, the transactions to which its last one may have lost a write conflict. */
+  /** Maps a call whose last transaction failed with a write conflict to the transactions that may have caused that failure. */
   readonly #winners: Map<RunCall, readonly MongoTransaction[]> = new Map()
 
   get hasWaiters(): boolean {
@@ -142,7 +142,10 @@ function findSession({ body }: MongoCommand): string | undefined {
   return body['autocommit'] === false ? String(pick(body, 'lsid', 'id')) : undefined
 }
 
-/** A driver that closes its connections also ends its sessions, so a failure leaves nothing behind. */
+/**
+ * Aborts a transaction, and ignores errors. A driver that closes its connections also ends its sessions, so a failure leaves nothing
+ * behind.
+ */
 function abortTransaction(wire: Wire, command: MongoCommand, transaction: MongoDocument): Promise<unknown> {
   return runCommand(wire, { abortTransaction: 1, ...transaction, autocommit: false, ...copyEnvelope(command), $db: 'admin' }).catch(
     () => {},

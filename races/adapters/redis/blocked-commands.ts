@@ -10,7 +10,7 @@ import { findTimeout, keyBytes, type RedisRequest } from './commands.ts'
 import type { RawRedisConnection } from './database.ts'
 
 export interface BlockedCommand {
-  /** Absent if the command is not an operation of a call. It then outlives runs, and times out in real time between them. */
+  /** The scheduled operation, if a call sent the command. Any other command outlives runs, and times out in real time between them. */
   readonly operation?: ServerOperation
   readonly timeoutMs: number
   /** Resolves to the reply, or to `null` if the command would block. */
@@ -65,7 +65,9 @@ export class BlockedCommands implements LockMonitor {
     })
   }
 
-  /** It tries them again, because another process may have written to their keys. */
+  /**
+   * Returns whether all the operations are still blocked. It retries them first, because another process may have written to their keys.
+   */
   async areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
     const areListed = (): boolean => operations.every((one) => [...this.#commands.keys()].some(({ operation }) => operation === one))
     if (areListed()) await this.retry()

@@ -4,14 +4,14 @@ import { isUtf8 } from 'node:buffer'
 export type RedisArgument = string | Buffer
 
 export interface RedisRequest {
-  /** In lower case. */
+  /** The name of the command, in lower case. */
   readonly name: string
   readonly args: readonly RedisArgument[]
   /** The keys among the arguments, as `encodeKey` returns them. */
   readonly keys: readonly string[]
 }
 
-/** Keys are binary, so they are held as strings with one character per byte. */
+/** Converts a key, which may be binary, to a string with one character per byte. */
 export function encodeKey(key: RedisArgument): string {
   return Buffer.from(key).toString('latin1')
 }
@@ -37,10 +37,10 @@ const readOnly = nameSet(`
   xlen xrange xrevrange xread xpending geodist geohash geopos geosearch`)
 const connectionOnly = nameSet('multi exec discard unwatch ping echo quit time')
 const scripts = nameSet('eval eval_ro evalsha evalsha_ro fcall fcall_ro')
-/** These can access keys other than those that they name in the current database. */
+/** The commands that can access keys other than those that they name in the current database. */
 const farReaching = nameSet('sort sort_ro move copy migrate')
 const clockUsers = nameSet('setex psetex expire pexpire expireat pexpireat ttl pttl expiretime pexpiretime time rename renamenx')
-/** These set times to live, or move them between databases, in ways that the virtual clock does not follow. */
+/** The commands that set times to live, or move them between databases, in ways that the virtual clock does not follow. */
 const realClockUsers = nameSet(`
   evalsha evalsha_ro fcall fcall_ro move copy migrate restore hexpire hpexpire hexpireat hpexpireat hsetex hgetex`)
 const subscriptions = nameSet('subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe monitor')

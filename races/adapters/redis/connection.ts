@@ -25,7 +25,7 @@ import type { RunKeyspace, TrackedKey } from './keyspace.ts'
 import { recordMessages } from './pub-sub.ts'
 import { unwrapReply, wrapInClock } from './scripts.ts'
 
-/** `other` is any code that is neither `setup` nor a call, such as `check`. */
+/** The part of a test that sent a command. `other` is any code that is neither `setup` nor a call, such as `check`. */
 type CommandSource = 'setup' | 'call' | 'other'
 
 /** The state that the connections of a search share. */

@@ -16,7 +16,7 @@ export class RedisConsumers {
   readonly #blocked: BlockedCommands
   readonly #queues: JobQueues
   readonly #findKeyspace: () => RunKeyspace | undefined
-  /** By connection, its latest blocking command. A plain consumer has finished its job when it sends the next. */
+  /** Maps each connection to its latest blocking command. A plain consumer has finished its job when it sends the next. */
   readonly #latest: WeakMap<ScheduledRedisConnection, RedisRequest> = new WeakMap()
   /** The end of the latest command that does not block. */
   #tail: Promise<unknown> = Promise.resolve()

@@ -29,7 +29,10 @@ export class RedisDatabase {
     this.#connect = connect
   }
 
-  /** @throws Error if the server refuses the command or cannot be reached */
+  /**
+   * Runs a command on the adapter's own connection, and returns its reply.
+   * @throws Error if the server refuses the command or cannot be reached
+   */
   async send(name: string, ...args: RedisArgument[]): Promise<unknown> {
     this.#connection ??= this.#connect()
     const reply = await this.#connection.send(name, args)

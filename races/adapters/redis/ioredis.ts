@@ -21,7 +21,7 @@ interface IoredisCommand {
   toWritable(socket: object): unknown
   resolve(reply: unknown): void
   reject(error: Error): void
-  /** Since version 6. */
+  /** Gives the command the connection settings for its reply. The method exists since ioredis 6. */
   setReplyContext?(context: object): void
 }
 
@@ -29,7 +29,10 @@ interface IoredisClient {
   readonly status: string
   readonly options: { host?: string; port?: number; path?: string; name?: string; db?: number }
   readonly condition?: { readonly select?: number } | null
-  /** @param pipeline identifies the pipeline to which the command belongs */
+  /**
+   * Sends or queues a command. The adapter patches this method.
+   * @param pipeline identifies the pipeline to which the command belongs
+   */
   sendCommand(command: IoredisCommand, pipeline?: object): unknown
   connect(...args: unknown[]): Promise<unknown>
   disconnect(...args: unknown[]): void
@@ -210,7 +213,10 @@ function settle(client: IoredisClient, command: IoredisCommand, reply: unknown):
   else command.resolve(reply)
 }
 
-/** Closing a connection emits events and fails its blocked command, which must not happen during a later step. */
+/**
+ * Pauses the run until a client has disconnected. Closing a connection emits events and fails its blocked command, which must not happen
+ * during a later step.
+ */
 function holdUntilClosed(run: Run, client: IoredisClient): void {
   run.holdWhile(() => client.status === 'ready', 'closing a connection to Redis')
 }

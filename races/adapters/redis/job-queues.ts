@@ -8,18 +8,18 @@ import { encodeKey, isScript, keyBytes, listPairs, type RedisRequest } from './c
 import type { RedisDatabase } from './database.ts'
 
 export interface QueuedJob {
-  /** Its name in reports. */
+  /** The job's name in reports. */
   readonly title: string
   /** The value in a snapshot. */
   readonly content: { readonly name: string; readonly data: string; result?: string | undefined }
-  /** Its latest event, such as `waiting`, `delayed`, `active` or `completed`. */
+  /** The job's latest event, such as `waiting`, `delayed`, `active` or `completed`. */
   state: string
 }
 
 interface QueueState {
   /** The ID of the last event that has been read. */
   cursor: string
-  /** By ID, the latest job. An ID is free again once its job has been removed. */
+  /** Maps each job ID to the latest job that had it. An ID is free again once its job has been removed. */
   readonly jobsById: Map<string, QueuedJob>
   readonly jobs: QueuedJob[]
 }
@@ -29,7 +29,7 @@ const stateEvents = /^(waiting|waiting-children|delayed|active|completed|failed|
 export class JobQueues {
   /** The key prefixes of the queues that the search has seen, such as `bull:mail:`. */
   readonly #prefixes: Set<string> = new Set()
-  /** The prefixes of those that have a worker. */
+  /** The key prefixes of the queues that have a worker. */
   readonly #served: Set<string> = new Set()
   /** The queues that the current run has used, by prefix. */
   readonly #queues: Map<RedisDatabase, Map<string, QueueState>> = new Map()

@@ -7,7 +7,7 @@ type Fields = Readonly<Record<string, unknown>>
 const entryFields = { name: 0, keySpecs: 8, subcommands: 9 } as const
 
 export class KeySpecs {
-  /** By name, such as `get` or `xgroup|create`. */
+  /** Maps each lowercase command name, such as `get` or `xgroup|create`, to its key specifications. */
   readonly #specs: Map<string, readonly unknown[]> = new Map()
 
   /** @param entries the reply to `COMMAND` */
@@ -24,7 +24,10 @@ export class KeySpecs {
   }
 }
 
-/** @param words the command's name and arguments, to which the positions in a specification refer */
+/**
+ * Returns the keys that one key specification selects from a command.
+ * @param words the command's name and arguments, to which the positions in a specification refer
+ */
 function applySpec(spec: Fields, words: readonly RedisArgument[]): RedisArgument[] {
   const [search, find] = ['begin_search', 'find_keys'].map((part) => toFields(toFields(spec[part])['spec'])) as [Fields, Fields]
   const isKeyword = (word: RedisArgument, i: number): boolean =>

@@ -31,7 +31,7 @@ export interface TrackedKey {
   hasConsumer?: boolean
 }
 
-/** A real time to live has run down a little when it is read, so it is rounded up to a multiple of this. */
+/** The multiple to which a real time to live is rounded up, because it has run down a little by the time that it is read. */
 const adoptedTtlStepMs = 100
 /** How much longer a parked key lives: about two hours. It is not round, so that real expiry times do not coincide with parked ones. */
 const parkingDelayMs = 7_654_321
@@ -112,7 +112,10 @@ export class RunKeyspace {
     return () => count(-1)
   }
 
-  /** @param sentMs the virtual time at which the command was sent */
+  /**
+   * Records the initial values and the new times to live of the keys that a command has accessed.
+   * @param sentMs the virtual time at which the command was sent
+   */
   recordAccesses(database: RedisDatabase, accesses: readonly KeyAccess[], isFromSetup: boolean, sentMs: number): void {
     for (const { key: name, before, ttlMs } of accesses) {
       const key = this.track(database, name)
@@ -124,12 +127,12 @@ export class RunKeyspace {
     }
   }
 
-  /** Call it before a key may change. */
+  /** Saves a key's initial value, once. Call it before the key may change. */
   async saveInitialValue(key: TrackedKey): Promise<void> {
     key.initial ??= { value: parseKeyContent(await key.database.readKey(key.name)) }
   }
 
-  /** Call it before a background consumer may take a job from a key. */
+  /** Marks a key as having a background consumer, and saves its initial value. Call it before the consumer may take a job. */
   noteConsumer(key: TrackedKey): Promise<void> {
     key.hasConsumer = true
     return this.saveInitialValue(key)

@@ -5,7 +5,10 @@ import type { PublishedMessage } from './scripts.ts'
 
 export const pubSubIo = 'Redis pub/sub messages'
 
-/** @param isLockRelease whether the messages only wake the waiters for a lock, so that their number depends on contention and retries */
+/**
+ * Records published messages as outgoing effects of a run.
+ * @param isLockRelease whether the messages only wake the waiters for a lock, so that their number depends on contention and retries
+ */
 export function recordMessages(run: Run, messages: readonly PublishedMessage[], isLockRelease: boolean): void {
   for (const [channel, content, receivers] of messages) {
     if (Number(receivers) > 0) run.addUnknownIo(pubSubIo)

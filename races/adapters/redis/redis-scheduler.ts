@@ -42,13 +42,19 @@ export class RedisScheduler implements AdapterSession {
     this.#environment = environment
   }
 
-  /** @param findDatabase returns the database that the connection has selected */
+  /**
+   * Wraps a connection of the application, so that its commands are scheduled.
+   * @param findDatabase returns the database that the connection has selected
+   */
   createConnection(raw: RawRedisConnection, findDatabase: () => RedisDatabase): ScheduledRedisConnection {
     const { cancellation } = this.#environment
     return new ScheduledRedisConnection(raw, findDatabase, { cancellation, blocked: this.#blocked, queues: this.#queues })
   }
 
-  /** @param connect opens the adapter's own connection to the database */
+  /**
+   * Returns the shared object for a server's numbered database, and creates it on first use.
+   * @param connect opens the adapter's own connection to the database
+   */
   findDatabase({ host = '', port = 0, path }: RedisDatabaseAddress, index: number, connect: () => RawRedisConnection): RedisDatabase {
     const address = path || `${/^(localhost|::1)$/.test(host) ? '127.0.0.1' : host}:${port}`
     if (this.#servers.size === 0) this.#environment.cancellation.delayTermination(() => void this.restore().catch(() => {}))
@@ -152,7 +158,10 @@ export class RedisScheduler implements AdapterSession {
   }
 }
 
-/** @param replies resolves to the replies of a pipeline, or to an error that applies to all of them */
+/**
+ * Returns the reply to the command at one position of a pipeline.
+ * @param replies resolves to the replies of a pipeline, or to an error that applies to all of them
+ */
 async function selectReply(replies: Promise<unknown>, position: number): Promise<unknown> {
   const result = await replies
   return Array.isArray(result) ? result[position] : result

@@ -1,7 +1,7 @@
 /** Encodes and decodes the messages of RESP 2 and 3, the protocol of Redis. */
 import type { RedisArgument } from './commands.ts'
 
-/** By type, the number of elements per counted item of an aggregate. */
+/** Maps the type byte of each aggregate to the number of elements per counted item. A map (`%`) counts pairs. */
 const aggregates: Readonly<Record<string, number>> = { '*': 1, '~': 1, '>': 1, '%': 2 }
 /** The types that a length precedes. */
 const blobs = '$=!'

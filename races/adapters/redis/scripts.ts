@@ -63,7 +63,10 @@ for _, key in ipairs(KEYS) do
   if known[deadline] then redis.call('pexpire', key, string.format('%.0f', deadline - ARGV[2])) end
 end`
 
-/** It is joined into one line, so that errors have the line numbers of the application's script. It therefore has no comments. */
+/**
+ * The Lua code that precedes an application's script to make it follow the virtual clock. It is joined into one line, so that errors have
+ * the line numbers of the application's script. It therefore has no comments.
+ */
 const prelude = `
 if not redis.REDIS_VERSION then return {err = 'ERR checkRaces needs Redis 7 or newer for scripts and times to live'} end
 ${readFunction}
@@ -147,7 +150,7 @@ end
 for _, access in ipairs(accesses) do access[4] = real.call('exists', access[1]) end
 return {accesses, messages, result}`
 
-/** By SHA-1 digest, the scripts that any search has seen. A server cannot be asked for a script's source. */
+/** The source of each Lua script that any search has seen, keyed by SHA-1 digest. A server cannot be asked for a script's source. */
 const sources = new Map<string, string>()
 
 /** Converts EVALSHA to EVAL if the source is known, so that the server's script cache cannot change a schedule. */

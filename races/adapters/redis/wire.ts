@@ -20,12 +20,15 @@ export function adaptResp(environment: AdapterEnvironment): WireProtocol {
   return new RespProtocol(findRedisScheduler(environment))
 }
 
-/** The scheduler's own session is that of the ioredis adapter, which every search has. */
+/**
+ * Handles the connections that speak RESP during one search. The scheduler's own session is that of the ioredis adapter, which every search
+ * has.
+ */
 class RespProtocol implements WireProtocol {
   readonly recognize: (bytes: Buffer) => boolean = isRequest
   readonly scheduler: RedisScheduler
   readonly connections: Set<RespConnection> = new Set()
-  /** By address of the server. */
+  /** Caches the key specifications of each server's commands, keyed by the JSON of the server's address. */
   readonly keySpecs: Map<string, Promise<KeySpecs | string>> = new Map()
   /** The replies that are due. Those of scheduled requests have a function that fails them. */
   readonly unanswered: Map<Promise<unknown>, (() => void) | undefined> = new Map()
@@ -46,7 +49,10 @@ class RespProtocol implements WireProtocol {
     for (const fail of this.unanswered.values()) fail?.()
   }
 
-  /** The client must not get the reply to a command that has been wrapped in a script. */
+  /**
+   * Waits for outstanding replies before the search lets go of the sockets. The client must not get the reply to a command that has been
+   * wrapped in a script.
+   */
   async close(): Promise<void> {
     this.isClosed = true
     await settlesWithin(Promise.allSettled(this.unanswered.keys()), cleanupTimeoutMs)
@@ -61,7 +67,10 @@ class RespConnection implements WireHandler {
   readonly #scheduled: ScheduledRedisConnection
   /** The requests with which the client has logged in, if it did so during the search. */
   readonly #logins: Buffer[] = []
-  /** The state of a connection may be older than the search, so it is read before the first command that needs it. */
+  /**
+   * The result of inspecting the connection. The state of a connection may be older than the search, so it is read before the first command
+   * that needs it.
+   */
   #inspection: Promise<KeySpecs | string> | undefined
   #databaseIndex: number | undefined
   #version = 2
@@ -126,7 +135,10 @@ class RespConnection implements WireHandler {
     })
   }
 
-  /** @param specs a noun phrase if the connection cannot be controlled */
+  /**
+   * Runs a command through the scheduler if possible, and returns its encoded reply.
+   * @param specs a noun phrase if the connection cannot be controlled
+   */
   async #perform(request: WireRequest, command: RedisRequest, specs: KeySpecs | string, pipeline: object | undefined): Promise<Buffer> {
     const call = request.call?.run.phase === 'running' ? request.call : undefined
     if (typeof specs === 'string') {

@@ -13,7 +13,7 @@ export interface ConnectionState {
   readonly database: SqlDatabase
   readonly view: ConnectionView
   readonly notifications: SentNotifications
-  /** `undefined` if the settings must be read before the next statement. */
+  /** The cached settings of the SQL session, or `undefined` if they must be read before the next statement. */
   settings: SqlSessionSettings | undefined
   /** Whether the search path can have changed since it was read. One that was read in a transaction can revert at any time. */
   isPathStale: boolean

@@ -8,11 +8,11 @@ import { borrowMonitor } from './dialects.ts'
 import type { ParsedSql, SqlDialectName } from './statement.ts'
 
 export interface ResolvedAccess extends SqlAccess {
-  /** Where its tables can be read, unless they are temporary. */
+  /** The database through which the statement's tables can be read, unless they are temporary. */
   readonly database: SqlDatabase
 }
 
-/** Use it only while the connection is idle or within one of its own steps. */
+/** A database as one of the application's connections sees it. Use it only while the connection is idle or within one of its own steps. */
 export class ConnectionView extends SqlDatabase {
   readonly shared: SqlDatabase
   readonly client: SqlClient
@@ -63,7 +63,7 @@ export class ConnectionView extends SqlDatabase {
     }
   }
 
-  /** It fails in an aborted transaction, and so does the application's statement. */
+  /** Reads the catalog again. Returns `undefined` on failure, as in an aborted transaction, where the application's statement fails too. */
   async #reloadCatalog(): Promise<SqlCatalog | undefined> {
     this.#basis = this.shared.catalog
     this.catalog = undefined

@@ -54,11 +54,11 @@ export interface SideConnection {
 
 /** One of the application's connections, as a client library or a protocol provides it. Its methods bypass the scheduler. */
 export interface SqlClient {
-  /** Equal for connections to the same database. */
+  /** Identifies the database. All connections to the same database have the same key. */
   readonly databaseKey: string
   /** The connection's ID from the handshake. */
   readonly announcedId: number
-  /** The application must not see the exchange. */
+  /** Runs one of the adapter's queries on this connection. The application must not see the exchange. */
   readonly query: SqlQuery
   /** Whether the latest reply, to the application or to `query`, reported an open or failed transaction. */
   isInTransaction(): boolean
@@ -76,9 +76,12 @@ export type SqlQuerier = Pick<SqlClient, 'query' | 'isInTransaction'>
 
 /** The adapter's own queries on one of the application's connections. */
 export interface SqlSession {
-  /** Also brings `SqlClient.isInTransaction` up to date. */
+  /** Reads the session's settings from the server, and brings `SqlClient.isInTransaction` up to date. */
   readSettings(): Promise<SqlSessionSettings>
-  /** @param settingNames see `SqlCatalog` */
+  /**
+   * Reads the role and settings that determine which rows the connection can see.
+   * @param settingNames see `SqlCatalog`
+   */
   readIdentity(settingNames: readonly string[]): Promise<SqlViewpoint>
   /** Returns the temporary tables among the targets of a statement, and those that its code can write. Call `readSettings` first. */
   findTemporaryTables(targets: readonly TableName[], runsCode: boolean): Promise<QualifiedName[]>
@@ -101,7 +104,7 @@ export interface RunningStatement {
   readonly text: () => string
   /** Makes the report show that the statement waited, although the monitor ends the wait within the same step. */
   readonly markBlocked: () => void
-  /** Set by the monitor if it cancels the statement: turns the resulting error into the one that the application gets. */
+  /** Turns a cancellation error into the error that the application gets. The monitor sets it when it cancels the statement. */
   translateError?: (error: unknown) => unknown
 }
 
@@ -133,7 +136,7 @@ export interface SqlMonitor {
 
 /** A database that the calls use, with the adapter's connection to it and its cached schema. */
 export class SqlDatabase {
-  /** `undefined` until `loadCatalog` has finished, and after a change of the schema. */
+  /** The cached schema. It is `undefined` until `loadCatalog` has finished, and after a change of the schema. */
   catalog: SqlCatalog | undefined
   /** Whether the monitor must not be opened again. */
   isDisposed = false

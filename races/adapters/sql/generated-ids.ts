@@ -13,7 +13,7 @@ import type { IdGenerator, SqlAccess, SqlRelation } from './catalog.ts'
 import type { SqlDatabase, SqlMonitor } from './database.ts'
 
 interface UsedGenerator {
-  /** Its name in `Run.idRanges`. It omits the schema if possible, because `setup` may create a new one for every run. */
+  /** The ID generator's name in `Run.idRanges`. It omits the schema if possible, because `setup` may create a new one for every run. */
   readonly label: string
   readonly generator: IdGenerator
   readonly table: SqlRelation
@@ -23,7 +23,7 @@ interface UsedGenerator {
 const maxOffset = 200
 
 export class GeneratedIds {
-  /** By label, the range from the latest finished run that used the generator. */
+  /** Maps the label of each ID generator to its range of IDs in the latest finished run that used it. */
   readonly #previous: Map<string, IdRange> = new Map()
   /** The generators that this run has used. */
   readonly #used: Map<SqlDatabase, UsedGenerator[]> = new Map()
@@ -78,7 +78,7 @@ export class GeneratedIds {
       }
   }
 
-  /** Includes the generators that were found through other views of the database. */
+  /** Lists the ID generators that were used in a database, including those that were found through other views of it. */
   #listUsed({ key }: SqlDatabase): UsedGenerator[] {
     return [...this.#used].flatMap(([database, used]) => (database.key === key ? used : []))
   }

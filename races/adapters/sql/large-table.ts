@@ -9,7 +9,7 @@ export const maxWholeRows = 1000
 /** The only key of the object that stands for a row of the baseline that is gone. */
 const deletedKey = '<deleted>'
 
-/** By the text of a row, how often it occurs. */
+/** A multiset of rows. It maps the text of each row to the row and its number of occurrences. */
 type RowCounts = Map<string, { readonly row: object; count: number }>
 
 export class LargeTable {

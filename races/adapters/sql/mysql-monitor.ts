@@ -29,7 +29,10 @@ const catalogQueries = {
     union select table_schema from information_schema.schema_privileges where ${isTriggerGrant}`,
 }
 
-/** MySQL's status text omits read-only transactions, so this table is needed there. MariaDB does not have it. */
+/**
+ * The query for the connections that wait for row locks. MySQL's status text omits read-only transactions, so this table is needed there.
+ * MariaDB does not have it.
+ */
 const lockWaitsQuery = `select processlist_id as id from performance_schema.data_lock_waits
   join performance_schema.threads on thread_id = requesting_thread_id`
 
@@ -209,7 +212,10 @@ export class MysqlMonitor implements SqlMonitor {
     return true
   }
 
-  /** InnoDB's tables in `information_schema` are cached for 0.1 s, so they cannot be used. */
+  /**
+   * Returns the IDs of the connections that wait for row locks. InnoDB's tables in `information_schema` are cached for 0.1 s, so they
+   * cannot be used.
+   */
   async #listRowLockWaiters(): Promise<number[]> {
     this.#hasLockWaitsTable ??= await this.#query(`select @@performance_schema as enabled, (${lockWaitsQuery} limit 1)`).then(
       ([row]) => Number(row?.enabled) === 1,

@@ -11,17 +11,17 @@ const controlStatements = {
   commit: 'commit and no chain no release',
   rollback: 'rollback and no chain no release',
 }
-/** MariaDB before 11.1 has only the first variable, and MySQL 8 only the second. */
+/** The query for a session's settings. MariaDB before 11.1 has only `tx_isolation`, and MySQL 8 only `transaction_isolation`. */
 const settingsQuery = `select connection_id() as id, database() as name, /*M! @@tx_isolation as old, */ /*!80003 @@transaction_isolation as new, */
   /*M! @@tx_read_only + */ /*!80003 @@transaction_read_only + */ @@read_only as readOnly, ${mysqlIdentity} as server`
 
 export class MysqlSession implements SqlSession {
   readonly #client: SqlClient
-  /** By the name of a lock, in hexadecimal, whether the connection held it before a call asked for it. */
+  /** Records whether the connection already held each named lock before a call asked for it. The keys are the names in hexadecimal. */
   readonly #locks: Map<string, boolean> = new Map()
   #hasLockedTables = false
   #database: string | undefined
-  /** By quoted name, whether a table is temporary. No catalog lists those. */
+  /** Caches whether each table is temporary, keyed by quoted name. No catalog lists temporary tables. */
   readonly #isTemporary: Map<string, boolean> = new Map()
 
   constructor(client: SqlClient) {

@@ -14,7 +14,9 @@ import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-schedul
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
-/** Its class is `Query`, `Execute`, `Prepare`, `ClientHandshake`, `Quit` and so on. */
+/**
+ * An entry in the command queue of a `mysql2` connection. Its class is `Query`, `Execute`, `Prepare`, `ClientHandshake`, `Quit` and so on.
+ */
 interface MysqlCommand extends EventEmitter {
   readonly sql?: string
   readonly statement?: { readonly query: string }
@@ -80,7 +82,7 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
   const { addCommand } = prototype
   const wrappers = new WeakMap<MysqlConnection, MysqlClient>()
   const wrap = (connection: MysqlConnection): MysqlClient => getOrMake(wrappers, connection, () => wrapConnection(connection, Connection))
-  /** While `execute` runs, its `Prepare` command, which belongs to the same step as the `Execute` command that follows. */
+  /** Holds the `Prepare` command while `execute` runs. That command belongs to the same step as the `Execute` command that follows. */
   let execution: { prepare?: MysqlCommand } | undefined
 
   /** Sends a command, and resolves to the arguments for its callback. It withholds the event `end`, on which a pool reuses the connection. */

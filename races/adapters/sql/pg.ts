@@ -23,7 +23,7 @@ interface PgQueryConfig {
   readonly name?: string
   readonly values?: unknown
   callback?: unknown
-  /** Present on cursors and streams. */
+  /** The method with which a cursor or stream sends itself. Ordinary queries lack it. */
   readonly submit?: unknown
   readonly cursor?: { readonly text?: string }
 }

@@ -57,8 +57,8 @@ const listDependencies = (catalog: string, id: string): string =>
     when 'pg_proc'::regclass then refobjid::regproc::text end, ' ') from pg_depend where classid = '${catalog}'::regclass and objid = ${id})`
 
 /**
- * Without a search path, the server qualifies every name. Functions such as `pg_get_ruledef` are avoided, because they lock tables, and
- * would wait for a transaction that has truncated one.
+ * The query that reads a database's schema. Without a search path, the server qualifies every name. Functions such as `pg_get_ruledef` are
+ * avoided, because they lock tables, and would wait for a transaction that has truncated one.
  */
 const catalogQuery = `select set_config('search_path', '', true);
   with functions as (${userFunctions}),
@@ -157,8 +157,8 @@ export class PostgresMonitor implements SqlMonitor {
   }
 
   /**
-   * A row is old if its transaction ended before the first call. Old rows can vanish but never change or appear, so their number shows
-   * whether they are all still there.
+   * Returns a function that reads the changes to a table incrementally. A row is old if its transaction ended before the first call. Old
+   * rows can vanish but never change or appear, so their number shows whether they are all still there.
    */
   followTable(table: SqlRelation): () => Promise<TableChanges> {
     const [name, [key = '']] = [quoteRelation(table), table.keys]
@@ -202,7 +202,7 @@ export class PostgresMonitor implements SqlMonitor {
     )
   }
 
-  /** `setval` could move the sequence backwards if another client used it meanwhile. */
+  /** Advances a sequence to `target` by drawing values. `setval` could move it backwards if another client used it meanwhile. */
   async skipIds(sequence: PostgresSequence, next: number, target: number): Promise<void> {
     await this.#query(`select count(nextval(${toRegclass(sequence)})) from generate_series(${next}, ${target - 1}, ${sequence.increment})`)
   }

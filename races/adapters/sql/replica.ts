@@ -21,7 +21,10 @@ interface ReplicaLag {
   readonly queries: Set<string>
 }
 
-/** Each state needs a connection, since a snapshot ends with the transaction that exported it. */
+/**
+ * The most past states that the simulated replica keeps. Each state needs a connection, since a snapshot ends with the transaction that
+ * exported it.
+ */
 const maxStates = 20
 
 export class LaggingReplica {
@@ -97,7 +100,7 @@ export class LaggingReplica {
     return { state: this.#states[index] as ReplicaState, queries: new Set() }
   }
 
-  /** A call that repeats a query is waiting for the replica, which then catches up. */
+  /** Decides whether the replica still lags for a query. A call that repeats a query is waiting for the replica, which then catches up. */
   #isStillBehind(call: RunCall, { queries }: ReplicaLag, query: string): boolean {
     return call.run.fault?.call === call && !queries.has(query) && call.run.decide({ kind: 'fault' })
   }

@@ -24,7 +24,7 @@ import { type FootprintContext, StatementFootprint } from './statement-footprint
 import { StoredTables } from './stored-tables.ts'
 
 export interface ScheduledSql<T> {
-  /** `null` for a command of the protocol, such as a ping or a disconnection. */
+  /** The text of the statement, or `null` for a command of the protocol, such as a ping or a disconnection. */
   readonly sql: string | null
   /** Returns the request with its parameters filled in. */
   readonly text: () => string
@@ -394,7 +394,7 @@ export class SqlScheduler implements AdapterSession {
     })
   }
 
-  /** Call it before a statement, and its result afterwards, to find out whether triggers that no catalog lists have written anything. */
+  /** Detects writes by triggers that no catalog lists. Call it before a statement, and call the function that it returns afterwards. */
   async #watchTriggers(
     run: Run,
     { session }: ConnectionState,
@@ -475,7 +475,10 @@ export class SqlScheduler implements AdapterSession {
     return areBlocked && operations.every((operation, i) => this.#running.get(operation) === statements[i])
   }
 
-  /** A statement can start to wait for another lock, or be cancelled too early, so this repeats until all have ended. */
+  /**
+   * Cancels all running statements. A statement can start to wait for another lock, or be cancelled too early, so this repeats until all
+   * have ended.
+   */
   async #cancelStatements(): Promise<void> {
     const deadline = elapsedMs() + cleanupTimeoutMs
     while (this.#running.size > 0) {

@@ -47,7 +47,10 @@ export class StatementFootprint {
     return isLast && (held.size > 0 || this.own.writes.length > 0)
   }
 
-  /** Any statement can fail and so end its transaction, which releases locks and lets blocked statements continue within its step. */
+  /**
+   * Returns the resources that a step of the statement reads and writes. Any statement can fail and so end its transaction, which releases
+   * locks and lets blocked statements continue within its step.
+   */
   compute({ isStrict, isRepeatable, canReplicaLag }: FootprintContext, isCommit: boolean = this.mayCommit()): Footprint {
     const { dialect, client, held, settings, ownsTransaction, hasQueried, hasSessionLocks } = this.#connection
     const sql = this.#sql

@@ -41,7 +41,10 @@ export interface ParsedSql {
   readonly isSessionOnly: boolean
 }
 
-/** The groups are: a comment, a literal or parameter, a delimiter, and a quoted identifier. MySQL executes comments that start with `!`. */
+/**
+ * The pattern of one token in each SQL dialect. The groups are: a comment, a literal or parameter, a delimiter, and a quoted identifier.
+ * MySQL executes comments that start with `!`.
+ */
 const tokenPatterns: Readonly<Record<SqlDialectName, RegExp>> = {
   postgres:
     /(--.*|\/\*[\s\S]*?\*\/)|(e'(?:[^'\\]|\\[\s\S]|'')*'|'(?:[^']|'')*'|\$(?<tag>[a-z_]\w*|)\$[\s\S]*?\$\k<tag>\$|\$?\d+\b)|"(?<name>(?:[^"]|"")*)"|[\p{L}\w$]+|\S/giu,

@@ -16,9 +16,9 @@ import { identify, type StoredTable, type TableContents, TableReader } from './t
 
 export class StoredTables {
   readonly #reader: TableReader = new TableReader()
-  /** By label, the tables in every snapshot; `undefined` until the first one. */
+  /** The tables that every snapshot includes, keyed by label. It is `undefined` until the first snapshot. */
   #regular: Map<string, StoredTable> | undefined
-  /** By label, the tables that have been read, with `null` for the small ones. */
+  /** Maps the label of each table that has been read to its `LargeTable`, or to `null` if the table is small enough to store whole. */
   readonly #large: Map<string, LargeTable | null> = new Map()
   /** The labels that fit several tables of one run. */
   readonly #ambiguous: Set<string> = new Set()
@@ -36,7 +36,10 @@ export class StoredTables {
     this.#reader.beginRun()
   }
 
-  /** Must finish before the statement is sent. No call can then hold a lock on a table that this reads. */
+  /**
+   * Records the tables that a statement uses and changes, and reads their initial rows if needed. It must finish before the statement is
+   * sent, because no call can then hold a lock on a table that it reads.
+   */
   async prepare(view: ConnectionView, sql: ParsedSql, access: ResolvedAccess): Promise<void> {
     this.#hasScratchTables ||= access.createsTemporaryTable
     await this.#reader.prepare(view, sql, access)
@@ -139,7 +142,7 @@ function listLabels({ database, relation: { schema, name } }: StoredTable): stri
   return [`table ${name}`, `table ${schema}.${name}`, `table ${schema}.${name} in ${database.key}`]
 }
 
-/** A binary ID must be one value, and not an array of bytes, to be recognized. */
+/** Converts the binary columns of a row to hexadecimal. A binary ID must be one value, and not an array of bytes, to be recognized. */
 function encodeBinaryColumns(row: object): object {
   if (!Object.values(row).some(Buffer.isBuffer)) return row
   return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, Buffer.isBuffer(value) ? value.toString('hex') : value]))

@@ -7,7 +7,7 @@ import { type ParsedSql, type SqlDialectName, tokenizeSql } from './statement.ts
 export interface TableAccess {
   /** The lowercase name without a schema, or `advisoryLock` or `anyTable`. */
   readonly table: string
-  /** `read` takes no lock, `lock` changes nothing, and `update` includes deletions. */
+  /** The kind of access. `read` takes no lock, `lock` changes nothing, and `update` includes deletions. */
   readonly kind: 'read' | 'lock' | 'update' | 'insert'
   /** Numbers the statements, in order. Those of a stable function count as part of its caller. */
   readonly statement: number
@@ -35,7 +35,10 @@ interface Definitions {
 /** Bounds the expansion of functions that call each other many times. */
 const maxExpansions = 1000
 
-/** @param text returns the statement with its parameters filled in */
+/**
+ * Lists the tables that a statement accesses, directly or through the definitions that it uses.
+ * @param text returns the statement with its parameters filled in
+ */
 export function listTableAccesses(sql: ParsedSql, text: () => string, definitions: Definitions): TableAccess[] {
   const { dialect, findRelations, findFunctions } = definitions
   const accesses: TableAccess[] = []
@@ -43,7 +46,10 @@ export function listTableAccesses(sql: ParsedSql, text: () => string, definition
   let [statements, branches, expansions] = [0, 0, 0]
   const path: string[] = []
 
-  /** @param isList whether the source only lists names, as that of a relation does in PostgreSQL */
+  /**
+   * Adds the accesses in the source of a definition, such as a view or a function.
+   * @param isList whether the source only lists names, as that of a relation does in PostgreSQL
+   */
   function expand(definition: Definition, isList = false): void {
     if (open.has(definition) || expansions++ > maxExpansions) return
     const source = definition.source ?? ''

@@ -17,7 +17,7 @@ export interface StoredTable {
 }
 
 export interface TableContents {
-  /** `undefined` if the table cannot be read. */
+  /** The table's rows, or `undefined` if it cannot be read. */
   readonly rows?: readonly object[]
   /** The data that `rows` may lack, as a noun phrase. */
   readonly unseen?: string
@@ -25,29 +25,35 @@ export interface TableContents {
 
 /** How the calls of a run write a table. */
 interface TableWrites {
-  /** Where each write is visible. */
+  /** The views of the database through which the writes are visible. */
   readonly views: Set<SqlDatabase>
   /** Whether a statement has used the rights of another role. */
   isPrivileged: boolean
   hasDeleted: boolean
-  /** For each unusual identity that writes it, the result of `#serializeOwnRows` before that, or `undefined` if that is unknown. */
+  /**
+   * The rows that a connection identity saw before it wrote the table, as `#serializeOwnRows` returns them, or `undefined` if they are
+   * unknown. Only identities that do not count in every run have an entry.
+   */
   readonly initialRows: Map<string, string | undefined>
 }
 
-/** By the JSON of an identity, a connection that had it. */
+/** A set of connection identities. It maps the JSON of each identity to a connection that had it. */
 type Identities = Map<string, ConnectionView>
 
 export class TableReader {
-  /** By `identify`. */
+  /** The recorded writes to each table, keyed by `identify(table)`. */
   readonly #writes: Map<string, TableWrites> = new Map()
-  /** By the key of a database, the identities of the latest run that has used its restricted tables. */
+  /** Maps each database key to the connection identities of the latest run that used the database's restricted tables. */
   readonly #identities: Map<string, Identities> = new Map()
-  /** By the key of a database, the identities of the first such run, and those of the second if they are the same, or else `null`. */
+  /**
+   * Maps each database key to the connection identities of the first run that used its restricted tables. `#usual` has those of the second
+   * such run if they are the same, and otherwise `null`.
+   */
   readonly #first: Map<string, Identities> = new Map()
   readonly #usual: Map<string, Identities | null> = new Map()
   /** The keys of the databases whose restricted tables this run has used. */
   readonly #refreshed: Set<string> = new Set()
-  /** By the key of a database, a connection that was in a transaction of `setup`. */
+  /** Maps each database key to a connection that was inside a transaction opened by `setup`. */
   readonly #outerViews: Map<string, ConnectionView> = new Map()
 
   beginRun(): void {
@@ -185,7 +191,10 @@ export function identify({ database, relation }: StoredTable): string {
   return JSON.stringify([database.key, relation.schema, relation.name])
 }
 
-/** @param own a connection that had the identity. The monitor cannot assume the role of one that has logged in as another user. */
+/**
+ * Reads the rows of a table that one connection identity can see.
+ * @param own a connection that had the identity. The monitor cannot assume the role of one that has logged in as another user.
+ */
 function readSlice({ database, relation }: StoredTable, identity: string, own: SqlDatabase): Promise<TableSlice> {
   const readFrom = (source: SqlDatabase): Promise<TableSlice> =>
     source.use((monitor) => monitor.readTableAs(relation, JSON.parse(identity) as SqlViewpoint))

@@ -26,7 +26,7 @@ interface EmbeddedTable {
   readonly rows: readonly SqliteRow[]
   /** The `INTEGER PRIMARY KEY` column, whose value SQLite chooses unless an insert gives it. */
   readonly key: string | undefined
-  /** By column, the table to which it is a foreign key. */
+  /** Maps each foreign key column to the table that it references. */
   readonly parents: ReadonlyMap<string, string>
 }
 
@@ -57,7 +57,10 @@ export class ChangedTables {
     this.#databases.length = this.#inserts.length = 0
   }
 
-  /** Must finish before a statement that can write or lock is sent. No call then holds a lock on a database that this reads. */
+  /**
+   * Starts to track the changes of a connection. It must finish before a statement that can write or lock is sent, because no call then
+   * holds a lock on a database that it reads.
+   */
   async prepare(run: Run, connection: SqliteConnection, sql: ParsedSql): Promise<void> {
     if (sql.changesRows) this.#inserts.push(sql)
     if (sql.verbs.includes('attach')) run.addUnseen('a SQLite database that a call attaches')

@@ -10,13 +10,16 @@ import { writesSqlite } from './statements.ts'
 
 interface OpenTransaction {
   readonly call: RunCall
-  /** SQLite lets no transaction that has read wait for the write lock, because the holder may be waiting for that reader. */
+  /**
+   * Whether the transaction has read a table. SQLite lets no transaction that has read wait for the write lock, because the holder may be
+   * waiting for that reader.
+   */
   hasRead: boolean
 }
 
 export class SqliteLockWaits implements LockMonitor {
   readonly #transactions: Map<SqliteConnection, OpenTransaction> = new Map()
-  /** For each waiting operation, a function that lets it try again. */
+  /** Maps each operation that waits for a lock to a function that lets it try again. */
   readonly #waiting: Map<ServerOperation, () => void> = new Map()
 
   async areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {

@@ -40,16 +40,17 @@ interface Sqlite3Reply {
 }
 
 const queries = ['run', 'get', 'all', 'each']
-/** These methods must not overtake the queries before them. */
+/** The methods that run no query, but must not overtake the queries before them. */
 const upkeep = ['bind', 'reset', 'finalize', 'close']
 
 export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: ChangedTables): AdapterSession {
   const locks = new SqliteLockWaits()
-  /** By database, and by each statement that was prepared during the search. */
+  /** Maps each `Database`, and each statement that was prepared during the search, to its connection. */
   const connections = new WeakMap<Sqlite3Handle, SqliteConnection>()
   /**
-   * A statement is prepared at once, and so may overtake the creation of its table. If that fails, its first operation prepares a
-   * replacement. If that fails too, its later operations get `undefined`, and their callbacks are dropped as in the native code.
+   * Maps each statement that could not be prepared to a function that returns its replacement. A statement is prepared at once, and so may
+   * overtake the creation of its table. If that fails, its first operation prepares a replacement. If that fails too, its later operations
+   * get `undefined`, and their callbacks are dropped as in the native code.
    */
   const replacements = new WeakMap<Sqlite3Handle, () => Promise<Sqlite3Handle | undefined>>()
   /** Orders the statements whose database is unknown. */

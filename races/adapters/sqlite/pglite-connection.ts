@@ -46,7 +46,7 @@ export class PgliteConnection implements LockMonitor {
   readonly notifications: SentNotifications = new SentNotifications(this)
   /** The transaction that a call has begun. All other statements wait for its end. */
   transaction: OpenTransaction | undefined
-  /** In order of arrival, the waiting operations, each with a function that lets it go on. */
+  /** Maps each waiting operation to a function that resumes it, in order of arrival. */
   readonly #waiting: Map<ServerOperation, () => void> = new Map()
 
   /** @param key tells it from the other databases of the search */

@@ -18,7 +18,7 @@ export interface SqliteStatement<T> extends Pick<EmbeddedStatement<T>, 'sql' | '
   readonly send: (sql: ParsedSql, control: OperationControl) => Promise<T>
 }
 
-/** SQLite locks whole files, which several names can denote, so all databases count as one resource. */
+/** The footprint of a write to SQLite. SQLite locks whole files, which several names can denote, so all databases count as one resource. */
 export const writesSqlite: Footprint = { reads: [], writes: ['sqlite/'] }
 const readsSqlite: Footprint = { reads: writesSqlite.writes, writes: [] }
 

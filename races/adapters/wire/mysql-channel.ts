@@ -58,7 +58,7 @@ export class MysqlChannel extends SqlChannel {
     return results.map(decodeRows)
   }
 
-  /** Any other statement could commit the transaction. */
+  /** Runs a SELECT, SHOW or KILL inside an open transaction. It rejects any other statement, which could commit the transaction. */
   queryInTransaction(text: string): Promise<object[][]> {
     return /^(select|show|kill)\b/i.test(text) ? this.query(text) : Promise.reject(new Error('all connections are in transactions'))
   }

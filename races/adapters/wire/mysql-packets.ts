@@ -28,7 +28,7 @@ export interface MysqlColumn {
 }
 
 export interface MysqlResult {
-  /** Absent if the statement has no result set, and empty if the client has cached them. */
+  /** The column definitions. They are absent if the statement has no result set, and empty if the client has cached them. */
   readonly columns?: readonly Buffer[]
   readonly rows: readonly Buffer[]
   /** The payload that ends the result. */
@@ -172,11 +172,11 @@ export function decodeColumn(payload: Buffer): MysqlColumn {
   }
 }
 
-/** By type, the bytes of an integer in the binary format. */
+/** Maps the code of each integer column type to its length in bytes in the binary protocol. */
 const integerLengths: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 }
 const types = { float: 4, double: 5, null: 6 }
 const dateTypes = [7, 10, 12]
-/** The types from this one on are strings, as are `VARCHAR` and `BIT`. */
+/** The lowest code in the range of column types that are sent as strings. `VARCHAR` and `BIT` are strings too. */
 const firstStringType = 247
 
 export function decodeTextRow(payload: Buffer, columns: readonly MysqlColumn[]): object {
@@ -198,7 +198,7 @@ export function decodeBinaryRow(payload: Buffer, columns: readonly MysqlColumn[]
   return Object.fromEntries(columns.map((column, i) => [column.name, hasBit(nulls, i + 2) ? null : readBinary(reader, column)]))
 }
 
-/** Returns the parameters of an execution, or none if the client has sent their types only earlier. */
+/** Returns the parameters of a request to execute a prepared statement, or none if the client has sent their types only earlier. */
 export function decodeParameters(payload: Buffer, count: number): unknown[] {
   const reader = new PayloadReader(payload, 10)
   const nulls = reader.readBytes((count + 7) >> 3)

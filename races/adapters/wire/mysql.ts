@@ -37,7 +37,10 @@ export function adaptMysql({ cancellation }: AdapterEnvironment): WireProtocol {
 /** The payload length of a request for TLS, which is the part of a login before the user's name. */
 const loginOptionsLength = 32
 
-/** A login follows the greeting or a request for TLS, and has a run of reserved bytes. Compressed connections are not supported. */
+/**
+ * Returns whether the bytes are a client's login packet. A login follows the greeting or a request for TLS, and has a run of reserved
+ * bytes. Compressed connections are not supported.
+ */
 function isLogin(bytes: Buffer): boolean {
   if (bytes.length < 4 + loginOptionsLength || measurePacket(bytes) !== bytes.length || (bytes[3] !== 1 && bytes[3] !== 2)) return false
   const { protocol41, compress } = capabilities
@@ -68,7 +71,10 @@ interface PreparedStatement {
   columns: readonly Buffer[]
 }
 
-/** By socket and ID. The server does not reveal the text of a statement later, so these outlive a search. */
+/**
+ * The prepared statements of each socket, keyed by statement ID. The server does not reveal the text of a statement later, so these outlive
+ * a search.
+ */
 const preparedStatements = new WeakMap<object, Map<number, PreparedStatement>>()
 /** The ID with which MariaDB's clients refer to the statement that they have prepared last. */
 const latestId = 0xffffffff
@@ -76,7 +82,7 @@ const unknownErrno = 1105
 
 class MysqlConnection extends WireSqlConnection<MysqlChannel> {
   readonly #statements: Map<number, PreparedStatement> = getOrMake(preparedStatements, this.wire.socket, () => new Map())
-  /** Present during authentication. */
+  /** Ends the run's wait for the handshake. It is defined only during authentication. */
   #releaseHandshake: (() => void) | undefined
   #isSendingFile = false
 
@@ -96,7 +102,7 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
     return encodePacket(1, [headers.error, unknownErrno & 0xff, unknownErrno >> 8], `#HY000${(error as Error).message}`)
   }
 
-  /** Only a read without locks does. */
+  /** Returns whether a statement fixes its transaction's snapshot. In InnoDB, only a read without locks does. */
   protected takesSnapshot(sql: string): boolean {
     const { verbs, tokens, locksRows } = parseSql(sql, 'mysql')
     return verbs[0] === 'select' && tokens.includes('from') && !locksRows
@@ -123,7 +129,7 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
     return reply
   }
 
-  /** An empty packet ends the file of `LOAD DATA LOCAL`. */
+  /** Forwards one packet of the file of `LOAD DATA LOCAL`. An empty packet ends the file. */
   async #sendFile(request: WireRequest): Promise<Buffer> {
     if (request.bytes.length > 4) return request.pass(null)
     this.#isSendingFile = false
@@ -178,7 +184,10 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
     return reply
   }
 
-  /** The status in the server's reply is outdated if the scheduler has wrapped the statement in a transaction. */
+  /**
+   * Corrects the transaction flag of a reply, and returns its bytes. The status in the server's reply is outdated if the scheduler has
+   * wrapped the statement in a transaction.
+   */
   #updateStatus({ bytes, results }: MysqlReply): Buffer {
     const { end } = results.at(-1) as MysqlResult
     const at = findStatus(end)
@@ -224,7 +233,10 @@ function fillParameters({ sql, parameterCount }: PreparedStatement, payload: Buf
   )
 }
 
-/** @param binaryColumns present if the rows have the binary format */
+/**
+ * Formats a reply for the report, as its rows or as the number of affected rows.
+ * @param binaryColumns present if the rows have the binary format
+ */
 function describeResult({ results }: MysqlReply, binaryColumns: readonly Buffer[] | undefined): string {
   const { columns, rows, end } = results.findLast((result) => result.columns !== undefined) ?? (results.at(-1) as MysqlResult)
   if (columns === undefined) {

@@ -10,7 +10,7 @@ import { type CallContext, runInContext, runOutside } from '../../scheduler/cont
 const firstWriteTimeoutMs = { database: 10_000, unknown: 1000 }
 
 export class Openings {
-  /** By socket, a function that ends the wait. */
+  /** Maps each socket whose first write the run is waiting for to a function that ends the wait. */
   readonly #pending: Map<Socket, (isRecognized: boolean) => void> = new Map()
   /** The addresses that have turned out not to be databases. */
   readonly #strangers: Set<string> = new Set()

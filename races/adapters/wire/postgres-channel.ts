@@ -33,7 +33,7 @@ const identityQuery = `select pg_backend_pid() as ${identityMarker}, session_use
   (select json_object_agg(name, statement) from pg_prepared_statements where not from_sql) as statements`
 
 export class PostgresChannel extends SqlChannel {
-  /** `I` if idle, `T` in a transaction, and `E` in a failed one. */
+  /** The transaction status that the server last reported: `I` if idle, `T` in a transaction, and `E` in a failed one. */
   status = 'I'
   /** Whether a query of ours has destroyed the client's unnamed statement. */
   hasLostUnnamed = false
@@ -107,7 +107,10 @@ export class PostgresChannel extends SqlChannel {
     this.wire.close()
   }
 
-  /** Of the methods with a password, only SCRAM is used, since the others would give it away to a server that was not verified. */
+  /**
+   * Sends the startup message and authenticates. Of the methods with a password, only SCRAM is used, since the others would give it away to
+   * a server that was not verified.
+   */
   async #logIn(startup: Buffer): Promise<void> {
     const serialize = loadSerializer()
     const ask = async (request: Buffer): Promise<Buffer | undefined> => {

@@ -13,9 +13,9 @@ export interface PostgresMessage {
 }
 
 export interface PostgresResult {
-  /** Absent if the statement has no columns. */
+  /** The returned rows, or `undefined` if the statement has no columns. */
   readonly rows: object[] | undefined
-  /** Such as `UPDATE 2`. */
+  /** The command tag, such as `UPDATE 2`. */
   readonly tag: string
 }
 
@@ -119,7 +119,7 @@ export function decodeResults(messages: readonly PostgresMessage[]): PostgresRes
   return results
 }
 
-/** By OID, the decoders of the binary formats of `bool`, `int8`, `int2`, `int4`, `text`, `float4`, `float8` and `varchar`. */
+/** The decoders of the binary formats of `bool`, `int8`, `int2`, `int4`, `text`, `float4`, `float8` and `varchar`, keyed by type OID. */
 const binaryDecoders: Readonly<Record<number, (value: Buffer) => unknown>> = {
   16: (value) => value[0] === 1,
   20: (value) => String(value.readBigInt64BE()),

@@ -57,12 +57,12 @@ const connectionFailure = '08006'
 const noBytes = Buffer.alloc(0)
 
 class PostgresConnection extends WireSqlConnection<PostgresChannel> {
-  /** By name, the texts of the prepared statements. */
+  /** Maps the name of each prepared statement to its SQL text. */
   readonly #statements: Map<string, string> = new Map()
   #unnamedParse: PostgresMessage | undefined
   /** The server's reply to each request of a statement. */
   readonly #replies: WeakMap<WireRequest, PostgresMessage[]> = new WeakMap()
-  /** Present during the handshake. */
+  /** Ends the run's wait for the handshake. It is set when the handshake starts. */
   #releaseHandshake: (() => void) | undefined
   /** Whether the client has an error that the server has not sent. Like the server, we then discard its messages up to a `Sync`. */
   #isDiscarding = false
@@ -106,7 +106,10 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     return parseSql(sql, 'postgres').verbs.some((verb) => /^(select|insert|update|delete|merge|with|call|do|execute)$/.test(verb))
   }
 
-  /** The status in the server's reply is outdated if the scheduler has wrapped the statement in a transaction. */
+  /**
+   * Encodes a ReadyForQuery message with the current transaction status. The status in the server's reply is outdated if the scheduler has
+   * wrapped the statement in a transaction.
+   */
   #encodeReady(): PostgresMessage {
     return encodeMessage('Z', this.channel.status)
   }
@@ -136,7 +139,10 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     return reply
   }
 
-  /** @param answerEarly answers the request before the statement that it begins has ended */
+  /**
+   * Handles one request of the client, and returns the reply for it.
+   * @param answerEarly answers the request before the statement that it begins has ended
+   */
   async #handle(first: WireRequest, answerEarly: (reply: Buffer) => void): Promise<Buffer> {
     const messages = splitMessages(first.bytes)
     const types = messages.map(({ type }) => type).join('')
@@ -163,7 +169,8 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
   }
 
   /**
-   * A client that needs the types of the parameters asks for them first, unless it has cached them. Either way the statement is one step.
+   * Schedules a request that executes statements, and returns its reply. A client that needs the types of the parameters asks for them
+   * first, unless it has cached them. Either way the statement is one step.
    * @param answerPreparation present if `first` only asks for the types
    */
   #execute(first: WireRequest, known: readonly BoundStatement[], answerPreparation?: (reply: Buffer) => void): Promise<Buffer> {
@@ -254,7 +261,10 @@ function usesUnnamed(messages: readonly PostgresMessage[]): boolean {
   return first?.type === 'B'
 }
 
-/** @param isAborted whether the server discards everything up to a `Sync` */
+/**
+ * Returns a function that finds the end of the reply to a request, or null if no reply is due.
+ * @param isAborted whether the server discards everything up to a `Sync`
+ */
 function measureReply(request: readonly PostgresMessage[], isAborted: boolean): Measure | null {
   const last = request.at(-1)?.type ?? ''
   if ('QSF'.includes(last)) return measureUntil((type) => 'ZGW'.includes(type))

@@ -43,8 +43,8 @@ export interface WireHandler {
 export interface WireRequest {
   readonly bytes: Buffer
   /**
-   * `undefined` if the request must not be scheduled, as in `setup` and `check`. If the call's run is fenced or aborted, the request must
-   * be refused unless it only releases something.
+   * The call that sent the request, or `undefined` if the request must not be scheduled, as in `setup` and `check`. If the call's run is
+   * fenced or aborted, the request must be refused unless it only releases something.
    */
   readonly call: RunCall | undefined
   /** Whether the client has written it while handling the reply to a claimed request. `call` is then that request's, and may be wrong. */
@@ -70,7 +70,7 @@ export type WireAddress = { readonly host: string; readonly port: number } | { r
 export interface Wire {
   /** Identifies the connection across searches. */
   readonly socket: object
-  /** `undefined` for a Unix socket that is older than the search. */
+  /** The server's address, or `undefined` for a Unix socket that was opened before the search. */
   readonly address: WireAddress | undefined
   readonly isEncrypted: boolean
   /** Whether the connection to the server has ended. */

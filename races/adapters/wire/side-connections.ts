@@ -25,9 +25,12 @@ export class SideConnections {
   readonly #dialect: SqlDialectName
   readonly #scheduler: SqlScheduler
   readonly #connections: Set<Lender> = new Set()
-  /** By the key of each database to which no connection could be opened, the remedy. Each is tried once, since failed logins can lock an account. */
+  /**
+   * Maps the key of each database to which no connection could be opened to the remedy that messages suggest. Each database is tried only
+   * once, since failed logins can lock an account.
+   */
   readonly #refusing: Map<string, string> = new Map()
-  /** By database key, a connection that the application believes closed. */
+  /** The connections that are kept open for the search although the application believes them closed, keyed by database key. */
   readonly #kept: Map<string, Promise<SqlChannel>> = new Map()
   #run: Run | undefined
 
@@ -70,7 +73,10 @@ export class SideConnections {
     return true
   }
 
-  /** If all connections wait for locks, this waits until the server has resolved their deadlock. */
+  /**
+   * Runs a query on an idle connection of the application. If all connections wait for locks, this waits until the server has resolved
+   * their deadlock.
+   */
   async #borrow(databaseKey: string, text: string, readsTables: boolean): Promise<object[][]> {
     for (const deadline = elapsedMs() + cleanupTimeoutMs; elapsedMs() < deadline; ) {
       const kept = await this.#kept.get(databaseKey)

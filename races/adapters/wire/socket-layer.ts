@@ -24,7 +24,7 @@ const patchedClients = /node_modules[\\/](pg|mysql2|ioredis)[\\/]/
  */
 const socketMocks = /node_modules[\\/]@mswjs[\\/]interceptors[\\/]/
 
-/** By socket, where it was told to connect. A Unix socket does not reveal that later. */
+/** Maps each socket to the address that it was told to connect to. A Unix socket does not reveal that later. */
 const targets = new WeakMap<Socket, WireAddress>()
 
 /** Returns an adapter for each protocol, and last the one for the sockets that they share. */
@@ -158,7 +158,7 @@ function toBuffer(chunk: unknown): Buffer {
   return ArrayBuffer.isView(chunk) ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength) : Buffer.alloc(0)
 }
 
-/** `net.connect` passes its normalized arguments as an array. */
+/** Extracts the address from the arguments of a socket's `connect`. `net.connect` passes its normalized arguments as an array. */
 function parseTarget(args: readonly unknown[]): WireAddress | undefined {
   const [first, second] = args.flat()
   const positional =

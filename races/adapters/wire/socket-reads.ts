@@ -5,6 +5,7 @@ import type { Patches } from '../../../runtime/patches.ts'
 type ReadCallback = (length: number, buffer: Uint8Array) => unknown
 
 /**
+ * Sends the bytes that a socket receives to `receive` instead of to the socket's owner.
  * @param receive gets each chunk, which is only valid during the call, and `null` at the end of the stream
  * @returns a function that gives a chunk, or the end, to the socket's owner
  */

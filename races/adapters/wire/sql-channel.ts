@@ -5,13 +5,13 @@ import type { Measure, Wire } from './protocol.ts'
 export interface SqlIdentity {
   readonly id: number
   readonly user: string
-  /** Absent if every connection to the server can reach all of its databases. */
+  /** The name of the database. It is absent if every connection to the server can reach all of its databases. */
   readonly database?: string
   /** The server's name for its Unix socket. A connection that is older than the search does not reveal its path. */
   readonly socketName?: string
 }
 
-/** Appears in the reply to the query that identifies a connection. */
+/** The text that marks the reply to the query that identifies a connection. */
 export const identityMarker = 'counterpoint_id'
 
 export abstract class SqlChannel {

@@ -30,7 +30,10 @@ export class SqlProtocolState {
     this.hasAmbiguousStatement = false
   }
 
-  /** @throws Error if a crash may have struck the statement of another call */
+  /**
+   * Checks at the end of a run that any injected crash hit the intended call.
+   * @throws Error if a crash may have struck the statement of another call
+   */
   async endRun(run: Run): Promise<void> {
     if (this.hasAmbiguousStatement && run.fault?.kind === 'crash')
       throw badOption(
@@ -60,7 +63,7 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
   #owner: RunCall | undefined
   /** The number of the statements of calls that have ended. */
   #endedCount = 0
-  /** For each request that was written outside a transaction while another call waited, `#endedCount` at that time. */
+  /** Maps each request that was written outside a transaction, while another call waited, to `#endedCount` at that time. */
   readonly #contested: WeakMap<WireRequest, number> = new WeakMap()
   #takeSequel: ((request: WireRequest) => Promise<Buffer>) | undefined
   #isClosed = false

@@ -30,7 +30,7 @@ interface OpenRequest extends WireRequest {
   context: CallContext | undefined
   /** Carries the source location of the request to those that its reply triggers. */
   readonly resource: AsyncResource | undefined
-  /** `passing` means that it is not a step. */
+  /** The scheduling state of the request. `passing` means that it passes through without becoming a step. */
   state: 'new' | 'dispatched' | 'passing'
   isSent: boolean
   /** Sends a request that is waiting for its turn. */
@@ -48,7 +48,10 @@ interface DueReply {
 const claimed = new WeakSet<CallContext>()
 
 const noBytes = Buffer.alloc(0)
-/** The application has verified the server, with certificates that only it knows. */
+/**
+ * The TLS options of the adapter's own connections, which skip verification. The application has verified the server, with certificates
+ * that only it knows.
+ */
 const tlsOptions = { rejectUnauthorized: false }
 const maxTimerMs = 2 ** 31 - 1
 
@@ -66,7 +69,7 @@ export class TappedSocket implements Wire {
   /** The ends of the stream, in either direction, that wait for the open requests. */
   readonly #endings: (() => void)[] = []
   readonly #holds: Set<object> = new Set()
-  /** Absent on a connection of the adapter's own. */
+  /** The protocol's handler for the client's requests. The adapter's own connections have none. */
   #handler: WireHandler | undefined
   /** Whether the server has ended the connection, or the socket is the client's again. */
   #isOver = false
@@ -246,7 +249,10 @@ export class TappedSocket implements Wire {
     return request
   }
 
-  /** A client's own callbacks have the context in which it connected, or none. During a run they work for the call that ran last. */
+  /**
+   * Returns the context of the call that the running code works for. A client's own callbacks have the context in which it connected, or
+   * none. During a run they work for the call that ran last.
+   */
   #findContext(context: CallContext | undefined): CallContext | undefined {
     const { run } = this.#host
     const call: RunCall | undefined = context?.call

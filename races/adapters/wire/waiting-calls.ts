@@ -6,7 +6,7 @@ import type { Run, RunCall } from '../../scheduler/run.ts'
 import type { WireRequest } from './protocol.ts'
 
 export class WaitingCalls {
-  /** By index, the latest attempt of each call that has started. The one that ran last comes last. */
+  /** Maps the index of each started call to its latest attempt. The entries are ordered from least to most recently run. */
   readonly #attempts: Map<number, RunCall> = new Map()
   /** The requests that have a known call, but no step yet. */
   readonly #queued: Set<WireRequest> = new Set()

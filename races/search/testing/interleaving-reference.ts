@@ -12,7 +12,7 @@ interface CallState {
 interface ProgramState {
   readonly calls: CallState[]
   readonly keys: string[]
-  /** By lock, its holder followed by its waiters. */
+  /** The queue of each lock: its holder, followed by its waiters. */
   readonly queues: { readonly call: number; readonly key: number }[][]
   shared: string
 }

@@ -25,7 +25,7 @@ export type SimulatedInstruction =
 
 export interface SimulatedProgram {
   readonly calls: readonly (readonly SimulatedInstruction[])[]
-  /** By call, the number of its connection, or `null` if each request has its own. */
+  /** The number of the connection that each call uses, or `null` if each of the call's requests has its own. */
   readonly connections: readonly (number | null)[]
   readonly areCallsSeparate: boolean
 }

@@ -17,7 +17,7 @@ export function footprintOf(request: SimulatedRequest): Footprint {
 
 class SimulatedServer implements LockMonitor {
   readonly keys: string[] = ['', 'initial']
-  /** By lock, its holder followed by its waiters. */
+  /** The queue of each lock, as functions that grant it: the holder's, followed by those of the waiters. */
   readonly #queues: Map<number, (() => void)[]> = new Map()
   readonly #waiting: Set<ServerOperation> = new Set()
 
