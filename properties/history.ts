@@ -16,7 +16,7 @@ export interface HistoryEvent<V = unknown> {
   /** Pairs a completion with its invocation. A process has one open operation at a time, and invokes nothing more after an `info`. */
   readonly process: number | string
   /**
-   * In an invocation, the process that identifies the calling client. It defaults to `process`. A client needs further processes for calls
+   * The process that identifies the client that made an invocation. It defaults to `process`. A client needs further processes for calls
    * that overlap or that follow an `info`, and this field gives those calls its session and its locks.
    */
   readonly clientProcess?: number | string
@@ -27,7 +27,7 @@ export interface HistoryEvent<V = unknown> {
   readonly value: V
   /** Identifies the object, if the history covers several independent objects. */
   readonly key?: Value
-  /** Nanoseconds since the start of the run. */
+  /** The time of the event, in nanoseconds since the start of the run. */
   readonly time?: number
   /**
    * Whether a completion reports the client's observation of the object. If absent, the history's `Reading` decides. With `ok`, true means

@@ -16,7 +16,7 @@ export type OutcomeSignal =
   | 'unavailable'
   /** The object rejected the request because of its state, as in a failed comparison. */
   | 'conflict'
-  /** Any other error. */
+  /** The operation failed with an error of none of the kinds above. */
   | 'error'
   /** A flag such as `ok` is false: an error, a refusal, or a missing key as in Go's `value, ok :=`. */
   | 'negative'
@@ -31,7 +31,7 @@ export interface OutcomeField {
 
 type FieldKind = 'error' | 'status' | 'success-flag' | 'timeout-flag' | 'error-flag' | 'found-flag' | 'missing-flag'
 
-/** Matched against the words of a name, joined without separators. */
+/** The patterns that classify a field by its name. They are matched against the words of the name, joined without separators. */
 const fieldPatterns: readonly (readonly [FieldKind, RegExp])[] = [
   ['error', /^(?:(?:client|rpc|last|has|is)?(?:err|error|exception)s?(?:msg|message|code|no|str|string|text|type|kind|name)?|failure)$/],
   ['status', /^(?:(?:http|rpc|op|txn|tx|result|response)?(?:status|outcome)(?:code)?|(?:http|result|return|response|exit)?code|rc)$/],
@@ -140,7 +140,7 @@ export function classifyField(name: string, value: Value): OutcomeSignal | null 
   return flag === undefined ? null : flagSignals[kind][flag ? 0 : 1]
 }
 
-/** With a number, these fields are durations, counts or log positions rather than flags. */
+/** Matches the names of fields that are durations, counts or log positions, rather than flags, if they hold a number. */
 const quantityName = /^(?:timeout|pending|applied|committed|completed|ack|acked|hit)$/i
 
 /** The signals of a flag that is true, and false. */
@@ -166,7 +166,7 @@ function flatten(value: Value): string {
   return typeof value === 'object' ? Object.values(value).map(flatten).join(' ') : String(value)
 }
 
-/** If the fields of one event disagree, the signal that comes first here applies. */
+/** The signals in order of precedence. If the fields of one event disagree, the signal that comes first here applies. */
 const precedence: readonly OutcomeSignal[] = [
   'timeout',
   'unavailable',

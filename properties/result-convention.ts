@@ -41,7 +41,7 @@ export function markResultReal(operation: Operation, invocation: HistoryEvent, s
   throw new HistoryError('history-operation', `event ${end}: ${problem}; record ${returns.expected}`, end)
 }
 
-/** For specifications: whether a number that an update returned is a result to check. */
+/** Returns whether an update returned a number that a specification must check, as opposed to an echo of its argument. */
 export function hasNumericResult({ input, output, isResultReal }: Operation): boolean {
   return typeof output === 'number' && (output !== input || isResultReal === true)
 }

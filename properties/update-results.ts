@@ -71,6 +71,7 @@ export class UpdateResults {
   }
 
   /**
+   * Reconsiders a verdict in the light of the values that updates returned, and adds warnings about them.
    * @param spec the specification that `result` used
    * @param verifyWith checks the same history at the same level against another specification
    * @throws HistoryError `history-operation` if the history is linearizable only without results that look like previous values

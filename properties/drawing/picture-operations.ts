@@ -18,11 +18,11 @@ export interface OperationsOptions {
   readonly colours?: boolean
   /** The IDs of the failing operations, which are marked with `✗`. */
   readonly mark?: ReadonlySet<number>
-  /** The IDs of the operations in the conflict, which are drawn with heavy lines. By default all are drawn alike. */
+  /** The IDs of the operations that cannot be ordered together, which are drawn with heavy lines. By default all are drawn alike. */
   readonly core?: ReadonlySet<number>
 }
 
-/** Smaller widths are raised to this many columns. */
+/** The minimum width of a timeline, in columns. Smaller requests are raised to it. */
 export const widthMin = 40
 
 /** Returns the timeline as text, or an empty string if there are no operations. */

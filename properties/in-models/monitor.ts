@@ -12,7 +12,7 @@ export type Plain = null | boolean | number | string | readonly Plain[] | { read
 
 export type Process = number | string
 
-/** `true` if a property holds, otherwise a sentence that describes the violation. */
+/** A monitor's answer to a query: `true` if the property holds, and otherwise a sentence that describes the violation. */
 export type Answer = true | string
 
 /** An entry in a per-process list, such as a pending operation or a running transaction. */

@@ -23,7 +23,7 @@ interface RunningTransaction {
 type MicroOperation = readonly ['r' | 'w', Plain, Plain]
 
 interface EndedTransaction {
-  /** `null` if the level ignores session order. */
+  /** The process that ran the transaction, or `null` if the level ignores session order. */
   readonly process: Process | null
   readonly status: TransactionStatus
   readonly steps: readonly MicroOperation[]
@@ -37,7 +37,7 @@ interface EndedTransaction {
  */
 export interface TransactionsValue {
   readonly running: readonly RunningTransaction[]
-  /** In canonical order: by session if the level has session order, otherwise by content. */
+  /** The transactions that have ended, in canonical order: by session if the level has session order, otherwise by content. */
   readonly ended: readonly EndedTransaction[]
   /** A logical clock that advances when a transaction begins after another has ended. Always 0 if the level ignores real time. */
   readonly time: number

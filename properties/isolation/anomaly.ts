@@ -26,8 +26,8 @@ export type PatternName =
 export type CycleVariant = '' | '-session' | '-realtime'
 
 /**
- * Only cycles have variants, because session or real-time edges may be needed to close them. The other anomalies do not depend on the order
- * of transactions.
+ * The name of an isolation anomaly. Only cycles have variants, because session or real-time edges may be needed to close them. The other
+ * anomalies do not depend on the order of transactions.
  */
 export type AnomalyName =
   | `${CycleName | PatternName | 'G2'}${CycleVariant}`

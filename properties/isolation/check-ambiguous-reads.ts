@@ -213,7 +213,10 @@ class AssignmentSearch {
     return false
   }
 
-  /** @param scope returns the transactions to check under the current assignment, or null for the whole table */
+  /**
+   * Changes the assignment repeatedly, until the check has a result or all assignments are refuted.
+   * @param scope returns the transactions to check under the current assignment, or null for the whole table
+   */
   #removeConflicts(scope: () => readonly number[] | null): LevelResult | AssignmentsRefuted {
     for (;;) {
       const end = this.#removeConflict(scope())

@@ -16,7 +16,7 @@ export const initialSlot = -1
 export interface Facts {
   readonly table: TransactionTable
   /**
-   * Per transaction: 1 if it took effect, meaning that it committed, or is indeterminate and was observed by a transaction that took
+   * Marks with 1 each transaction that took effect: it committed, or it is indeterminate and was observed by a transaction that took
    * effect.
    */
   readonly happened: Uint8Array
@@ -25,11 +25,11 @@ export interface Facts {
   readonly slots: number
   /** The slots of a key are the range [`slotsFrom[key]`, `slotsFrom[key + 1]`). */
   readonly slotsFrom: Int32Array
-  /** Per slot: the writing transaction. */
+  /** The transaction that wrote each slot. */
   readonly writer: Int32Array
   /**
-   * Per slot: its 0-based position in the key's version order, or -1 if unknown. A key's ordered slots come first, sorted by position. In
-   * the version order, unordered slots follow all ordered ones, and their relative order is unknown.
+   * The 0-based position of each slot in its key's version order, or -1 if unknown. A key's ordered slots come first, sorted by position.
+   * In the version order, unordered slots follow all ordered ones, and their relative order is unknown.
    */
   readonly place: Int32Array
 
@@ -37,7 +37,7 @@ export interface Facts {
    * The reads of transaction t are the range [`readsFrom[t]`, `readsFrom[t + 1]`). Only external reads count, not those of its own writes.
    */
   readonly readsFrom: Int32Array
-  /** Per read, in program order: the slot observed, or `initialSlot`. Reads with unknown results are omitted. */
+  /** The slot that each read observed, or `initialSlot`, with the reads in program order. Reads with unknown results are omitted. */
   readonly readSlot: Int32Array
   readonly readKey: Int32Array
 

@@ -15,7 +15,7 @@ const noLostUpdates: readonly LevelBase[] = [
   'serializable',
 ]
 
-/** For each non-cycle anomaly, the base levels that forbid it, in all their variants. */
+/** Maps each anomaly that is not a cycle to the base levels that forbid it, in all their variants. */
 const ruledOut: Readonly<Partial<Record<AnomalyName, readonly LevelBase[]>>> = {
   'duplicate-elements': fromReadUncommitted,
   'cyclic-versions': fromReadUncommitted,

@@ -115,7 +115,7 @@ export function extremeLevels(
 const sameOrderImplications: readonly (readonly [LevelBase, LevelBase])[] = [
   // D contains WW ∪ O, and read committed also forbids the non-cycle anomalies that read uncommitted forbids.
   ['read-committed', 'read-uncommitted'],
-  // By definition.
+  // The definition of monotonic atomic view includes read committed.
   ['monotonic-atomic-view', 'read-committed'],
   // If T reads from S and then reads a version that S overwrote, then S WR T RW S.
   ['read-atomic', 'monotonic-atomic-view'],

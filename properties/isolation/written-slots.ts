@@ -3,7 +3,10 @@ import type { Facts } from './facts.ts'
 import { groupIndices } from './graph/groups.ts'
 
 export interface WrittenSlots {
-  /** `count + 1` offsets. The slots of transaction t are the range [`from[t]`, `from[t + 1]`) of `slot`. */
+  /**
+   * The `count + 1` offsets that delimit the slots of each transaction. The slots of transaction t are the range [`from[t]`, `from[t + 1]`)
+   * of `slot`.
+   */
   readonly from: Int32Array
   /** The slots, sorted by transaction and then by key. */
   readonly slot: Int32Array

@@ -18,7 +18,7 @@ export class OperationClocks {
   private readonly position: Int32Array
   private readonly width: number
   private readonly budget: Budget
-  /** For each chain, the length of the prefix that can precede operations of other chains. */
+  /** The length of the prefix of each chain that can precede operations of other chains. */
   private readonly visibleLength: Int32Array
   private readonly state: Uint8Array
   private readonly rows: Int32Array

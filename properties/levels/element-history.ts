@@ -131,7 +131,10 @@ export class ElementHistory {
     return update.call < read.return || (!this.usesTimes && update.process !== read.process)
   }
 
-  /** @param valuesByRead receives the values that each read listed or asked for */
+  /**
+   * Converts the history's operations to reads and updates of elements.
+   * @param valuesByRead receives the values that each read listed or asked for
+   */
   #listSteps(valuesByRead: Map<Read, readonly ValueHistory[]>): (Read | Update)[] {
     const { spec, operations } = this.problem
     const sessions = new Map<Operation['process'], { readonly reads: SessionFrontier<Read>; readonly updates: SessionFrontier<Update> }>()
@@ -191,7 +194,10 @@ export class ElementHistory {
     }
   }
 
-  /** @param known for each update that the session has observed, the first read that did */
+  /**
+   * Works out which updates can explain the presence or absence of each element in a read.
+   * @param known for each update that the session has observed, the first read that did
+   */
   #findSources(read: Read, known: Map<Update, Read>): void {
     markListed(read)
     for (const element of read.scope) {

@@ -48,7 +48,7 @@ interface Sighting {
   readonly origins: readonly Update[]
   /** The floor that the result is known to meet. */
   floor: readonly Requirement[]
-  /** For monotonic reads, the different sightings of earlier reads that this one superseded. */
+  /** The differing sightings of earlier reads that this one superseded. Only the check of monotonic reads uses them. */
   readonly replaced: readonly Sighting[]
 }
 
@@ -60,7 +60,10 @@ interface Session {
   /** The client's steps that can raise a floor, in the order of their ends, and the number of them that the floors reflect. */
   readonly steps: readonly (Read | Update)[]
   learned: number
-  /** For monotonic reads, the sightings that differ from the one in `sightings` and that no read of this chain has superseded yet. */
+  /**
+   * The sightings of each element that differ from the one in `sightings`, and that no read of this chain has superseded yet. Only the
+   * check of monotonic reads uses them.
+   */
   readonly rivals: Map<Element, readonly Sighting[]>
   readonly floors: Map<Element, readonly Requirement[]>
   readonly sightings: Map<Element, Sighting>
@@ -87,7 +90,7 @@ export class ElementScan {
   readonly #level: SessionLevel
   readonly #preference: Preference | undefined
   readonly #hasDependencies: boolean
-  /** For each scanned read, the sightings that were new to its session. */
+  /** Maps each scanned read to those of its sightings that were new to its session. */
   readonly #news = new Map<Read, Sighting[]>()
   readonly #checkedEntries = new Map<string, CheckedEntries>()
 
@@ -142,7 +145,10 @@ export class ElementScan {
     }
   }
 
-  /** For monotonic reads, returns the session's current sightings of an element that observed another update than the given one. */
+  /**
+   * Returns the session's current sightings of an element that observed another update than `seen`. The list is empty unless the level is
+   * monotonic reads.
+   */
   #listDifferent({ sightings, rivals }: Session, seen: Observation): readonly Sighting[] {
     const last = sightings.get(seen.element)
     if (this.#level !== 'monotonic-reads' || last === undefined) return noSightings

@@ -26,8 +26,8 @@ export interface SaturationRules {
   /** Whether the antidependency rule applies. */
   readonly antidependencies: boolean
   /**
-   * `fixpoint` repeats until no edge is added. `once` infers one round of edges and checks them for cycles together. `direct` checks each
-   * inferred edge on its own against the base edges.
+   * The extent of the inference. `fixpoint` repeats until no edge is added. `once` infers one round of edges and checks them for cycles
+   * together. `direct` checks each inferred edge on its own against the base edges.
    */
   readonly depth: 'direct' | 'once' | 'fixpoint'
   /** The number of chains whose clocks are computed at once. The default exceeds the number of processes in most histories. */
@@ -97,9 +97,9 @@ class PrecedenceGraph {
   private readonly rules: SaturationRules
   private readonly budget: Budget
   private readonly size: number
-  /** Indexed by key, and sorted by chain. */
+  /** The writes to each key, grouped and sorted by chain. */
   private readonly writesOf: ChainWrites[][]
-  /** For each write, its last reader in each chain. Earlier readers inherit that reader's antidependencies through program order. */
+  /** Maps each write to its last reader in each chain. Earlier readers inherit that reader's antidependencies through program order. */
   private readonly lastReaders: Map<number, number[]>
   private readonly base: { readonly first: Int32Array; readonly to: Int32Array }
   private readonly forcedFirst: Int32Array

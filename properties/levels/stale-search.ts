@@ -10,9 +10,9 @@ import { fromInitial, fromNothing } from './register-history.ts'
 /** The result of searching for an order in which each read returns one of the last k writes. */
 export type StaleResult =
   | { readonly found: 'order' }
-  /** `failing` is the first operation whose return no configuration allows. */
+  /** No such order exists. `failing` is the first operation whose return no configuration allows. */
   | { readonly found: 'none'; readonly failing: Interval }
-  /** `ended` is the number of returns processed before the limit was reached. */
+  /** The search gave up. `ended` is the number of returns processed before the limit was reached. */
   | { readonly found: 'limit'; readonly limit: 'time' | 'memory'; readonly ended: number }
 
 interface Configuration {

@@ -21,7 +21,7 @@ import {
 import type { LevelOptions, Problem } from './problem.ts'
 import { precedesInSession } from './session-order.ts'
 
-/** The proof that a read returned a value below a floor. */
+/** Evidence that a read returned an older value than its session had already written or seen. */
 export interface Staleness {
   /** The access in the floor whose value is newer. */
   readonly newer: AccessNode
@@ -65,9 +65,12 @@ export function createWriteOrder(problem: Problem, versions: LevelOptions['versi
 class RealTimeOrder implements WriteOrder {
   readonly graph: AccessGraph
   readonly #writesByKey: ReadonlyMap<number, readonly AccessNode[]>
-  /** By the ID of a write, the access whose return first showed that it had taken effect: the write itself, or a read of it. */
+  /**
+   * The access that confirms each write, indexed by the write's ID. This is the access whose return first showed that the write had taken
+   * effect: the write itself, or a read of it.
+   */
   readonly #confirmations: AccessNode[]
-  /** By the ID of a write, the time by which it and all earlier writes of its value were confirmed. */
+  /** The time by which each write and all earlier writes of its value were confirmed, indexed by the write's ID. */
   readonly #confirmedAt: Float64Array
 
   constructor(problem: Problem) {
@@ -158,7 +161,7 @@ function listSessionPast({ nodes }: AccessGraph, { id, operation }: AccessNode):
 class CausalOrder implements WriteOrder {
   readonly graph: AccessGraph
   readonly #budget: Budget
-  /** For each key, by rank: the writes, and the reads that reveal a write without identifying it. */
+  /** Maps each key to its writes, and to the reads that reveal a write without identifying it, sorted by rank. */
   readonly #updatesByKey: ReadonlyMap<number, readonly AccessNode[]>
 
   constructor(problem: Problem) {

@@ -23,7 +23,7 @@ import { illegal } from './machine.ts'
 export interface CallEntry {
   readonly classId: number
   readonly call: number
-  /** `Infinity` if the operation crashed. */
+  /** The position of the operation's return, or `Infinity` if it crashed. */
   readonly return: number
 }
 
@@ -31,11 +31,11 @@ export interface CallEntry {
 export interface StateSpace {
   observes(classId: number): boolean
   step(state: number, classId: number): number
-  /** Must be called before the next `step`. */
+  /** Returns the states that a result of `step` stands for. It must be called before the next `step`. */
   statesOf(step: number): readonly number[]
-  /** Equal states have equal hashes. */
+  /** Returns the hash of a state. Equal states have equal hashes. */
   hashOf(state: number): number
-  /** If set, states are hashed only once several have been reached with the same operations. */
+  /** Whether hashing is slow. If so, states are hashed only once several have been reached with the same operations. */
   readonly isHashExpensive?: boolean
   isSame(a: number, b: number): boolean
   /** Called for a state that `step` produced if the search will not use it again. */
@@ -64,7 +64,9 @@ const unapplied = -1
 /** The most states that are kept of those at the greatest frontier. They may include duplicates. */
 const maxLastStates = 64
 
-/** `paused` means that the step limit was reached, and `full` that the cache exceeded its memory limit. */
+/**
+ * The outcome of a run of the search. `paused` means that the step limit was reached, and `full` that the cache exceeded its memory limit.
+ */
 export type SearchResult = 'holds' | 'violated' | 'paused' | 'full'
 
 export class DepthFirstLinearizer {
@@ -94,7 +96,7 @@ export class DepthFirstLinearizer {
    * Between two frames lies an undo record: the operation taken and the state before it.
    */
   readonly #candidates: number[] = []
-  /** For each frame, the offset of its candidates. */
+  /** The search stack. Each frame is the offset at which its candidates start. */
   readonly #frames: number[] = []
   readonly #frontiers: number[] = []
   readonly #path: number[] = []
@@ -112,7 +114,7 @@ export class DepthFirstLinearizer {
   readonly #policy: CrashedPolicy
   /** The calls of all crashed operations, in order. */
   readonly #crashedCalls: number[] = []
-  /** False once the policy has excluded a candidate, which makes a refutation inconclusive. */
+  /** Whether the search has considered every candidate. Once the policy has excluded one, a refutation is inconclusive. */
   isComplete = true
   steps = 0
 
@@ -169,12 +171,15 @@ export class DepthFirstLinearizer {
     return 2 * this.#longest.length - this.#commonPrefix
   }
 
-  /** After a refutation: some of the states in which the first return that cannot be linearized was due. */
+  /** A sample of the states in which the first return that cannot be linearized was due. It is valid after a refutation. */
   get lastStates(): readonly number[] {
     return this.#lastStates
   }
 
-  /** After a refutation with `keepsStates`: the states in which all operations that return before `position` have just been linearized. */
+  /**
+   * Returns the states in which all operations that return before `position` have just been linearized. It requires a refutation by a
+   * search with `keepsStates`.
+   */
   statesAt(position: number): number[] {
     const advances = this.#advances ?? []
     const states: number[] = []

@@ -10,7 +10,7 @@ import { equal, isList, keyOf, type Value } from '../../core/value.ts'
 import { mixHash, type StateSpace } from './depth-first.ts'
 import { bytesPerCharacter, bytesPerState, deepFreeze, illegal, type SpecMachine } from './machine.ts'
 
-/** After the first few calls, a state is serialized once in this many, to estimate the size of the others. */
+/** The number of calls between two samples, after the first few. A sample serializes one state to estimate the size of the others. */
 const callsPerSample = 256
 const bytesPerReleasedState = 8
 /** The cost of a call to the specification, in cached steps: a constant, and one more for this many bytes of state. */
@@ -21,8 +21,9 @@ const minEvictedBytes = 1 << 13
 /** The number of large states that stay in memory besides the checkpoints. It must exceed `stepsPerCheckpoint`. */
 const maxRecentStates = 64
 const stepsPerCheckpoint = 32
-/** A hash covers this many levels of a state, and this many of the last elements of each list or string. */
+/** The number of nesting levels of a state that its hash covers. */
 const hashedDepth = 4
+/** The number of last elements of each list or string that a hash covers. */
 const hashedElements = 32
 
 /** How to recompute a large state. */
@@ -41,7 +42,7 @@ export class DirectMachine implements StateSpace {
   readonly #states: (Value | undefined)[] = []
   /** The states that may be evicted, by ID. */
   readonly #derivations = new Map<number, Derivation>()
-  /** The IDs of those that are in memory, oldest first. */
+  /** The IDs of the evictable states that are still in memory, oldest first. */
   readonly #recent: number[] = []
   readonly isHashExpensive = true
   /** The next states of the most recent nondeterministic step. */
@@ -132,7 +133,10 @@ export class DirectMachine implements StateSpace {
     return this.#machine.successors(state, classId, areEqual)
   }
 
-  /** @throws HistoryError `not-plain-data` */
+  /**
+   * Checks that a state is plain data, and freezes it deeply.
+   * @throws HistoryError `not-plain-data`
+   */
   #freeze(state: Value): void {
     if (freezeNewParts(state, 0)) return
     this.#machine.keyOfState(state)
@@ -163,7 +167,7 @@ function hashValue(value: Value, depth: number): number {
   return hash
 }
 
-/** Deeper values are left to `keyOf`, which detects cycles. */
+/** The greatest nesting depth that is traversed directly. Deeper values are left to `keyOf`, which detects cycles. */
 const maxDepth = 64
 
 /** Freezes the parts of a state that it does not share with an earlier one. Returns false if they may not be plain data. */

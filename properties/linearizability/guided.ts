@@ -27,7 +27,7 @@ const guidedName = 'value-guided search'
 const none = -1
 /** The steps that each advance to a later return earns, so that a search that advances is not interrupted. */
 const stepsPerAdvance = 1 << 14
-/** Doubled for each attempt, this is the number of moves and backtracks to try before a crashed operation. */
+/** The base number of moves and backtracks to try before a crashed operation. It doubles with each attempt. */
 const firstPatience = 32
 /** The number of crashed writes to try for an observer that only needs the value to change. */
 const maxArbitraryWrites = 4
@@ -77,7 +77,7 @@ interface Move {
   readonly candidate: Candidate
   /** See rule 3. */
   readonly isHidden: boolean
-  /** Lower ranks are tried first. */
+  /** The priority of the move. Lower ranks are tried first. */
   readonly rank: number
 }
 
@@ -103,16 +103,20 @@ export class GuidedSearch {
   readonly #maxVisits: number
   /** The completed operations, in call order. */
   readonly #remaining = new Link()
-  /** By value: its completed readers in return order, and its completed writers in call order. */
+  /** The completed operations that read each value, in return order. */
   readonly #readers: Link[]
+  /** The completed operations that write each value, in call order. */
   readonly #writers: Link[]
-  /** By value: one list for each class of its crashed writers, in call order. Only the first of a class is ever tried. */
+  /**
+   * The crashed operations that write each value, with one list in call order for each class of operations. The search only ever tries the
+   * first of a class.
+   */
   readonly #crashedWriters: Link[][]
-  /** By value: the values to which crashed conditional updates change it. */
+  /** Maps each value to the values that crashed conditional updates can change it to. */
   readonly #crashedSuccessors: number[][]
   /** The values that have crashed writers. */
   readonly #crashedValues: readonly number[]
-  /** By value: the last call of `#findMoves` in which a candidate read it. */
+  /** Maps each value to the number of the last call of `#findMoves` in which a candidate read it, so that a call handles it once. */
   readonly #wantedIn: Int32Array
   #round = 0
   readonly #path: Frame[] = []

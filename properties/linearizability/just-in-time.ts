@@ -51,8 +51,8 @@ export class JustInTimeLinearizer {
   readonly #crashedClass: number[] = []
   readonly #crashedOperations: number[][] = []
   /**
-   * For each crashed class, the crashed classes that have the same effect under a condition. If both apply, the conditional one is used
-   * first.
+   * Maps each class of crashed operations to the crashed classes that have the same effect under a condition. If both apply, the
+   * conditional one is used first.
    */
   #conditional: number[][] = []
 

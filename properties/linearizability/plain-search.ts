@@ -18,9 +18,9 @@ import { acceptsOutcome, isObserving, listOutcomes } from './machine.ts'
 
 /** The size of the largest history that is attempted. It also bounds the depth of the recursion. */
 const maxOperations = 256
-/** A set of pending operations is a bit mask that fits in a small integer. */
+/** The most operations that may be pending at once, so that a set of them is a bit mask that fits in a small integer. */
 const maxPending = 30
-/** The search may call the specification this often, and `stepsPerReturn` more often for each return that it has passed. */
+/** The search's initial budget of calls to the specification. It gains `stepsPerReturn` for each return that it has passed. */
 const baseSteps = 256
 const stepsPerReturn = 16
 const stepsPerTimeCheck = 1024

@@ -14,9 +14,9 @@ import { illegal, type SpecMachine } from './machine.ts'
 
 export const stateBoundsName = 'state approximation'
 
-/** The approximation gives up beyond this many states, which unbounded types such as queues exceed at once. */
+/** The most states that the approximation tracks before it gives up. Unbounded types such as queues exceed this at once. */
 const maxStates = 256
-/** It also gives up if one event creates this many bytes of states. */
+/** The number of bytes of states that one event may create before the approximation gives up. */
 const maxBytesPerEvent = 1 << 18
 
 export class StateBounds {

@@ -93,11 +93,11 @@ class RevisionConstraints {
   readonly #factsByStart = new Map<string, Map<string, KeyFact>>()
   /** Facts by key, sorted by their last revision. */
   readonly #facts = new Map<string, readonly KeyFact[]>()
-  /** By key, the revisions at which it was certainly written. */
+  /** Maps each key to the revisions at which it was certainly written, in ascending order. */
   readonly #writes = new Map<string, number[]>()
   /** The revisions of operations that certainly changed a key, in ascending order. */
   readonly #takenRevisions: readonly number[]
-  /** For each key and value that only one operation writes, its observed `mod_revision`. */
+  /** Maps each pair of a key and a value that only one operation writes to its observed `mod_revision`. */
   readonly #revisionOfValue = new Map<string, number>()
   /** An upper bound on how often one operation writes the same key. */
   #maxWritesPerOperation = 1

@@ -5,7 +5,7 @@ import { uniqueMonitor } from '../linearizability/procedures/unique.ts'
 import { list, noArgument, number } from '../signature.ts'
 import { defineSpec, type Spec } from '../spec.ts'
 
-/** `generate` returns an ID that it has never returned before. */
+/** The specification of an ID generator. `generate` returns an ID that it has never returned before. */
 export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
   name: 'unique-ids',
   about: 'Unique IDs: generate (returns an ID that was never returned before)',
@@ -23,7 +23,10 @@ export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
   monitors: [uniqueMonitor],
 })
 
-/** `next` returns a number greater than all earlier results, and `read` one that is at least as great. */
+/**
+ * The specification of a monotonic timestamp or counter. `next` returns a number greater than all earlier results, and `read` one that is
+ * at least as great.
+ */
 export const growing: Spec<number | null> = defineSpec<number | null>({
   name: 'growing',
   about: 'A monotonic timestamp or counter: next (greater than all earlier results), read (at least as great)',

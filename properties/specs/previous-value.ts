@@ -4,7 +4,7 @@ import { noArgument } from '../signature.ts'
 import { defineSpec, type Operation, type Outcome, type Spec } from '../spec.ts'
 import { compareAndSet, compareAndSetSignature } from './register.ts'
 
-/** Go clients return `""` for a missing key. */
+/** Applies a read. It accepts `""` for a missing key, which is what Go clients return. */
 function read(value: Value, _: Value, { output }: Operation): Outcome<Value> {
   return { returns: value === null && output === '' ? '' : value }
 }
@@ -13,7 +13,10 @@ function replace(value: Value, next: Value, operation: Operation): Outcome<Value
   return { ...read(value, next, operation), state: next }
 }
 
-/** `get`, `put v`, `delete` and `cas [from to]`. `put` and `delete` return the previous value, or null if the key was missing. */
+/**
+ * The specification of a map whose updates swap values, with `get`, `put v`, `delete` and `cas [from to]`. `put` and `delete` return the
+ * previous value, or null if the key was missing.
+ */
 export const swapKeyValue: Spec<Value> = defineSpec<Value>({
   name: 'swap-key-value',
   about: 'A map whose updates return the previous value: get, put v, delete, cas [from to], each with a key',

@@ -17,7 +17,7 @@ import {
 type TaggedEntry = {
   readonly exists: boolean
   readonly value: Value
-  /** Null until a result reveals it. */
+  /** The entry's current tag, or null until a result reveals it. */
   readonly tag: Value
   /** The tags that refusals have ruled out while `tag` is null. */
   readonly excluded: readonly Value[]
@@ -46,7 +46,10 @@ function get(entry: TaggedEntry, _: never, { output }: Operation): Outcome<Tagge
   return state === null ? { returns: () => false, because: 'the key has another value or tag' } : { state }
 }
 
-/** A text that is not a status is the new tag. A number is an HTTP status if tags are texts. */
+/**
+ * Interprets the result of an update to a map with tags. A text that is not a status is the new tag. A number is an HTTP status if tags are
+ * texts.
+ */
 export function parseTaggedResult(operation: Pick<Operation, 'input' | 'output' | 'completion'>): VersionedResult | null {
   const { input, output } = operation
   const expected = parseVersioned(input)?.[1] ?? input
@@ -64,7 +67,10 @@ function match(entry: TaggedEntry, expected: Value): TaggedEntry | null {
   return reveal(entry, expected)
 }
 
-/** @param expected a tag; null for no condition; "*" if the key must exist; 0 or "" if it must be missing */
+/**
+ * Returns the possible outcomes of a conditional put or delete, or the reason why there is none.
+ * @param expected a tag; null for no condition; "*" if the key must exist; 0 or "" if it must be missing
+ */
 function update(
   entry: TaggedEntry,
   expected: Value,
@@ -114,7 +120,10 @@ const putSignature: Signature = {
 }
 const missingEntry: TaggedEntry = { exists: false, value: null, tag: null, excluded: [], issued: [] }
 
-/** `put [value tag]` succeeds if the key has that tag, and `get` returns `[value tag]`. */
+/**
+ * The specification of a map with opaque versions, such as ETags. `put [value tag]` succeeds if the key has that tag, and `get` returns
+ * `[value tag]`.
+ */
 export const taggedKeyValue: Spec<Value> = defineSpec<TaggedEntry>({
   name: 'tagged-key-value',
   about: 'A map with opaque versions such as ETags: get (returns [value tag]), put [value tag], delete tag, each with a key',

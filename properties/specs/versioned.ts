@@ -12,7 +12,7 @@ function isVersion(version: Value | undefined): boolean {
   return Number.isSafeInteger(version) && Number(version) >= 0
 }
 
-/** Null and ZooKeeper's -1 match every version. */
+/** Returns whether an expected version matches every version, as null and ZooKeeper's -1 do. */
 function isUnconditional(expected: Value): boolean {
   return expected === null || expected === -1
 }
@@ -82,7 +82,10 @@ function remove(entry: Entry, input: Value, operation: Operation): Outcome<Entry
   return entry !== null && (isUnconditional(expected) || expected === entry[1]) ? accept(null, operation) : refuse(entry, operation)
 }
 
-/** @param isMissingVersionZero whether a missing key has version 0, so that a put can create it */
+/**
+ * Returns the definition that the specifications of versioned stores share.
+ * @param isMissingVersionZero whether a missing key has version 0, so that a put can create it
+ */
 function defineStore(isMissingVersionZero: boolean): Omit<SpecDefinition<Entry>, 'name'> {
   const get = (entry: Entry, _: never, operation: Operation): Outcome<Entry> => {
     const isAllowed = (output: Value): boolean => {
@@ -116,8 +119,8 @@ function defineStore(isMissingVersionZero: boolean): Omit<SpecDefinition<Entry>,
 }
 
 /**
- * `put [value version]` succeeds if the key has that version, and increments it. A missing key has version 0. `get` returns
- * `[value version]`. This is the store of the labs of MIT 6.5840.
+ * The specification of a map with a version number for each key. `put [value version]` succeeds if the key has that version, and increments
+ * it. A missing key has version 0. `get` returns `[value version]`. This is the store of the labs of MIT 6.5840.
  */
 export const versionedKeyValue: Spec<Entry> = defineSpec<Entry>({
   ...defineStore(true),

@@ -22,9 +22,9 @@ import { guessCommitOrder } from './commit-order.ts'
 export class ReadCandidates {
   readonly #table: TransactionTable
   readonly #isAmbiguous: ReadonlySet<number>
-  /** Per key: the versions that probably took effect, in that order. */
+  /** The versions of each key that probably took effect, sorted by their estimated write times. */
   readonly #timelines: number[][]
-  /** Per transaction: the time at which it probably took effect. */
+  /** The estimated time at which each transaction took effect. */
   readonly #times: Float64Array
   readonly #initialRows: ReadonlyMap<number, number>
   readonly #snapshotTimes = new Map<number, number>()

@@ -44,7 +44,7 @@ export function guessCommitOrder(table: TransactionTable): number[] | undefined 
 class CommitOrderSearch {
   readonly #table: TransactionTable
   readonly #byStart: readonly number[]
-  /** Per key: its version after the transactions on the stack. */
+  /** The version of each key after the transactions on the stack have run. */
   readonly #current: Int32Array
   readonly #stack: Frame[] = []
   readonly #excused = new Set<number>()

@@ -34,7 +34,7 @@ export interface CycleOptions {
   readonly order: LevelOrder
   /** The maximum number of cycles reported per anomaly name. Defaults to 3. */
   readonly cyclesMax?: number
-  /** If the budget runs out, cycles may be missed. */
+  /** The resource limits of the search. If they are reached, cycles may be missed. */
   readonly budget?: Budget
 }
 

@@ -39,9 +39,9 @@ export interface CycleAutomaton {
   readonly states: number
   /** The transition table, indexed by `transition(state, kind)`. -1 rejects the edge. */
   readonly next: Int8Array
-  /** Per state: 1 if the cycle may close in it. */
+  /** Marks the accepting states with 1. A cycle may close only in one of them. */
   readonly accepts: Uint8Array
-  /** Per state: the constraint on the next edge's key. */
+  /** The constraint that each state puts on the key of the next edge. */
   readonly keys: readonly KeyRule[]
   /** Whether the search must not return to the target of the first edge. */
   readonly avoidsTarget: boolean
@@ -61,8 +61,8 @@ export function transition(state: number, kind: number): number {
 export type AntiDependencyPolicy = 'none' | 'one' | 'adjacent' | 'nonadjacent' | 'some'
 
 /**
- * For each policy, the automaton's phases after the first edge. Each entry gives the next phase after an rw edge and after any other edge,
- * or -1 to reject. Only the last phase accepts.
+ * The automaton's phases after the first edge, for each policy on anti-dependencies. Each entry gives the next phase after an rw edge and
+ * after any other edge, or -1 to reject. Only the last phase accepts.
  */
 const phasesOf: Readonly<Record<AntiDependencyPolicy, readonly (readonly [afterRw: number, afterOther: number])[]>> = {
   none: [[-1, 0]],

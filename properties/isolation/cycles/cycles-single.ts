@@ -63,11 +63,11 @@ export function forEachGSingleEdge(query: GSingleQuery, found: (edge: number) =>
  * Assigns each component a position such that every `closed` component is contiguous and its non-rw edges never lead to a higher position.
  */
 interface ComponentLayout {
-  /** Per node: the position of its component. */
+  /** The position of each node's component, indexed by node. */
   readonly position: Int32Array
   /** All nodes, sorted by position. */
   readonly nodes: Int32Array
-  /** Per position: its start offset in `nodes`, followed by the final end offset. */
+  /** The offset in `nodes` at which the component at each position starts, followed by the final end offset. */
   readonly from: Int32Array
 }
 

@@ -3,14 +3,14 @@ import type { CyclicSubgraph } from './cyclic-subgraph.ts'
 
 /** The maximum number of components that get a dedicated start edge. */
 const componentsMax = 64
-/** The sample has at least this many edges, if that many exist, and fewer than twice as many. */
+/** The minimum number of sampled edges, if that many exist. The sample always has fewer than twice as many. */
 const samplesMin = 128
 
 export interface StartEdgeQuery {
   readonly part: CyclicSubgraph
   /** A mask of the kinds that a start edge may have. */
   readonly first: number
-  /** A component is eligible only if it contains an edge of each of these kinds. */
+  /** The kinds of edge that a component must all contain to be eligible. */
   readonly required: readonly number[]
   /** Returns the component that contains the edge, or -1 if it crosses components. */
   inside(node: number, edge: number): number

@@ -13,9 +13,9 @@ export class CycleSearch {
   /** The total number of edges examined by all searches. */
   edgesExamined = 0
   readonly #part: CyclicSubgraph
-  /** Per (node, state) pair: the number of the last search that visited it. */
+  /** The number of the last search that visited each pair of a graph node and an automaton state. */
   #visited = new Int32Array()
-  /** For pairs whose continuation depends on the incoming edge's key: the keys with which the current search has reached them. */
+  /** The edge keys with which the current search has reached each (node, state) pair whose continuation depends on that key. */
   readonly #keysOf = new Map<number, Set<number>>()
   #searches = 0
   // The BFS queue, as parallel arrays: the pair, its parent's queue index (-1 for the root), and the incoming edge.

@@ -14,7 +14,7 @@ export interface CyclicSubgraph {
   readonly graph: Csr
   /** The number of transaction nodes. Nodes from this index on are helper nodes. */
   readonly transactions: number
-  /** Per node: its index in the full graph. */
+  /** Maps each node of the subgraph to its index in the full graph. */
   readonly original: Int32Array
 }
 

@@ -27,7 +27,7 @@ export interface EdgeDocument {
   readonly from: string
   readonly to: string
   readonly kind: 'ww' | 'wr' | 'rw' | 'session' | 'real-time'
-  /** Present for ww, wr and rw edges. */
+  /** The key on which the two transactions depend. Only ww, wr and rw edges have one. */
   readonly key?: Value
   readonly because: string
 }

@@ -14,7 +14,7 @@ import { TransactionLabels } from './transaction-labels.ts'
 
 /** A human-readable proof of an anomaly or of a level's violation. */
 export interface Explanation {
-  /** For example, `G-single (read skew)`. */
+  /** The heading of the explanation, such as `G-single (read skew)`. */
   readonly title: string
   /** The legend, with lines such as `T1 = process 3, events 4 and 9: append x 4, read y [1 2]`. Irrelevant steps may be elided as `…`. */
   readonly lets: readonly string[]

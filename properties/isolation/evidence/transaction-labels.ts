@@ -8,13 +8,13 @@ import { operationsOfTransaction, scanOfStep } from '../table/scans.ts'
 import { aborted, isRecorded, type TableScan, type TransactionTable, unknownOutcome } from '../table/transaction-table.ts'
 import { scanText, stepText, withGaps } from './explain-words.ts'
 
-/** Transactions with up to this many steps are shown in full. */
+/** The most steps of a transaction that is shown in full. */
 const wholeTransactionMax = 6
 
 export interface ShownStep {
   /** The step index, or -1 for a run of elided steps. A scan has its first marked step, or -1. */
   readonly step: number
-  /** For example, `append x 4`. */
+  /** The step as it is printed, such as `append x 4`. */
   readonly text: string
 }
 

@@ -11,8 +11,9 @@ import type { BareCsr } from './edge-list.ts'
 /** A decomposition of a DAG's source nodes into disjoint paths. */
 export interface Chains {
   readonly count: number
-  /** Per node: its chain (-1 if none) and its position in that chain. */
+  /** The chain that contains each node, or -1 if none does. */
   readonly chain: Int32Array
+  /** The position of each node in its chain. */
   readonly position: Int32Array
   /** Whether every chain is a single node, so that clocks are bitsets. */
   readonly areSingle: boolean

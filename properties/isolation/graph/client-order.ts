@@ -35,9 +35,9 @@ export function isEarlierInSession({ table }: Facts, transaction: number, other:
  */
 export class SessionLists {
   readonly #table: TransactionTable
-  /** Per list: its last item, or -1. */
+  /** The last item of each list, or -1 if it is empty. */
   readonly #last: Int32Array
-  /** Per item: the item before it in its list, or -1, and its transaction. */
+  /** The predecessor of each item in its list, or -1. `#owner` has the item's transaction. */
   readonly #previous: Int32Array
   readonly #owner: Int32Array
 
@@ -146,8 +146,9 @@ export function successorsInTime(facts: Facts): Int32Array {
  */
 export interface Moments {
   readonly count: number
-  /** Per transaction: the first moment after its end, and the last moment at or before its start. -1 if there is none. */
+  /** The first moment after the end of each transaction, or -1 if there is none. */
   readonly afterEnd: Int32Array
+  /** The last moment at or before the start of each transaction, or -1 if there is none. */
   readonly untilBegin: Int32Array
 }
 

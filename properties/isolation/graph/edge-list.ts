@@ -10,17 +10,17 @@ import { boundsOf } from './groups.ts'
 export interface BareCsr {
   /** The number of nodes, which are numbered from 0. */
   readonly nodes: number
-  /** `nodes + 1` row offsets. A node's edges are the range [`from[node]`, `from[node + 1]`). */
+  /** The `nodes + 1` offsets that delimit the edges of each node. A node's edges are the range [`from[node]`, `from[node + 1]`). */
   readonly from: Int32Array
-  /** Per edge: its target. */
+  /** The target node of each edge. */
   readonly to: Int32Array
 }
 
 /** A CSR graph whose edges have a dependency kind and a key. */
 export interface Csr extends BareCsr {
-  /** Per edge: its kind (edge.ts). */
+  /** The dependency kind of each edge, as defined in edge.ts. */
   readonly kind: Uint8Array
-  /** Per edge: its key, or -1. */
+  /** The key that each edge concerns, or -1 if it has none. */
   readonly key: Int32Array
 }
 

@@ -8,7 +8,10 @@ import { type Groups, groupIndices } from './groups.ts'
 export class StrongComponents {
   /** The number of components. */
   readonly count: number
-  /** Per node: its component. Components are in reverse topological order, so no edge leads to a higher-numbered one. */
+  /**
+   * The number of each node's strongly connected component. Components are in reverse topological order, so no edge leads to a
+   * higher-numbered one.
+   */
   readonly component: Int32Array
   #groups: Groups | null = null
 

@@ -9,11 +9,11 @@ export interface VersionChains {
   readonly from: Int32Array
   readonly to: Int32Array
   readonly elements: Int32Array
-  /** Per list read: 1 if it is a prefix of its key's chain. */
+  /** Marks with 1 each list read that is a prefix of its key's chain. */
   readonly isPrefix: Uint8Array
-  /** Per key: the first step that read the whole chain, or -1 if the chain is empty. */
+  /** The first step that read the whole chain of each key, or -1 if the chain is empty. */
   readonly reader: Int32Array
-  /** Per version: the index of its first occurrence in `elements`, or -1. */
+  /** The index of each version's first occurrence in `elements`, or -1 if it is in no chain. */
   readonly at: Int32Array
 }
 

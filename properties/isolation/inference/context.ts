@@ -7,7 +7,7 @@ import type { AnomalyTally } from './tally.ts'
 /** The state shared by the inference passes. */
 export interface InferContext {
   readonly table: TransactionTable
-  /** Per transaction: 1 if it took effect. */
+  /** Marks with 1 each transaction that took effect. */
   readonly happened: Uint8Array
   readonly chains: VersionChains
   readonly slots: Slots

@@ -20,7 +20,7 @@ class FracturedReadFinder {
   readonly #slots: Int32Array
   readonly #slotKeys: Int32Array
   #reader = -1
-  /** Per key: its first read by the transaction recorded in `#stamp`. */
+  /** The first read of each key by the transaction that `#stamp` records for that key. */
   readonly #first: Int32Array
   readonly #stamp: Int32Array
 
@@ -39,7 +39,7 @@ class FracturedReadFinder {
   run(): void {
     const { table, slots } = this.#context
     const { from, key, slot } = this.#reads
-    /** Per writer: the last reader checked against it, so that each pair is checked once. */
+    /** The last reader that was checked against each writer, so that each pair is checked once. */
     const lastReader = new Int32Array(table.count).fill(-1)
     for (let reader = 0; reader < table.count; reader++) {
       const start = from[reader] as number

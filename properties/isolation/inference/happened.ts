@@ -17,7 +17,7 @@ export function inferCommitted(table: TransactionTable): Uint8Array {
     }
   if (!status.includes(unknownOutcome)) return happened
 
-  /** Per key: the length of the chain prefix already processed. */
+  /** The length of the prefix of each key's chain that has already been processed. */
   const seen = new Int32Array(table.keys.length)
   const see = (element: number): void => {
     const writer = versions.transaction[element] as number

@@ -4,9 +4,11 @@ import type { InferContext } from './context.ts'
 /** Checks the result of a list read for aborted, unwritten and duplicate elements, and for an order incompatible with the key's chain. */
 export class ListReadChecker {
   readonly #context: InferContext
-  /** Per key: the chain index of the first aborted, unwritten and duplicate element, or the chain's end if there is none. */
+  /** The index of the first aborted element in each key's chain, or the chain's end if there is none. */
   readonly #abortedFrom: Int32Array
+  /** The index of the first element in each key's chain that nobody wrote, or the chain's end. */
   readonly #thinAirFrom: Int32Array
+  /** The index of the first duplicate element in each key's chain, or the chain's end. */
   readonly #repeatedFrom: Int32Array
 
   constructor(context: InferContext) {

@@ -8,7 +8,10 @@ const reported = -2
 /** Finds lost updates: versions that two transactions both read and then overwrote. */
 export class LostUpdateFinder {
   readonly #context: InferContext
-  /** Per version, and per key for its initial version: the read by the first transaction that overwrote it, `unused` or `reported`. */
+  /**
+   * The read of each version by the first transaction that overwrote it, or `unused` or `reported`. `#readInitial` does the same for the
+   * initial version of each key.
+   */
   readonly #read: Int32Array
   readonly #readInitial: Int32Array
 

@@ -20,9 +20,12 @@ export interface InferredReads {
   readonly from: Int32Array
   readonly slot: Int32Array
   readonly key: Int32Array
-  /** Per read: its step index. */
+  /** The index of each read among the table's steps. */
   readonly step: Int32Array
-  /** Per slot: the slot that its writer first read from the key before writing it, `initialSlot`, or `noSlot`. */
+  /**
+   * The version on which each write is based, indexed by slot. It is the slot that the writer first read from the key before writing it, or
+   * `initialSlot`, or `noSlot` if there is no such read.
+   */
   readonly basis: Int32Array
 }
 
@@ -48,16 +51,19 @@ class ReadScan {
 
   /** The current transaction. The per-key arrays below are never cleared: an entry is valid only if its stamp equals this value. */
   #transaction = -1
-  /** Per key: the transaction's latest write. */
+  /** The step of the current transaction's latest write to each key. */
   readonly #write: Int32Array
   readonly #writeStamp: Int32Array
-  /** Per key: the transaction's first external read, its length and the slot that it observed. */
+  /** The step of the current transaction's first external read of each key. */
   readonly #first: Int32Array
+  /** The length of each read in `#first`. */
   readonly #firstLength: Int32Array
+  /** The slot that each read in `#first` observed. */
   readonly #firstSlot: Int32Array
   readonly #firstStamp: Int32Array
-  /** Per key: the transaction's longest read that is a prefix of the chain, and its length. */
+  /** The step of the current transaction's longest read of each key that is a prefix of the chain. */
   readonly #longest: Int32Array
+  /** The length of each read in `#longest`. */
   readonly #longestLength: Int32Array
   readonly #longestStamp: Int32Array
 

@@ -16,11 +16,11 @@ export interface Slots {
   readonly from: Int32Array
   readonly writer: Int32Array
   readonly place: Int32Array
-  /** Per slot: the step of its final write. */
+  /** The step of each slot's final write. A slot stands for one transaction's writes to one key. */
   readonly lastStep: Int32Array
-  /** Per step: the slot that it writes, or -1 for a read or a write that did not take effect. */
+  /** The slot that each step writes, or -1 for a read or a write that did not take effect. */
   readonly ofStep: Int32Array
-  /** Per write that took effect: the same transaction's previous write to the key, or -1. */
+  /** Maps the step of each write that took effect to the same transaction's previous write to the key, or to -1. */
   readonly previousWrite: Int32Array
 }
 
@@ -30,7 +30,7 @@ export function slotsOf(table: TransactionTable, happened: Uint8Array, chains: V
   const before = new Int32Array(steps).fill(-1)
   const ofStep = new Int32Array(steps).fill(-1)
   const from = new Int32Array(keys.length + 1)
-  /** Per key: the latest write by the transaction recorded in `stamp`. */
+  /** The latest write to each key by the transaction that `stamp` records for that key. */
   const lastWrite = new Int32Array(keys.length)
   const stamp = new Int32Array(keys.length).fill(-1)
   for (let t = 0; t < transactions; t++) {

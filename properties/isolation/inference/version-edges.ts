@@ -14,7 +14,7 @@ import type { InferredReads } from './reads.ts'
 export class VersionEdges {
   readonly #context: InferContext
   readonly #edges = new BareEdgeList()
-  /** Per key: 1 if its constraints form a cycle. */
+  /** Marks with 1 each key whose constraints on the version order form a cycle. */
   readonly #isCyclic: Uint8Array
 
   constructor(context: InferContext) {

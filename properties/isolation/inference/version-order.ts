@@ -28,10 +28,13 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
   const { stepsFrom, kind, key, status, session } = table
   const edges = new VersionEdges(context)
   const times = assumed !== 'sequential' && table.hasTimes ? new VersionTimes(context) : null
-  /** Per key: the slot last accessed by the stamped transaction. */
+  /** The slot of each key that was last accessed by the transaction that `stamp` records for that key. */
   const last = new Int32Array(table.keys.length)
   const stamp = new Int32Array(table.keys.length).fill(-1)
-  /** With `sequential`: per key, the steps by which the session's committed transactions last accessed it, and per step, its slot. */
+  /**
+   * The steps by which the session's committed transactions last accessed each key, or null unless `sequential` is assumed. `accessed` has
+   * the slot of each such step.
+   */
   const accesses = assumed === 'sequential' ? new SessionLists(table, table.keys.length, kind.length) : null
   const accessed = new Int32Array(accesses === null ? 0 : kind.length)
   // Group by session so that one list per key suffices. Transactions without a session come first.
@@ -41,7 +44,7 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
   )
   for (const t of members) {
     if (happened[t] === 0) continue
-    /** With `real-time`: by key, the slots that the transaction has read. */
+    /** Maps each key to the slots that the transaction has read. It is used only if `real-time` is assumed. */
     const readSlots = new Map<number, number[]>()
     let read = reads.from[t] as number
     const end = stepsFrom[t + 1] as number

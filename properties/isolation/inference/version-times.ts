@@ -13,10 +13,11 @@ const never = 2 ** 31 - 1
 
 export class VersionTimes {
   readonly #context: InferContext
-  /** Per slot: the earliest end and the latest start among the transactions that read or wrote it. */
+  /** The earliest end among the transactions that read or wrote each slot. */
   readonly #firstEnd: Int32Array
+  /** The latest start among the transactions that read or wrote each slot. */
   readonly #lastBegin: Int32Array
-  /** Per key: the latest start of a transaction that read the initial version, and that read's step. */
+  /** The latest start of a transaction that read each key's initial version. `#initialRead` has the step of that read. */
   readonly #initialBegin: Int32Array
   readonly #initialRead: Int32Array
   /** The sweep's frontier, as a queue sorted by first end: the ended versions that do not yet precede another ended version. */

@@ -7,7 +7,7 @@ const activityMax = 1e100
 export class ActivityHeap {
   #activity = new Float64Array(16)
   #heap = new Int32Array(16)
-  /** Per variable: its index in the heap, or -1. */
+  /** The index of each variable in the heap, or -1 if it is not in the heap. */
   #at = new Int32Array(16).fill(-1)
   #length = 0
   #increment = 1

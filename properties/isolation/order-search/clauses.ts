@@ -9,7 +9,7 @@ const header = 3
 
 export class ClauseDatabase {
   #numbers: GrowingArray = new GrowingArray(Int32Array, 1 << 12)
-  /** Per literal: the clauses that watch it. */
+  /** The clauses that watch each literal. */
   readonly #watches: (GrowingArray | undefined)[] = []
 
   get bytes(): number {

@@ -8,7 +8,7 @@ export class Derivations {
   readonly #log: GrowingArray = new GrowingArray(Int32Array, 1024)
   readonly #from: GrowingArray = new GrowingArray(Int32Array, 1024)
   readonly #numbersMax: number
-  /** False once the log has reached its size limit. Further additions are dropped and return -1. */
+  /** Whether the log has every derivation. Once it reaches its size limit, further additions are dropped and return -1. */
   isComplete = true
 
   constructor(bytesMax: number) {

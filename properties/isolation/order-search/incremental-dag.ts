@@ -13,10 +13,11 @@ import type { BareCsr } from '../graph/edge-list.ts'
 interface Adjacency {
   /** The initial arcs, which are never removed. */
   readonly rows: BareCsr
-  /** Per node: the head of its linked list of added arcs, or -1. */
+  /** The head of each node's linked list of added arcs, or -1 if the list is empty. */
   readonly latest: Int32Array
-  /** Per added arc: the previous arc of the same node (or -1), and the node that it leads to. */
+  /** Links each added arc to the previous arc of the same node, or to -1. */
   readonly before: GrowingArray
+  /** The node that each added arc leads to. */
   readonly end: GrowingArray
   /** 1 if arcs lead to higher positions, -1 if they lead to lower ones. */
   readonly sign: 1 | -1
@@ -39,7 +40,7 @@ function append({ latest, before, end }: Adjacency, from: number, to: number, ar
 }
 
 export class IncrementalDag {
-  /** Per node: its index in the topological order. */
+  /** The index of each node in the topological order. */
   readonly position: Int32Array
   /** The number of arcs examined so far, as a measure of work. */
   steps = 0
@@ -48,12 +49,14 @@ export class IncrementalDag {
   readonly #forward: Adjacency
   readonly #backward: Adjacency
   readonly #label: GrowingArray = new GrowingArray(Int32Array)
-  /** Per node: the ID of the last search that visited it. IDs increase, so marks never need clearing. */
+  /** The ID of the last search that visited each node. IDs increase, so marks never need clearing. */
   readonly #mark: Int32Array
   #lastMark = 0
-  /** Per node, for `labelsOfWalk`: the cost of the best path to it, and that path's last node and label. */
+  /** The cost of the best path that `labelsOfWalk` has found to each node. */
   readonly #distance: Int32Array
+  /** The predecessor of each node on its best path. */
   readonly #parent: Int32Array
+  /** The label of the last arc on each node's best path. */
   readonly #parentLabel: Int32Array
   readonly #isMoved: Uint8Array
 

@@ -19,7 +19,7 @@ export class KnownGraph {
   readonly shape: LevelShape
   readonly runs: Runs
   readonly arcs: BareEdgeList
-  /** Per transaction: 1 if it is read-only. All zero unless the level distinguishes read-only transactions. */
+  /** Marks each read-only transaction with 1. All entries are 0 unless the level distinguishes read-only transactions. */
   readonly readsOnly: Uint8Array
   /** The number of nodes, including helpers. */
   nodes: number

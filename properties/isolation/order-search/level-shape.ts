@@ -45,7 +45,7 @@ export interface LevelShape {
   readonly closings: { readonly ww: ByReadOnly; readonly rw: ByReadOnly }
   /** The closings that are not simply reversed arcs, and which cycle detection therefore misses. */
   readonly walksBack: { readonly ww: ByReadOnly; readonly rw: ByReadOnly }
-  /** Per node offset: whether a closing can start there. */
+  /** Whether one of the `closings` can start at each of a transaction's nodes, indexed by the node's offset. */
   readonly isSource: readonly boolean[]
   /** Whether walks from node 0 to node 1 of a transaction are forbidden. */
   readonly hasLayers: boolean

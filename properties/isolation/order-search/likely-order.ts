@@ -41,12 +41,13 @@ class StoreSimulation {
   readonly #isListed: Uint8Array
   readonly #order: Int32Array
   #found = 0
-  /** Per version (slots, then initial versions): the number of readers that have not run yet. */
+  /** The number of each version's readers that have not run yet. The slots come first, followed by the keys' initial versions. */
   readonly #pending: Int32Array
-  /** Per read: 1 if it is its transaction's first read of that version, and so counts in `#pending`. */
+  /** Marks with 1 each read that is its transaction's first read of that version, and so counts in `#pending`. */
   readonly #counts: Uint8Array
-  /** Per key: its current version, and the transaction that holds its write lock (or -1). */
+  /** The current version of each key. */
   readonly #current: Int32Array
+  /** The transaction that holds each key's write lock, or -1. */
   readonly #writing: Int32Array
   /** Wait lists linked through `#next`: one per version for its readers to finish, then one per key for its write lock. */
   readonly #waiting: Int32Array

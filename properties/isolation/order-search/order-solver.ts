@@ -26,7 +26,7 @@ export type SolverOutcome = 'solved' | 'contradiction' | 'given up' | 'time' | '
 
 const restartUnit = 10
 const initialLearnedMax = 4000
-/** A backjump over more than this many decision levels is replaced by chronological backtracking. */
+/** The most decision levels that a backjump may skip. A longer one is replaced by chronological backtracking. */
 const maxBackjump = 50
 const workBetweenLimitChecks = 1 << 21
 
@@ -36,17 +36,17 @@ export class OrderSolver {
   readonly #theory: OrderTheory
   readonly #budget: Budget
   #variables = 0
-  /** Per literal: 1 if true, -1 if false and 0 if unassigned. */
+  /** The truth value of each literal: 1 if true, -1 if false and 0 if unassigned. */
   #value = new Int8Array(0)
   #level = new Int32Array(0)
-  /** Per variable: the clause that implied it, or -1. */
+  /** The clause that implied each variable's value, or -1 if none did. */
   #reason = new Int32Array(0)
   #trail = new Int32Array(0)
   #trailLength = 0
   /** The lengths of the trail prefixes that have been unit-propagated and asserted to the theory. */
   #propagated = 0
   #asserted = 0
-  /** Per decision level: the trail index of its decision. */
+  /** The index in the trail at which each decision level starts. */
   readonly #decisionStarts: number[] = []
   readonly #clauses: ClauseDatabase = new ClauseDatabase()
   #learned: number[] = []
@@ -68,8 +68,8 @@ export class OrderSolver {
   }
 
   /**
-   * After a contradiction, returns theory lemmas (sets of incompatible literals) that together exclude every assignment. Returns null if
-   * there was no contradiction or the derivation log overflowed.
+   * Returns the theory lemmas (sets of incompatible literals) that together exclude every assignment. Returns null if there was no
+   * contradiction or the derivation log overflowed.
    */
   lemmas(): number[][] | null {
     if (this.#contradiction === -1 || !this.#derivations.isComplete) return null

@@ -26,7 +26,7 @@ export class OrderTheory {
   /** The dirty keys: those not yet checked, or whose readers or writers have moved since. */
   readonly #dirtyKeys: GrowingArray
   readonly #isDirty: Uint8Array
-  /** Per asserted literal: the number of added arcs before it, for backtracking. */
+  /** The number of arcs that had been added before each asserted literal. Backtracking shrinks the graph to that size. */
   readonly #addedBefore: number[] = []
   readonly #arcs = new BareEdgeList(16)
   readonly #walks = new BareEdgeList(16)

@@ -21,7 +21,7 @@ interface ForcedSlotOrder {
 
 interface Arc {
   readonly to: number
-  /** null for an arc between the nodes of one transaction. */
+  /** The dependency that the arc represents, or null for an arc between the nodes of one transaction. */
   readonly edge: ProofEdge | null
 }
 

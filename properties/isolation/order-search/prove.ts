@@ -7,7 +7,7 @@ import type { OrderProof } from './proof.ts'
 import type { ProofEdge, SlotOrder } from './proof-edges.ts'
 import { ProofState } from './proof-state.ts'
 
-/** No proof is attempted for more transactions than this, because all pairwise dependencies are materialized. */
+/** The most transactions for which a proof is attempted, because all pairwise dependencies are materialized. */
 const transactionsMax = 400
 /** Limits on the nesting of case splits, and on the total number of splits tried. */
 const depthMax = 100
@@ -63,7 +63,7 @@ function propagate(state: ProofState, facts: Facts, effort: ProofBudget): OrderP
 interface CaseSplit {
   readonly pair: SlotOrder
   readonly states: readonly [ProofState, ProofState]
-  /** Per case: its refutation if propagation alone found one, or null. */
+  /** The refutations of the two cases. An entry is null if propagation alone found none. */
   readonly proofs: readonly [OrderProof | null, OrderProof | null]
 }
 

@@ -8,16 +8,19 @@ import type { KnownGraph } from './known-graph.ts'
 
 export class RunSources {
   readonly #graph: KnownGraph
-  /** Per key: the start offset of its tracks. */
+  /** The index of each key's first track, followed by the total number of tracks. */
   readonly tracksFrom: Int32Array
   readonly chain: Int32Array
-  /** Per track: the node offset within each transaction. */
+  /** The offset, among a transaction's nodes, of the node that each track follows. */
   readonly offset: Uint8Array
-  /** Per track: its start offset in the parallel arrays `run` and `position` (within the chain). */
+  /** The offset at which each track starts in the parallel arrays `run` and `position` (within the chain). */
   readonly runsFrom: Int32Array
   readonly run: Int32Array
   readonly position: Int32Array
-  /** Per key: the start of its rows in `reached`. That array has a row per run with a cursor per track: an index into `run`, or -1. */
+  /**
+   * The offset at which each key's rows start in `reached`. That array has a row per run with a cursor per track: an index into `run`, or
+   * -1.
+   */
   readonly rowsFrom: Float64Array
   readonly reached: Int32Array
 

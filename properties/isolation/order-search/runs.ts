@@ -15,16 +15,19 @@ export interface Runs {
   readonly count: number
   /** A key's runs, excluding its head, are the range [`runsFrom[key]`, `runsFrom[key + 1]`). */
   readonly runsFrom: Int32Array
-  /** Per run: its first slot, last slot and key. */
+  /** The first slot of each run. */
   readonly first: Int32Array
+  /** The last slot of each run. */
   readonly last: Int32Array
+  /** The key of each run. */
   readonly keyOf: Int32Array
-  /** Per slot: its run, or -1 if it is in its key's head. */
+  /** The run that contains each slot, or -1 if the slot is in its key's head. */
   readonly runOf: Int32Array
-  /** Per slot: the next slot in its run or head, or -1. */
+  /** The successor of each slot in its run or head, or -1 if it is the last. */
   readonly after: Int32Array
-  /** Per key: the first and last slot of its head, or -1 if it has none. */
+  /** The first slot of each key's head, or -1 if the key has no head. */
   readonly headFirst: Int32Array
+  /** The last slot of each key's head, or -1 if the key has no head. */
   readonly headLast: Int32Array
   /** The readers of each version (see graph/readers.ts). */
   readonly readers: BareCsr

@@ -42,7 +42,7 @@ export type OrderSearchResult = SearchHolds | SearchViolated | SearchUnknown
 export interface SearchHolds {
   readonly verdict: 'holds'
   readonly algorithm: string
-  /** Per slot: its position in its key's version order. */
+  /** The version orders that were found, as the position of each slot in its key's order. */
   readonly ranks: Int32Array
 }
 
@@ -73,7 +73,7 @@ const solverStage = 'search of write orders'
 const earlyWork = 1 << 22
 const earlyWorkPerArc = 400
 
-/** For each level, one that implies it and is cheaper to solve, because its graph is smaller or has no layers. */
+/** Maps each level to one that implies it and is cheaper to solve, because its graph is smaller or has no layers. */
 const strongerBases: Partial<Readonly<Record<StrongBase, StrongBase>>> = {
   prefix: 'snapshot-isolation',
   'parallel-snapshot-isolation': 'snapshot-isolation',

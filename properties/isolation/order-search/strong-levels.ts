@@ -56,11 +56,14 @@ export interface StrongUnknown {
 
 /** The fraction of the remaining time allowed for minimizing the core, and again for proving it. */
 const evidenceShare = 0.3
-/** Each of the two also gets at most `evidenceSeconds` plus `evidenceFactor` times the search time, capped at `evidenceSecondsMax`. */
+/**
+ * The base time allowed for minimizing a core, and again for proving it. `evidenceFactor` times the search time is added, up to
+ * `evidenceSecondsMax` in total.
+ */
 const evidenceSeconds = 0.5
 const evidenceFactor = 3
 const evidenceSecondsMax = 5
-/** If no support set is available, histories with more transactions than this are not minimized. */
+/** The most transactions of a history that is minimized as a whole, which is necessary if no support set is available. */
 const wholeMax = 100_000
 
 /**

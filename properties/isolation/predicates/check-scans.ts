@@ -62,7 +62,10 @@ function allowsPhantoms(level: IsolationLevel): boolean {
   return ['repeatable-read', 'item-cut-isolation'].includes(meaningOf(level).base)
 }
 
-/** If repeatable read holds without the unprotected omissions, accounts for those that have a read dependency. */
+/**
+ * Rechecks a pass at repeatable read that ignored the unprotected omissions (rows that a scan did not return), this time with those that
+ * have a read dependency. The verdict may become a violation, or undecided.
+ */
 function confirmRepeatableRead(result: LevelResult, { table, unprotected, dependent }: ExpandedScans, check: CheckLevels): LevelResult {
   const { level, verdict } = result
   const { base, order } = meaningOf(level)

@@ -34,6 +34,7 @@ const bytesPerOmission = 256
 const bytesPerVersion = 32
 
 /**
+ * Adds a read to the table for each relevant row that a scan did not return.
  * @param isPartial whether a version that was read but never written is attributed to an unrecorded transaction
  * @throws LimitReached
  * @throws HistoryError `history-operation` if a predicate does not apply to a row
@@ -45,7 +46,7 @@ export function expandScans(table: TransactionTable, isPartial: boolean, budget:
 class ScanExpansion {
   readonly #table: TransactionTable
   readonly #budget: Budget
-  /** Per key: the versions that other transactions may see, except the initial one. */
+  /** The versions of each key that other transactions may see, except the initial one. */
   readonly #installed: number[][]
   readonly #initialRows: ReadonlyMap<number, number>
   /** Caches `#unmatchedVersions` by the predicate's canonical key. */
@@ -53,7 +54,7 @@ class ScanExpansion {
   readonly #kind = new GrowingArray(Uint8Array)
   readonly #key = new GrowingArray(Int32Array)
   readonly #version = new GrowingArray(Int32Array)
-  /** Per step of the input: its index in the result. */
+  /** Maps each step of the input table to its index in the expanded table. */
   readonly #moved: Int32Array
   readonly #omissions = new Map<number, ReadonlySet<number>>()
   readonly #unprotected: number[] = []

@@ -48,7 +48,10 @@ const orderings: ReadonlyMap<string, (a: Ordered, b: Ordered) => boolean> = new 
   ['>=', (a: Ordered, b: Ordered): boolean => a >= b],
 ])
 
-/** @param path the name of the subject, such as `value` or `key.0` */
+/**
+ * Compiles the condition of a scan into a test and its description.
+ * @param path the name of the subject, such as `value` or `key.0`
+ */
 function compileCondition(source: Value, path: string, where: string): Condition {
   if (source === true || source === ':true' || source === 'true') return { text: 'true', test: () => true }
   const [head, ...operands] = isList(source) ? source : []

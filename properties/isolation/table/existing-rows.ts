@@ -19,7 +19,7 @@ interface ValueUse {
 
 /** The accesses to one register. */
 interface RegisterUse {
-  /** By canonical key, the values other than the initial one. */
+  /** The uses of each value other than the initial one, keyed by the value's canonical key. */
   readonly values: Map<string, ValueUse>
   firstCommit: number
   /** Whether a transaction found the register empty, or wrote it without reading it. Either can explain its first value. */
@@ -28,8 +28,8 @@ interface RegisterUse {
 }
 
 /**
- * For partial histories: gives a value that was written, but must also have existed before, a further version without a writer. Reads that
- * ended before any write of the value began observed that version, and later ones may have.
+ * Adds a version without a writer for each value that a partial history writes, but that must also have existed before. Reads that ended
+ * before any write of the value began observed that version, and later ones may have.
  */
 export function withEarlierVersions(table: TransactionTable): TransactionTable {
   const { versions } = table

@@ -12,7 +12,7 @@ export function resolveReadSources(table: TransactionTable, reads: ReadSources):
   const { count, stepsFrom, kind, key, version } = table
   const ambiguous = new Map<number, ReadonlySet<number>>()
   for (let t = 0; t < count && reads.size > 0; t++) {
-    /** By key, the versions that the transaction has written so far. */
+    /** Maps each key to the versions of it that the current transaction has written so far. */
     const ownWrites = new Map<number, readonly number[]>()
     for (let step = stepsFrom[t] as number; step < (stepsFrom[t + 1] as number); step++) {
       const own = ownWrites.get(key[step] as number) ?? []

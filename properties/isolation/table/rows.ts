@@ -27,7 +27,7 @@ export function parseRows(rows: Value, where: string): readonly KeyedRow[] {
 
 /** Recovers keys from the names that they have in a map. Those are strings, so `1` has become `"1"`, and `:x` has become `"x"`. */
 export class KeyNames {
-  /** Per name: the keys that have it, by canonical key. */
+  /** Maps each name to the keys that have it. The inner map is keyed by `keyOf`. */
   readonly #keys = new Map<string, Map<string, Value>>()
 
   add(key: Value): void {

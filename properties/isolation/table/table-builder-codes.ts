@@ -14,7 +14,10 @@ export class ValueCodes {
   readonly #ofScalar = new Map<Value, number>()
   readonly #ofObject = new Map<string, number>()
 
-  /** @throws HistoryError `not-plain-data` */
+  /**
+   * Returns the integer code of a value. Equal values have the same code.
+   * @throws HistoryError `not-plain-data`
+   */
   codeOf(value: Value): number {
     if (typeof value === 'number' && value >= 0 && value <= ownCodeMax && Number.isInteger(value)) return value
     if (typeof value === 'string') return this.#ofScalar.get(value) ?? this.#codeOfNew(value)

@@ -10,8 +10,9 @@ import type { Lists } from './transaction-table.ts'
 export const nullRead = -1
 
 export class ListReads {
-  /** Per list, in insertion order: its branch and its length. */
+  /** The branch of each list, in insertion order. */
   readonly #branch = new GrowingArray(Int32Array)
+  /** The length of each list, in insertion order. */
   readonly #length = new GrowingArray(Int32Array)
   readonly #branches: Branch[] = []
   /** The branches of each key. */
@@ -50,7 +51,7 @@ export class ListReads {
     const isListKey = new Uint8Array(keys)
     for (const of of key) isListKey[of] = 1
     const { chainFrom, chain, common, apartFrom, apart } = this.#chains(isListKey, versionOf)
-    /** Per list that is not a prefix of its key's chain: its offset in `apart`. */
+    /** Maps each list that is not a prefix of its key's chain to its offset in `apart`. */
     const from = new Map<number, number>()
     for (let list = 0; list < key.length; list++) {
       const number = read[list] as number
@@ -103,8 +104,9 @@ export class ListReads {
 interface BranchLayout {
   readonly chainFrom: Int32Array
   readonly chain: Int32Array
-  /** Per branch: the length of its common prefix with the key's chain, and its offset in `apart`. */
+  /** The length of the prefix that each branch shares with its key's chain. */
   readonly common: Int32Array
+  /** The offset of each branch in `apart`. */
   readonly apartFrom: Int32Array
   readonly apart: Int32Array
 }

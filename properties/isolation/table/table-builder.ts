@@ -36,7 +36,7 @@ import {
 export interface TransactionTableOptions {
   /** The initial value of every register. A read of null also counts as a read of the initial version. */
   readonly initial?: Value
-  /** If true, a read of `initial` from a key to which it is written is attributed to that write, not treated as ambiguous. */
+  /** Whether a read of `initial` is attributed to a write of that value to the same key. Otherwise such a read is ambiguous. */
   readonly explicitSetup?: boolean
 }
 
@@ -48,7 +48,7 @@ const isWritten = 1
 const isAppended = 2
 const isReadAsList = 4
 const isReadAsScalar = 8
-/** Set by `finish` if the key holds a list, as opposed to a register. */
+/** The flag of a key that holds a list, as opposed to a register. `finish` sets it. */
 const isListKey = 16
 
 const statuses: readonly TransactionStatus[] = ['committed', 'aborted', 'unknown']

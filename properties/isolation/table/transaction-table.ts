@@ -33,28 +33,40 @@ export interface TransactionTable {
   readonly count: number
   /** The number of recorded transactions, if the table ends with synthetic ones that were inferred from reads. */
   readonly recorded?: number
-  /** Per transaction: its session index, or -1. */
+  /** The index in `sessions` of each transaction's session, or -1 if it has none. */
   readonly session: Int32Array
-  /** Per session: its process ID. */
+  /** The process ID of each session. */
   readonly sessions: readonly (number | string)[]
-  /** Per transaction: the positions that decide session order, or -1. If they are absent, index order is session order. */
+  /**
+   * The start and end positions that decide each transaction's place in session order, or -1. If they are absent, index order is session
+   * order.
+   */
   readonly sessionSpans?: { readonly began: Int32Array; readonly ended: Int32Array }
-  /** Per transaction: `committed`, `aborted` or `unknownOutcome`. */
+  /** The outcome of each transaction: `committed`, `aborted` or `unknownOutcome`. */
   readonly status: Uint8Array
-  /** Per transaction: the positions of its start and end in the history, or -1 if unknown. An indeterminate transaction has no end. */
+  /**
+   * The position in the history at which each transaction began, or -1 if unknown; `ended` has its end likewise. An indeterminate
+   * transaction has no end.
+   */
   readonly began: Int32Array
   readonly ended: Int32Array
   /** Whether the transactions have positions, so that real-time order is defined. */
   readonly hasTimes: boolean
-  /** `count + 1` offsets. The steps of transaction t are the range [`stepsFrom[t]`, `stepsFrom[t + 1]`). */
+  /**
+   * The `count + 1` offsets that delimit the steps of each transaction. The steps of transaction t are the range [`stepsFrom[t]`,
+   * `stepsFrom[t + 1]`).
+   */
   readonly stepsFrom: Int32Array
-  /** Per step: `readStep`, `writeStep`, `appendStep` or `readListStep`. */
+  /** The kind of each step: `readStep`, `writeStep`, `appendStep` or `readListStep`. */
   readonly kind: Uint8Array
   readonly key: Int32Array
-  /** Per step: its version. A register read may have `initialVersion` or `unknownVersion`, and a list read has an index into `lists`. */
+  /**
+   * The version that each step reads or writes. A register read may have `initialVersion` or `unknownVersion`, and a list read has an index
+   * into `lists`.
+   */
   readonly version: Int32Array
   readonly lists: Lists
-  /** Per key: its original value in the history. */
+  /** The keys as they appear in the history, indexed by key number. */
   readonly keys: readonly Value[]
   readonly versions: Versions
   /** The reads that may have observed several versions. Their `version` entry is a written one of those. Absent means none. */
@@ -74,7 +86,7 @@ export interface TransactionTable {
 export interface TableScan {
   readonly transaction: number
   readonly predicate: CompiledPredicate
-  /** False if the rows are unknown, in which case the scan has no steps. */
+  /** Whether the rows that the scan returned are known. If they are not, the scan has no steps. */
   readonly hasResult: boolean
   readonly from: number
   readonly rowsFrom: number
@@ -84,9 +96,9 @@ export interface TableScan {
 export interface Versions {
   readonly count: number
   readonly key: Int32Array
-  /** Per version: the step that wrote it, or -1. */
+  /** The step that wrote each version, or -1 if none did. */
   readonly writer: Int32Array
-  /** Per version: the transaction that wrote it, or -1. */
+  /** The transaction that wrote each version, or -1 if none did. */
   readonly transaction: Int32Array
   value(version: number): Value
 }
@@ -99,7 +111,7 @@ export interface Lists {
   readonly count: number
   readonly key: Int32Array
   readonly length: Int32Array
-  /** Per list: 1 if it is a prefix of its key's chain. */
+  /** Marks with 1 each list that is a prefix of its key's chain. */
   readonly isPrefix: Uint8Array
   /** A key's chain is the range [`chainFrom[key]`, `chainFrom[key + 1]`) of `chain`, which holds version IDs. */
   readonly chainFrom: Int32Array

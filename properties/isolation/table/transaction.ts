@@ -20,7 +20,7 @@ export interface Transaction {
   /** The session: the client that ran the transaction. null if unknown. */
   readonly process: number | string | null
   readonly status: TransactionStatus
-  /** Its reads and writes, in program order. */
+  /** The transaction's reads and writes, in the order in which it issued them. */
   readonly steps: readonly TransactionOperation[]
   /** The position of the invocation in the history, or null if unknown. Positions are non-negative integers that increase with time. */
   readonly began: number | null

@@ -10,7 +10,7 @@ import type { WeakDecision } from './decision.ts'
 export function decideCut({ table, happened }: Facts): WeakDecision {
   const { count, stepsFrom, kind, key: keyOf } = table
   const keys = table.keys.length
-  /** Per key: the first read and the latest write. Steps of earlier transactions count as absent. */
+  /** The current transaction's first read of each key; `lastWrite` has its latest write. Steps of earlier transactions count as absent. */
   const firstRead = new Int32Array(keys).fill(-1)
   const lastWrite = new Int32Array(keys).fill(-1)
   for (let transaction = 0; transaction < count; transaction++) {

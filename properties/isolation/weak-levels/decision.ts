@@ -35,7 +35,7 @@ export type WeakDecision =
    * path before it shows that the missed write was visible.
    */
   | { readonly holds: false; readonly proof: 'cycle'; readonly cycle: readonly CycleStep[]; readonly forced: readonly ForcedOrder[] }
-  /** For item cut isolation: two steps of one transaction that read different versions of a key. */
+  /** A violation of item cut isolation: two steps of one transaction read different versions of a key. */
   | {
       readonly holds: false
       readonly proof: 'reads'

@@ -21,7 +21,7 @@ export interface WeakCheckContext {
   readonly base: WeakBase
   /** A mask of the edge kinds that must be acyclic. */
   readonly kinds: number
-  /** If the budget runs out, the cycle may be longer than necessary. */
+  /** The resource limits of the check. If they are reached, the reported cycle may be longer than necessary. */
   readonly budget: Budget
 }
 

@@ -22,7 +22,7 @@ export class ForcedOrders {
   missed: MissedWrite | null = null
   /** The number of forced orders stored. */
   length = 0
-  /** Per forced order: the earlier slot, and the read that observed the later one. */
+  /** The earlier slot of each forced order. `read` has the read that observed the later slot. */
   before: Int32Array
   read: Int32Array
   readonly #facts: Facts

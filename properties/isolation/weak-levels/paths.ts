@@ -14,7 +14,7 @@ import type { WrittenSlots } from '../written-slots.ts'
 import type { ForcedOrders } from './forced-orders.ts'
 
 export interface PathStep extends CycleStep {
-  /** For a forced ww edge, the read that forces it; otherwise -1. */
+  /** The read that forces this edge if it is a forced ww edge, and otherwise -1. */
   readonly forcedBy: number
 }
 
@@ -36,7 +36,7 @@ export class VisibilityPaths {
   readonly #sessions: Groups
   /** The transactions that took effect, sorted by start. Empty if real-time order is excluded. */
   readonly #begun: Int32Array
-  /** Per transaction: the last search that reached it, with the parent and the edge used. */
+  /** The number of the last search that reached each transaction. `#parent` and the arrays after it describe the edge that it used. */
   readonly #reached: Int32Array
   readonly #parent: Int32Array
   readonly #kind: Uint8Array
@@ -46,7 +46,7 @@ export class VisibilityPaths {
   #search = 0
   #target = -1
   #within: ComponentFilter | null = null
-  /** Per sequence: the start of the suffix already scanned in this search. */
+  /** Maps each sequence to the start of the suffix that this search has already scanned. */
   readonly #seen = new Map<number, number>()
 
   /** @param kinds a mask of the edge kinds to follow: `ww`, `wr`, `so` and `rt` */

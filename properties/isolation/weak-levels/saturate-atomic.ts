@@ -24,7 +24,7 @@ export function saturateAtomic(facts: Facts, written: WrittenSlots, kinds: numbe
 
 function forceByReads(facts: Facts, written: WrittenSlots, orders: ForcedOrders, budget: Budget): void {
   const { table, writer, slotsFrom, readsFrom, readSlot, readKey } = facts
-  /** Per key: its first read. Reads of earlier transactions count as absent. */
+  /** The current transaction's first read of each key. Reads of earlier transactions count as absent. */
   const firstOf = new Int32Array(slotsFrom.length - 1).fill(-1)
   const lastReader = new Int32Array(table.count).fill(-1)
   for (let t = 0; t < table.count && orders.missed === null; t++) {

@@ -11,10 +11,11 @@ import type { ForcedOrders } from './forced-orders.ts'
 export function saturateMonotonic(facts: Facts, written: WrittenSlots, orders: ForcedOrders, budget: Budget): void {
   const { table, writer, slotsFrom, readsFrom, readSlot, readKey } = facts
   const keys = slotsFrom.length - 1
-  /** Per writer: the first read from it. Here and below, reads of earlier transactions count as absent. */
+  /** The current transaction's first read from each writer. Here and below, reads of earlier transactions count as absent. */
   const firstFrom = new Int32Array(table.count).fill(-1)
-  /** Per key: its next read, and the next read that observes a different slot than that one. */
+  /** The next read of each key. */
   const next = new Int32Array(keys).fill(-1)
+  /** The next read of each key that observes a different slot than the one in `next`. */
   const other = new Int32Array(keys).fill(-1)
 
   for (let t = 0; t < table.count && orders.missed === null; t++) {

@@ -32,7 +32,7 @@ export function saturateTimes(facts: Facts, written: WrittenSlots, orders: Force
     }
   }
 
-  /** Per version (slots, then initial versions): the read whose transaction began last. */
+  /** The read of each version whose transaction began last. The slots come first, followed by the keys' initial versions. */
   const lastRead = new Int32Array(slots + keys).fill(-1)
   for (const t of byPosition(facts, began)) {
     for (let read = readsFrom[t] as number; read < (readsFrom[t + 1] as number); read++) {

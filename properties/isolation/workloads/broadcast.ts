@@ -9,7 +9,7 @@ import type { HistoryEvent } from '../../history.ts'
 import { checkSets, type SetOptions, setOptionNames } from './set.ts'
 import type { WorkloadDecision } from './workload.ts'
 
-/** These operations configure the nodes and carry no messages. */
+/** The operations that configure the nodes and carry no messages. */
 const setupOperations: ReadonlySet<string> = new Set(['topology', 'init'])
 
 /**

@@ -3,11 +3,11 @@ import type { LevelBase } from '../level.ts'
 
 /** One violation of the invariant of a workload. */
 export interface WorkloadFinding {
-  /** For example, `wrong-total`, `lost-element` or `long-fork`. */
+  /** The kind of violation, such as `wrong-total`, `lost-element` or `long-fork`. */
   readonly name: string
   /** A description of the error, which cites the relevant events. */
   readonly sentence: string
-  /** The indices of those events, in ascending order. */
+  /** The indices of the events that show the violation, in ascending order. */
   readonly events: readonly number[]
   /** The weakest levels that the finding violates. Empty for an application error or a violation of real-time order only. */
   readonly violates: readonly LevelBase[]
@@ -16,13 +16,14 @@ export interface WorkloadFinding {
 /** The verdict on the invariant of a workload, with its violations. */
 export interface WorkloadDecision {
   /**
-   * `unknown` if no operation completed or the reads are inconclusive: for example, a bank with one read and no known total, a long-fork
-   * key written twice, or a set that was never read. An unread bank, counter or long-fork workload holds, with `isUnread` set.
+   * The verdict on the invariant. It is `unknown` if no operation completed or the reads are inconclusive: for example, a bank with one
+   * read and no known total, a long-fork key written twice, or a set that was never read. An unread bank, counter or long-fork workload
+   * holds, with `isUnread` set.
    */
   readonly verdict: 'holds' | 'violated' | 'unknown'
-  /** Set if the verdict holds vacuously because nothing was read. A test should not accept that. */
+  /** Whether the invariant holds vacuously because nothing was read. A test should not accept that. */
   readonly isUnread?: true
-  /** At most ten findings of each name. */
+  /** The violations that were found, with at most ten of each name. */
   readonly findings: readonly WorkloadFinding[]
   /** The total count by name, including observations that are not violations, such as temporarily stale elements. */
   readonly counts: ReadonlyMap<string, number>

@@ -8,7 +8,7 @@ import type { TextHistory, TextValue } from './appends-table.ts'
 import { advanceNode, type BeamNode, Reserve, searchBeam } from './beam.ts'
 
 interface TextState {
-  /** `undefined` after an update that no read may see, until the next put. */
+  /** The current text. It is `undefined` from an update that no read may see until the next put. */
   readonly text: TextValue | undefined
   /** The position at which the last put took effect. An update that was called earlier can be hidden before that put. */
   readonly putAt: number
@@ -21,8 +21,9 @@ interface HiddenUpdate {
   readonly rest: HiddenUpdate | null
 }
 
-/** Indeterminate updates are scarce, and a value that a pending read extends is hard to rebuild. */
+/** The extra cost of a move that uses an indeterminate update, because those are scarce. */
 const crashedPenalty = 2
+/** The extra cost of abandoning a value that a pending read extends, because it is hard to rebuild. */
 const abandonPenalty = 5
 
 /** Returns a linearization of the updates and the reads with known results, or null if it finds none. */

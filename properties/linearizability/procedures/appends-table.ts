@@ -6,7 +6,7 @@ import { describeInvocation } from './wording.ts'
 /** The value of a key; null if the key is missing. */
 export type TextValue = string | null
 
-/** All lists of operations are in invocation order. */
+/** The operations on one string, indexed by kind and value. All lists of operations are in invocation order. */
 export interface TextHistory {
   readonly initial: TextValue
   readonly updates: readonly Operation[]

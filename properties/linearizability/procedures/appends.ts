@@ -204,7 +204,7 @@ function checkAmbiguous(history: TextHistory, budget: Budget | undefined): Monit
 /** Finds a read for which every put that it can have started from was overwritten before it began. */
 function findOverwrittenRead(history: TextHistory): MonitorDecision | null {
   const { puts, putLengths, reads, updates } = history
-  /** For each value and each of its puts: the last to return of that put and those called earlier. */
+  /** Maps each value to a list whose entry `i` is the last to return among the value's first `i + 1` puts, in call order. */
   const lastPuts = new Map<TextValue, Operation[]>()
   for (const [value, equals] of puts) {
     const last: Operation[] = []

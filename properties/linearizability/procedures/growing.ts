@@ -32,7 +32,7 @@ function numberOf({ output }: Operation): number | bigint {
 function conflictOf(withResult: readonly Operation[], initial: number | bigint | null): MonitorDecision | null {
   const byReturn = sortBy(withResult, (operation) => operation.return)
   const issued = new Map<string, Operation>()
-  /** `greatest[i]` has the greatest result among the first `i + 1` operations to return. */
+  /** The running maximum: entry `i` is the operation with the greatest result among the first `i + 1` to return. */
   const greatest: Operation[] = []
   for (const operation of byReturn) {
     const { f, call } = operation

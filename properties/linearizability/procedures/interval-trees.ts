@@ -111,7 +111,7 @@ export class StabbingTree {
   readonly #begin: Int32Array
   readonly #groupStart: Int32Array
 
-  /** Group numbers are below `groups`. An interval with group -1 is never returned. */
+  /** Builds the tree. Group numbers are below `groups`. An interval with group -1 is never returned. */
   constructor(intervals: { group: Int32Array; begin: Int32Array; finish: Int32Array }, groups: number, end: number) {
     const { group, begin, finish } = intervals
     const byBegin = sortedIndexes(begin, end)

@@ -86,7 +86,10 @@ function pairNextItem(node: BeamNode<number>, items: Items, reserve: Reserve): B
   const pair = (enqueue: Operation, dequeue: Operation, penalty: number, used: readonly number[]): void => {
     successors.push(advanceNode(advanceNode(node, enqueue, state, penalty, used), dequeue, Math.max(state, dequeue.call)))
   }
-  /** By item, the earliest call among the dequeues tried. A dequeue that returns later is worth trying only if it was called earlier. */
+  /**
+   * Maps each item to the earliest call time among the dequeues tried for it. A dequeue that returns later is worth trying only if it was
+   * called earlier.
+   */
   const tried = new Map<number, number>()
   for (const dequeue of results.open) {
     const item = items.get(dequeue) as number

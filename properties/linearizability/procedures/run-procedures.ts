@@ -39,7 +39,7 @@ function findShortestViolation(
   budget: Budget,
 ): Violated {
   const returns = operations.filter((operation) => operation.return !== Number.POSITIVE_INFINITY).sort((a, b) => a.return - b.return)
-  /** `null` if the shortest violated prefix so far was refuted by the general search rather than by the procedure. */
+  /** The procedure's decision on the shortest violated prefix so far, or `null` if the general search refuted that prefix. */
   let best: typeof found | null = found
   let longest: readonly Operation[] | undefined
   let low = 0

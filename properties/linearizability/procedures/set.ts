@@ -72,7 +72,7 @@ function sweep(actions: readonly ElementAction[], start: 0 | 1): SweepResult {
   const bits = new Uint8Array(elements).fill(start)
   const done = new Uint8Array(actions.length)
   const order: Operation[] = []
-  /** Indexed by `2 * element + bit`: the pending actions that set the bit to that value, earliest return first. */
+  /** The pending actions that set an element's bit to a given value, earliest return first. The index is `2 * element + bit`. */
   const changers = Array.from({ length: 2 * elements }, () => new Heap(finish))
   const observers: number[][] = Array.from({ length: 2 * elements }, () => [])
   const linearize = (index: number): void => {

@@ -2,7 +2,7 @@
 import type { Budget } from '../../../core/budget.ts'
 import type { CounterRead, CounterUpdate } from './sums-order.ts'
 
-/** Above this magnitude, weighted sums could lose precision. */
+/** The bound on the total magnitude of the numbers, above which weighted sums could lose precision. */
 const maxMagnitude = 1e9
 
 /**

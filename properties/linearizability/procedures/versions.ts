@@ -192,7 +192,10 @@ function findWriter({ writers, start }: Version): Operation | undefined {
 }
 
 function linearize(versions: ReadonlyMap<number, Version>, first: number, free: readonly Operation[]): Operation[] {
-  /** Among operations at one time, `phase` is `v` for the put that creates version `v`, and `v + 0.5` for those that observe it. */
+  /**
+   * The operations with their linearization points. Among operations at one time, `phase` is `v` for the put that creates version `v`, and
+   * `v + 0.5` for those that observe it.
+   */
   const placed = free.map((operation) => ({ operation, time: operation.call, phase: first }))
   for (const [number, version] of versions) {
     const { start } = version
