@@ -28,7 +28,7 @@ export interface ConsistencyTextOptions {
   readonly width?: number
   /** Whether to use ANSI colours; false by default. They carry no extra information. */
   readonly colours?: boolean
-  /** All operations of the history. If there are few, they are drawn as context for the conflict. */
+  /** All operations of the history. If there are few, they are drawn as context for the conflicting operations. */
   readonly operations?: readonly Operation[]
   /** Advice to print if a resource limit stopped the check. */
   readonly hint?: string
@@ -57,7 +57,7 @@ export function showConsistency(result: ConsistencyResult, options: ConsistencyT
 const drawnMax = 40
 /** Histories of up to this many operations are drawn in full. */
 const contextMax = 24
-/** The most concurrent operations that are drawn beside the conflict of a longer history. */
+/** The most concurrent operations that are drawn beside the conflicting operations of a longer history. */
 const concurrentMax = 8
 const longestShown = 8
 const witnessShown = 8

@@ -152,7 +152,7 @@ function distinctProofs(proofs: readonly IsolationEvidence[]): IsolationEvidence
   return [...new Map(proofs.map((evidence) => [explanationText(evidence.explanation, 80).join('\n'), evidence])).values()]
 }
 
-/** `130 committed, 70 aborted transactions` */
+/** Formats the counts of transactions, as in `130 committed, 70 aborted transactions`. */
 export function transactionsText({ transactions: { committed, aborted, unknown } }: IsolationResult): string {
   const parts = [
     `${committed.toLocaleString('en-US')} committed`,

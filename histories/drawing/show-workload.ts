@@ -97,7 +97,7 @@ function findingLines({ sentence, events }: WorkloadFinding, history: readonly H
   ]
 }
 
-/** `process 3 ok read [1 2]` */
+/** Formats an event, as in `process 3 ok read [1 2]`. */
 export function eventText({ process, type, f, value, key }: HistoryEvent<Value>): string {
   const valueText = value === null ? '' : ` ${showValue(value, valueMax)}`
   return `${processName(process)} ${type} ${f}${key === undefined ? '' : ` of ${showValue(key)}`}${valueText}`

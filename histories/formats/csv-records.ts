@@ -12,7 +12,7 @@ export interface CsvHeader {
   readonly knownFields: number
 }
 
-/** The header must be among this many lines. */
+/** The number of lines at the start of a file that are searched for the header. */
 const headerLinesMax = 100
 
 /** Finds the line of at least three names that looks most like a header. Returns null if there is none. */
@@ -41,11 +41,17 @@ export interface CsvFile {
   readonly names: readonly string[]
   /** The line of the header. */
   readonly line: number
-  /** Read lazily, without blank rows, comments and repeated headers. A row may lack unnamed cells at its end, or have more empty ones. */
+  /**
+   * The data rows, which are read lazily, without blank rows, comments and repeated headers. A row may lack unnamed cells at its end, or
+   * have more empty ones.
+   */
   readonly rows: Iterable<CsvRow>
 }
 
-/** @param source positioned at the header */
+/**
+ * Reads the header of a CSV file, and returns its column names and a lazy sequence of its rows.
+ * @param source positioned at the header
+ */
 export function openCsv(source: TextSource): CsvFile {
   const line = source.lineNumber + 1
   const head: string[] = []
@@ -79,9 +85,9 @@ function isSkipped({ cells }: CsvRow): boolean {
   return cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.startsWith('#') === true)
 }
 
-/** The lines of an unfinished record are joined in blocks, because a separate string needs far more memory than a short line's text. */
+/** The number of lines of an unfinished record that are joined into one string. Short separate strings would need far more memory. */
 const linesPerBlock = 4096
-/** A shorter record cannot have too many cells. */
+/** The length up to which a record's cells are not counted, because it cannot have too many. */
 const uncountedLengthMax = 1 << 16
 
 /**

@@ -3,7 +3,7 @@ import { openCsv } from './csv-records.ts'
 import { type FileRecord, type RowIndex, RowTable } from './row-table.ts'
 import type { TextSource } from './text-source.ts'
 
-/** Rows are stored in blocks, so that growing never copies them. */
+/** The number of rows in a block. Rows are stored in blocks, so that growing never copies them. */
 const rowsPerBlock = 256
 /** The most distinct texts of a column that its rows share. Most columns have few, or nearly as many as rows. */
 const sharedTextsMax = 4096
@@ -50,7 +50,10 @@ class CsvTable extends RowTable {
   }
 }
 
-/** @param source positioned at the header */
+/**
+ * Reads a whole CSV file into a table.
+ * @param source positioned at the header
+ */
 export function readCsvTable(source: TextSource): RowTable {
   const { names, line: headerLine, rows } = openCsv(source)
   const width = names.length + 1

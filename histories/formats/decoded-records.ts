@@ -21,12 +21,13 @@ interface TimedOperation {
   readonly row: FileRecord
   readonly operation: DecodedOperation
   readonly start: number | bigint
-  /** Null if the operation never returned. */
+  /** The time at which the operation returned, or null if it never did. */
   readonly end: number | bigint | null
 }
 
 /**
- * Events are yielded as they are read. Operations may be in any order, so they are yielded at the end.
+ * Converts records to events with a specification's `decode`. Events are yielded as they are read. Operations may be in any order, so they
+ * are yielded at the end.
  * @throws HistoryError `specification` with the record's location, if `decode` throws or returns anything but a `DecodedRecord` or null
  */
 export function* decodeRecords(rows: Iterable<FileRecord>, source: TextSource, spec: Spec): Generator<RawEvent, void, undefined> {
@@ -61,7 +62,7 @@ export function* decodeRecords(rows: Iterable<FileRecord>, source: TextSource, s
   for (const { event } of timed.sort((a, b) => compare(a.time, b.time))) yield event
 }
 
-/** A decoded result is never an echo of the argument. */
+/** Returns the `observed` flag for an event of this type. A decoded result is never an echo of the argument. */
 function isObserved(type: string): true | undefined {
   return type === 'ok' ? true : undefined
 }

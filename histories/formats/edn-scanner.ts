@@ -114,7 +114,10 @@ export abstract class EdnScanner {
     }
   }
 
-  /** @throws HistoryError that names the token at the current position and the expected one */
+  /**
+   * Reports a syntax error.
+   * @throws HistoryError that names the token at the current position and the expected one
+   */
   unexpected(expected: string): never {
     const code = this.code()
     if (code < 0) this.fail(`the file ends, expected ${expected}; it may be truncated`)

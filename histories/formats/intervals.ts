@@ -2,7 +2,7 @@
 
 export interface ExactInterval {
   readonly start: bigint
-  /** Null if the operation never returned. */
+  /** The time at which the operation returned, or null if it never did. */
   readonly end: bigint | null
 }
 

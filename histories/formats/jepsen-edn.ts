@@ -87,7 +87,7 @@ function readMap(reader: EdnReader, start: number): RawEvent {
   return event
 }
 
-/** Other fields may hold anything that Clojure prints. If that is not plain data, the value is its text. */
+/** Reads a non-standard field, which may hold anything that Clojure prints. If that is not plain data, the value is its text. */
 function readOtherField(reader: EdnReader): Value {
   reader.skip()
   const start = reader.pos

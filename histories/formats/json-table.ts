@@ -45,7 +45,10 @@ const splitPath = memoizeByText((path) => path.split('.'))
 /** An estimate of the memory for a parsed object, apart from its text. */
 const bytesPerRecord = 300
 
-/** @param listName the member that holds the rows, if the file is one object with several lists */
+/**
+ * Reads all records of a JSON file into a table.
+ * @param listName the member that holds the rows, if the file is one object with several lists
+ */
 export function readJsonTable(source: TextSource, listName: string | undefined, notes: ReadNotes): RowTable {
   const records: FileRecord[] = []
   for (const record of readJsonRecords(source, listName, notes))

@@ -9,7 +9,7 @@ import { quoted, type TextSource } from './text-source.ts'
 const quote = 34
 const backslash = 92
 
-/** Shorter values cannot reach a limit. */
+/** The length up to which a value is not checked against the limits, because it cannot reach one. */
 const uncheckedLengthMax = 1 << 16
 
 export class JsonReader {
@@ -57,7 +57,10 @@ export class JsonReader {
     return value
   }
 
-  /** @throws HistoryError that names the token at the current position and the expected one */
+  /**
+   * Reports a syntax error.
+   * @throws HistoryError that names the token at the current position and the expected one
+   */
   unexpected(expected: string): never {
     if (this.code() < 0) this.source.fail(this.source.at, `the file ends, expected ${expected}; it may be truncated`)
     const found = /^(?:[\w.+-]+|.)/s.exec(this.source.text.slice(this.source.at, this.source.at + 60))?.[0] ?? ''

@@ -57,7 +57,10 @@ function normalizeNames(record: Fields): Fields {
   return Object.fromEntries(Object.entries(record).map(([name, value]) => [normalizeName(name), value]))
 }
 
-/** @returns the calls, in the order of the records; null for one that did not happen */
+/**
+ * Infers the operation, argument and result of each Porcupine record.
+ * @returns the calls, in the order of the records; null for one that did not happen
+ */
 export function interpretCalls(records: readonly PorcupineRecord[], map: FieldMap, notes: ReadNotes): (PorcupineCall | null)[] {
   const requests = records.map((record) => parseRequest(record, records, map, notes))
   const field = locateOperation(records[0]?.input ?? null, map)
@@ -152,7 +155,7 @@ function chooseValue(recorded: Value, unwrapped: Value, place: string, notes: Re
   return isUnwrapped ? unwrapped : recorded
 }
 
-/** A sole field called `value` or the like is the value itself. */
+/** Returns the value of a sole field called `value` or the like, null if there are no fields, and otherwise the whole record. */
 function unwrapValue(fields: Fields): Value {
   const [first, ...others] = Object.entries(fields)
   if (first === undefined) return null
@@ -268,7 +271,10 @@ class OutputReader {
     return decisive.signal !== 'timeout' && decisive.signal !== 'unavailable' && !outcomeFields.includes(decisive)
   }
 
-  /** A flag that is false in every output of an update may be the zero value of a field that only other operations use. */
+  /**
+   * Returns whether a false flag is read as not applying to the operation. A flag that is false in every output of an update may be the
+   * zero value of a field that only other operations use.
+   */
   #isUnusedFlag({ name, signal }: OutcomeField, f: string, place: string): boolean {
     if (signal !== 'negative' || this.#flagged.has(`${f} ${name}`) || (isLookupName(f) && /^ok$/i.test(name))) return false
     return this.#notes.raise(`flag ${name}`, () => ({

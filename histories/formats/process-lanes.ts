@@ -11,9 +11,12 @@ interface ProcessLane {
   busyUntil: number | bigint
 }
 
-/** A process has one operation at a time, so overlapping operations of client 3 get the processes `3`, `3'2`, `3'3` and so on. */
+/**
+ * Assigns a process to each operation of a client. A process has one operation at a time, so overlapping operations of client 3 get the
+ * processes `3`, `3'2`, `3'3` and so on.
+ */
 export class ProcessLanes {
-  /** For each client, its own process, the number of its lanes so far, and those that can become free. */
+  /** Maps each client to its own process, the number of its lanes so far, and the lanes that can become free. */
   readonly #clients = new Map<string, { readonly own: number | string; count: number; readonly usable: ProcessLane[] }>()
 
   /**

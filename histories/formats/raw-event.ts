@@ -3,7 +3,7 @@ import type { Value } from '../../properties/index.ts'
 import { type Field, suggestField } from './field-names.ts'
 
 export interface RawEvent {
-  /** This and the following fields are `undefined` if the event lacks them. */
+  /** The process that logged the event. This and the following fields are `undefined` if the event lacks them. */
   process: Value | undefined
   /** See `HistoryEvent.clientProcess`. */
   clientProcess: Value | undefined
@@ -14,7 +14,7 @@ export interface RawEvent {
   key: Value | undefined
   /** The position of the event in the history, as Jepsen numbers them. */
   index: Value | undefined
-  /** For each standard field, a field of this event whose name is probably a synonym or a typo of it. */
+  /** Maps a standard field to a field of this event whose name is probably a synonym or a typo of it. */
   misnamed: Partial<Record<Field, MisnamedField>> | undefined
   /** See `HistoryEvent.observed`. */
   observed: boolean | undefined

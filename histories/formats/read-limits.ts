@@ -8,7 +8,7 @@ export const valueLengthMax: number = 64 * 2 ** 20
 export const elementsMax = 10_000_000
 /** The most characters in a number. Converting digits to a bigint takes superlinear time and cannot be interrupted. */
 export const numberLengthMax = 10_000
-/** Deeper nesting is rejected, so that recursion over a value cannot overflow the stack. */
+/** The maximum nesting depth of a value. Deeper nesting is rejected, so that recursion over a value cannot overflow the stack. */
 export const nestingMax = 512
 
 export const longNumberMessage: string = `found a number of more than ${formatCount(numberLengthMax)} characters; write it as a string`

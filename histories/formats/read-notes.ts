@@ -16,9 +16,9 @@ export interface Ambiguity {
   readonly remedy: string
   /** The verdict that the alternative meaning can overturn. */
   readonly threatens: 'holds' | 'violated' | 'both'
-  /** It concerns whether a failure was observed, which matters only if the reading treats failures as observed. */
+  /** Whether the doubt is about a failure having been observed. That matters only if the reading treats failures as observed. */
   readonly isAboutObservedFailure?: true
-  /** It is too common to mention unless the verdict depends on it. */
+  /** Whether the ambiguity is too common to mention unless the verdict depends on it. */
   readonly isRoutine?: true
   /** The format defines the first meaning, so a verdict that depends on it stands, with a warning. */
   readonly isConvention?: boolean
@@ -35,7 +35,7 @@ export interface ReadContext {
   readonly checksOperations?: boolean
   /** Whether a custom specification gets its values as a built-in one does; see `ReadNotes.wrapping`. */
   readonly unwrapsValues?: boolean
-  /** The user's own specification interprets results, so readers must pass them on unchanged. */
+  /** Whether the user's own specification interprets the results, so that readers must pass them on unchanged. */
   readonly hasCustomSpec?: boolean
   /** Whether the custom specification reads or returns a field when it runs on this history: in the operation `f`, or in any. */
   readonly usesField?: (name: string, f?: string) => boolean
@@ -50,7 +50,7 @@ export class ReadNotes {
   readonly context: ReadContext
   /** How the columns of a table were read; undefined for other formats. */
   map: FieldMap | undefined
-  /** Set if a custom specification got values, such as `{"Value": 1}`, that would be unwrapped for a built-in one. */
+  /** A note that a custom specification got values, such as `{"Value": 1}`, that would be unwrapped for a built-in one. */
   wrapping: Pick<Ambiguity, 'place' | 'question' | 'remedy'> | undefined
   /** Whether that specification never uses the field that wraps a value. */
   hasUnnamedWrapper = false
@@ -97,7 +97,7 @@ export class ReadNotes {
     return this.context.alternatives?.has(id) === true
   }
 
-  /** Another part of the history rules out the alternative meaning, whether the ambiguity is raised before or after. */
+  /** Dismisses an ambiguity whose alternative meaning another part of the history rules out. It may be raised before or after this call. */
   dismiss(id: string): void {
     this.#dismissed.add(id)
   }

@@ -16,7 +16,7 @@ export interface RowCall {
   readonly client: Value
   readonly f: string
   readonly key: Value | undefined
-  /** This and `output` are undefined if the file has no column for them. */
+  /** The operation's argument. This and `output` are undefined if the file has no column for them. */
   readonly input: Value | undefined
   readonly output: Value | undefined
   /** Whether the `output` of an update is its own result, and not its argument repeated. */
@@ -81,11 +81,11 @@ export function readCalls(table: RowTable, layout: RowLayout, names: readonly st
   })
   const hasKeys = isFilled(rows, paths.key)
   const custom = notes.context.hasCustomSpec ? notes.context.spec : undefined
-  /** A custom specification gets a result of null as it is, and not the argument instead. */
+  /** Returns whether an operation has a result. A custom specification gets a result of null as it is, and not the argument instead. */
   const hasResult = (f: string): boolean =>
     resultFunctions.has(f) ||
     (paths.output !== undefined && argumentPathOf(f) === paths.input && (custom?.results?.has(f) || custom?.observers.has(f)) === true)
-  /** Go writes the zero value as the argument of an operation that takes none. */
+  /** Replaces with null the zero value that Go writes as the argument of an operation that takes none. */
   const dropUnused = (f: string, argument: Value | undefined): Value | undefined => {
     if (argument === undefined || !isZeroValue(argument)) return argument
     const { spec } = notes.context

@@ -20,7 +20,10 @@ export interface RowLayout {
   readonly others: readonly string[]
 }
 
-/** @throws HistoryError that shows the `--map` entries to add, if a field is missing or ambiguous */
+/**
+ * Decides which column holds each field of an operation.
+ * @throws HistoryError that shows the `--map` entries to add, if a field is missing or ambiguous
+ */
 export function resolveLayout(table: RowTable, map: FieldMap, notes: ReadNotes): RowLayout {
   const paths: Partial<Record<RowField, string>> = {}
   for (const [name, path] of Object.entries(map)) {

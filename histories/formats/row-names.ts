@@ -16,7 +16,7 @@ export function findUnitInName(name: string): TimeUnit | undefined {
   return unitWords.find(([, pattern]) => pattern.test(words))?.[0]
 }
 
-/** Matched against the words of a name, joined without separators and without a unit. */
+/** The patterns that classify a column by its name. They are matched against its words, joined without separators and without a unit. */
 const patterns: readonly (readonly [RowField, RegExp])[] = [
   ['process', /^(?:process|proc|client|thread|worker|session|goroutine|actor|pid|tid|cid)(?:id|name|no|num|number|index|idx)?$/],
   ['f', /^(?:f|fn|func|function|op|operation|method|cmd|command|action|verb)(?:name|type|kind|code)?$/],

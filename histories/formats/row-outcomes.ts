@@ -9,7 +9,7 @@ import type { RowLayout } from './row-layout.ts'
 import { isBlank, type RowIndex, type RowTable } from './row-table.ts'
 
 export interface RowOutcome {
-  /** Null if the row reports nothing. */
+  /** The way in which the operation completed, or null if the row does not say. */
   readonly type: Completion | null
   /** The fields that `CompletionOutcomes` still has to interpret, such as `found`. */
   readonly fields: readonly (readonly [name: string, value: Value])[]
@@ -27,7 +27,7 @@ export class RowOutcomes {
   readonly #notes: ReadNotes
   readonly #names: readonly string[]
   readonly #distinctNames: readonly string[]
-  /** For each flag column, the operations in which it is true at least once. */
+  /** Maps each flag column to the names of the operations in which it is true at least once. */
   readonly #flagged = new Map<string, ReadonlySet<string>>()
   #writesHaveFlags: boolean | undefined
 
@@ -44,7 +44,10 @@ export class RowOutcomes {
     this.#notes = notes
   }
 
-  /** @param failure a result that reports a failure, such as `"timeout"` */
+  /**
+   * Returns the outcome that a row's status and error columns report.
+   * @param failure a result that reports a failure, such as `"timeout"`
+   */
   read(row: RowIndex, f: string, failure: Value = null): RowOutcome {
     const found: OutcomeCell[] = []
     let stated: Completion | undefined
@@ -111,7 +114,10 @@ export class RowOutcomes {
     })
   }
 
-  /** Go leaves `found` false in updates. There it must neither hide a flag that reports a failure, nor pass for a delete's result. */
+  /**
+   * Returns whether a flag such as `found` is false only because the operation does not use it. Go leaves `found` false in updates. There
+   * it must neither hide a flag that reports a failure, nor pass for a delete's result.
+   */
   #isUnusedPresenceFlag({ name, path, signal, value }: OutcomeCell, f: string, fields: readonly OutcomeField[]): boolean {
     if (signal !== 'missing' || (value !== false && value !== 0) || isLookupName(f)) return false
     if (fields.some((field) => field.signal === 'negative')) return true

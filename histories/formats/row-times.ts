@@ -19,7 +19,10 @@ const unsetTime = /^(?:|-|-1|null|nil|<nil>|none|nan|nat|n\/?a|\\N|\+?inf(?:init
 const timeOfDay = /^\d\d?:\d\d:\d\d(?:[.,]\d+)?$/
 const halfDayNs = 12n * 3600n * billion
 
-/** @throws HistoryError if a time is invalid, or if its unit matters and is unknown */
+/**
+ * Reads the start and end time of each row.
+ * @throws HistoryError if a time is invalid, or if its unit matters and is unknown
+ */
 export function readIntervals(table: RowTable, { paths }: RowLayout, map: FieldMap, timeUnit: TimeUnit | undefined): RowTimes {
   const { rows, source } = table
   const startPath = paths.start ?? paths.time

@@ -100,7 +100,10 @@ export function groupStatements(
   return groups.map((group) => joinStatements(group, changedNothing, logsCommits && table.isFilled((group[0] as RowOperation).row, path)))
 }
 
-/** A column such as `table` may be a part of the key. The other columns belong to single statements, and a transaction has none. */
+/**
+ * Adds a column such as `table` to the keys of statements, if it is read as a part of the key. The other columns belong to single
+ * statements, and a transaction has none.
+ */
 function qualifyKeys(
   table: RowTable,
   columns: readonly string[],
@@ -193,7 +196,10 @@ function reportsMissing({ fields }: RowOperation): boolean {
   return fields.some(([name, value]) => classifyField(name, value) === 'missing')
 }
 
-/** @param needsCommit whether the transaction's outcome is unknown without a commit row */
+/**
+ * Combines the statements of one transaction into a single operation.
+ * @param needsCommit whether the transaction's outcome is unknown without a commit row
+ */
 function joinStatements(statements: readonly RowOperation[], unchanged: ReadonlySet<RowOperation>, needsCommit: boolean): RowOperation {
   const [first, last] = [statements[0], statements.at(-1)] as [RowOperation, RowOperation]
   const isCommitted = last.f === 'commit' && last.type === 'ok'

@@ -60,7 +60,10 @@ export function joinVersions(table: RowTable, layout: RowLayout, calls: RowCalls
 
   const usesTags = createOnly !== undefined || columns.some((path) => kindOf(path) === 'tag')
   const has412 = usesTags && puts.some((row) => layout.outcomes.some(([, path]) => hasHttpStatus(cellOf(row, path), 412)))
-  /** HTTP reports a failed condition with 412. S3 uses 409 for a concurrent request, whatever the tag is, but CouchDB for a mismatch. */
+  /**
+   * Returns whether the status 409 is read as a failed condition. HTTP reports a failed condition with 412. S3 uses 409 for a concurrent
+   * request, whatever the tag is, but CouchDB for a mismatch.
+   */
   const isConflictRefusal = (row: RowIndex, status: string): boolean =>
     !has412 &&
     !hasHttpStatus(status, 'ConditionalRequestConflict') &&

@@ -26,7 +26,10 @@ export interface RowEvents {
   readonly areNanoseconds: boolean
 }
 
-/** @throws HistoryError that shows the option to add, if a column or a code has no certain meaning */
+/**
+ * Converts the rows of a table to the events of a history.
+ * @throws HistoryError that shows the option to add, if a column or a code has no certain meaning
+ */
 export function readRowEvents(table: RowTable, map: FieldMap, timeUnit: TimeUnit | undefined, notes: ReadNotes): RowEvents {
   if (table.rows.length === 0) throw table.source.refuse(table.line, 1, 'found no rows, expected one for each operation')
   const layout = resolveLayout(table, map, notes)
@@ -133,6 +136,7 @@ function splitOperations(context: RowContext, calls: RowCalls): RowEvents {
 }
 
 /**
+ * Yields the invocations and completions of the rows' operations in the given order.
  * @param order 2i for the invocation of operation i, and 2i + 1 for its completion
  * @param unsortedClients the clients whose rows are not in the order of their start times
  */

@@ -13,7 +13,10 @@ import { elementsMax, ReadLimitReached, valueLengthMax } from './read-limits.ts'
 /** The most bytes that are decoded at once, so that a huge chunk never becomes one string. */
 const maxPieceBytes = 1 << 20
 
-/** Reading this much takes negligible time and memory, so the limits apply only beyond it, and small files always reach the checker. */
+/**
+ * The number of bytes that are read before any limit applies. Reading this much takes negligible time and memory, so the limits apply only
+ * beyond it, and small files always reach the checker.
+ */
 const freeBytes = 4 << 20
 
 /** Estimates of the memory that a value needs: for copies of its text, and for each parsed element. */
@@ -31,11 +34,11 @@ export const needMore: unique symbol = Symbol('needMore')
 /** The lines that were skipped because they hold no event, excluding empty lines and comments. */
 export interface SkippedLines {
   readonly lines: number
-  /** The first such line, truncated. `file` is set only if the history spans several files. */
+  /** The first skipped line, truncated. `file` is set only if the history spans several files. */
   readonly first: { readonly file?: string; readonly line: number; readonly text: string }
 }
 
-/** The text of a skipped line is truncated to this many characters. */
+/** The most characters of a skipped line that are kept for messages. */
 const lineMax = 120
 
 export class TextSource {
@@ -130,6 +133,7 @@ export class TextSource {
   }
 
   /**
+   * Checks the time limit, unless only a little of the file has been read.
    * @param line the line to report, if it is not that of `at`
    * @throws ReadLimitReached if the time is up
    */
@@ -215,7 +219,10 @@ export class TextSource {
     this.#pieces.return?.()
   }
 
-  /** @throws HistoryError at an offset of the window */
+  /**
+   * Reports invalid input with its line and column.
+   * @throws HistoryError at an offset of the window
+   */
   fail(offset: number, message: string): never {
     const line = this.locate(offset)
     throw this.refuse(line, this.column, message)
@@ -243,7 +250,7 @@ export class TextSource {
     this.#lineEnd = this.#newlineFrom(Math.max(this.#lineStart, 0))
   }
 
-  /** Invalid bytes are an error, because replacement characters could make different values equal. */
+  /** Throws the error for invalid bytes. Replacing them instead could make different values equal. */
   #refuseBytes(before: string): never {
     this.#setWindow(before)
     const encoding = this.#decoder.encoding.slice(0, 6).toUpperCase()

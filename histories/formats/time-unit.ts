@@ -10,14 +10,19 @@ export const nanosecondsIn: Readonly<Record<TimeUnit, number>> = { ns: 1, us: 1e
 /** The inferred unit of a history's timestamps. */
 export interface InferredTimeUnit {
   readonly unit: TimeUnit
-  /** If the times could also be Unix timestamps, their unit in that case. They are still read as nanoseconds. */
+  /**
+   * The unit that the times would have as Unix timestamps, or null if they cannot be such timestamps. They are still read as nanoseconds.
+   */
   readonly doubtful: TimeUnit | null
   /** Whether the first event has no time. */
   readonly areMissing?: boolean
 }
 
 const date = /^(\d{4})[-/](\d\d?)[-/](\d\d?)[T ](\d\d?)(:\d\d(?::\d\d)?)(?:[.,](\d{1,9}))?(.*)$/i
-/** An offset may be followed by the zone's name, as in Go and Java, and by Go's monotonic clock reading. */
+/**
+ * Matches the time zone at the end of a date. An offset may be followed by the zone's name, as in Go and Java, and by Go's monotonic clock
+ * reading.
+ */
 const zone = /^ ?(?:Z|UTC|GMT)?(?:([+-]\d\d)(?::?(\d\d))?(?: [A-Z]{2,5}| [+-]\d{2,4})?)?(?:\[[\w/+:-]+\])?(?: m=[+-][\d.]+)?$/i
 
 /**
@@ -48,9 +53,9 @@ export function findEpochUnit(time: number): TimeUnit | undefined {
   return (['ns', 'us', 'ms', 's'] as const).find(isDate)
 }
 
-/** A median duration below this many nanoseconds is implausible for a client. */
+/** The shortest plausible median duration of a client's operations, in nanoseconds. */
 const minDurationNs = 1000
-/** A median duration above this many nanoseconds is implausible too. */
+/** The longest plausible median duration of a client's operations, in nanoseconds. */
 const maxDurationNs = 100e9
 
 /**

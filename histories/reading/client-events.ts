@@ -32,7 +32,7 @@ interface ClientState {
   time: number
 }
 
-/** Idle clients are evicted once there are more than this many clients, which bounds memory. */
+/** The number of clients above which idle ones are evicted, to bound memory. */
 const evictionThreshold = 1 << 16
 
 export interface ClientEventOptions {

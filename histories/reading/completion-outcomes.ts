@@ -62,7 +62,7 @@ export class CompletionOutcomes {
     this.#options = options
   }
 
-  /** A value that some operation writes is not a placeholder. */
+  /** Notes the value that an invocation writes, which rules that value out as a placeholder. */
   noteInvocation(f: string, value: Value): void {
     if (value === null || isLookup(f)) return
     const written = f === 'cas' && isList(value) ? (value[1] ?? null) : value
@@ -119,7 +119,7 @@ export class CompletionOutcomes {
     raw.value ??= null
   }
 
-  /** A status that is sometimes a success and sometimes unrecognized may report failures. */
+  /** Tracks the values of a status field. One that is sometimes a success and sometimes unrecognized may report failures. */
   #inspectStatus(raw: RawEvent, { name, value, signal }: OutcomeField, outcome: InterpretedCompletion): void {
     if (signal !== 'success' && signal !== 'unrecognized') return
     const status = this.#statuses.get(name) ?? { hasSucceeded: false }
@@ -177,7 +177,7 @@ export class CompletionOutcomes {
     }
   }
 
-  /** A read may return a placeholder such as "NOT_FOUND" or "timeout" instead of a value. */
+  /** Raises an ambiguity if a read may have returned a placeholder, such as "NOT_FOUND" or "timeout", instead of a value. */
   #inspectPlaceholder(raw: RawEvent, f: string, outcome: InterpretedCompletion): void {
     const { value } = outcome
     const { initial, hasCustomSpec } = this.#notes.context
@@ -200,7 +200,7 @@ export class CompletionOutcomes {
     return /^:?(?:err|timeout|timed.?out|fail|unavailable)/i.test(value) && value.length <= 40 && reportsFailure(value) ? 'failure' : null
   }
 
-  /** An update may repeat its argument in `value` and carry its real result in another field. */
+  /** Looks for the real result of an update in its other fields, since `value` may only repeat the argument. */
   #inspectResultFields(raw: RawEvent, f: string, others: ReadonlyMap<string, Value>, outcome: InterpretedCompletion): void {
     for (const [name, value] of others) {
       const isFlag = typeof value === 'boolean' || value === 0 || value === 1
@@ -225,8 +225,9 @@ export class CompletionOutcomes {
   }
 
   /**
-   * If the chosen specification checks a result that the completion lacks, any ignored field may hold it, as `token` does for a fenced
-   * lock. A field that also has values in operations without a result is ruled out.
+   * Looks for a missing result among the ignored fields of a completion. If the chosen specification checks a result that the completion
+   * lacks, any ignored field may hold it, as `token` does for a fenced lock. A field that also has values in operations without a result is
+   * ruled out.
    */
   #inspectIgnoredFields(raw: RawEvent, f: string, input: Value, others: ReadonlyMap<string, Value>, outcome: InterpretedCompletion): void {
     const { spec, hasVersions } = this.#notes.context

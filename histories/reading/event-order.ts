@@ -9,7 +9,7 @@ import { quoted } from '../formats/text-source.ts'
 import { parseTimestamp } from '../formats/time-unit.ts'
 import { groupByTime, type TieBreaker } from './ties.ts'
 
-/** A streamed file is not in chronological order. Callers can recover by reading it into memory and sorting it. */
+/** The error for a streamed file that is not in chronological order. Callers can recover by reading it into memory and sorting it. */
 export class OrderError extends HistoryError {}
 
 /** Tracks, event by event, whether a file is in chronological order. */
@@ -30,7 +30,10 @@ export class EventOrder {
     this.#refuse = refuse
   }
 
-  /** @throws HistoryError if events are out of order and cannot be sorted, because some have no time */
+  /**
+   * Compares the next event's index and time with those before it.
+   * @throws HistoryError if events are out of order and cannot be sorted, because some have no time
+   */
   add(raw: RawEvent, time: number | undefined): void {
     const index = typeof raw.index === 'number' ? raw.index : undefined
     const indexFalls = index !== undefined && index <= this.#index

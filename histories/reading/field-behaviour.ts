@@ -28,7 +28,7 @@ const isLookup = memoizeByText(isLookupName)
 const [eventsLimit, fieldsLimit] = [20_000, 20]
 
 interface ObjectEvidence {
-  /** For each written value, the values of the field under which it was written. */
+  /** Maps each written value to the values that the field had when it was written. */
   readonly labelsByValue: Map<string, Set<string>>
   readonly labels: Set<string>
   /** The field's value at the open invocation of each process. */
@@ -50,7 +50,7 @@ export class FieldBehaviour {
     this.#notes = notes
   }
 
-  /** Call this for every client event, before `inspect`. */
+  /** Records the value that an event writes, and whether reads have results. Call this for every client event, before `inspect`. */
   add({ type, f, value = null }: RawEvent): void {
     this.#events++
     if (this.#hasReadResult || value === null || typeof f !== 'string') return
@@ -60,7 +60,10 @@ export class FieldBehaviour {
     } else if (type === 'invoke' && this.#events <= eventsLimit) this.#written.add(keyOf(writtenValue(f, value)))
   }
 
-  /** Under an alternative meaning, moves the field into the `value` or the `key` of the event. */
+  /**
+   * Gathers evidence that an unknown field holds a result or names the object. If the history is being read with that alternative meaning,
+   * it also moves the field into the event's `value` or `key`.
+   */
   inspect(event: RawEvent, name: string, value: Value): void {
     if (typeof event.f !== 'string' || isDiagnostic(name)) return
     if (!this.#hasReadResult) this.#inspectResult(event, event.f, name, value)

@@ -8,7 +8,7 @@ const chunkBytes = 1 << 20
 /** The part of a pipe that has been read. */
 interface PipeContents {
   readonly chunks: Uint8Array[]
-  /** Null after the pipe has ended. */
+  /** The pipe's file descriptor, or null after the pipe has ended. */
   descriptor: number | null
 }
 

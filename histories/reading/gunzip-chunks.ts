@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib'
 import { script } from './gunzip.embedded.ts'
 import type { GunzipData, GunzipMessage } from './gunzip.program.ts'
 
-/** Data that expands to at most this many bytes is decompressed at once, which is faster than starting a thread. */
+/** The largest output, in bytes, that is decompressed in one call. That is faster than starting a thread. */
 const wholeBytesMax = 16 * 2 ** 20
 
 /**

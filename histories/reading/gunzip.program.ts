@@ -5,7 +5,7 @@ import { createGunzip } from 'node:zlib'
 export interface GunzipData {
   readonly bytes: Uint8Array
   readonly port: MessagePort
-  /** `unread[0]` counts the messages that the reader has not taken yet. */
+  /** A shared counter, at index 0, of the messages that the reader has not taken yet. */
   readonly unread: Int32Array
 }
 

@@ -16,7 +16,7 @@ import { tap } from './tap.ts'
 import type { TieBreaker } from './ties.ts'
 
 export interface ReadFileOptions extends Partial<ReadOptions> {
-  /** Further files of the same history, such as one per client. All events are sorted by time. */
+  /** The other files of the same history, such as one per client. All events are sorted by time. */
   readonly merge?: readonly FilePart[]
   /** Called after each chunk with the fraction read, from 0 to 1, and the number of events so far. */
   readonly onProgress?: (share: number, events: number) => void

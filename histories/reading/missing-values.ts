@@ -10,12 +10,11 @@ import { quoted } from '../formats/text-source.ts'
 
 export class MissingValues {
   readonly #refuse: (raw: RawEvent, message: string) => HistoryError
-  /**
-   * By operation name: the first call without a value, the first such call whose completion has none either, and the first `ok` without
-   * one.
-   */
+  /** Maps each operation name to its first call without a value. */
   readonly #calls = new Map<string, RawEvent>()
+  /** Maps each operation name to its first call without a value whose completion has none either. */
   readonly #arguments = new Map<string, RawEvent>()
+  /** Maps each operation name to its first `ok` without a value. */
   readonly #results = new Map<string, RawEvent>()
   /** The open calls without a value, by process. */
   readonly #open = new Map<number | string, readonly [f: string, raw: RawEvent]>()

@@ -22,13 +22,15 @@ const sequenceWord = /^(?:seq\w*|index|idx|i|n|no|nr|num|number)$/
 /** Words that make a number an identifier, a count or a duration. */
 const notTimeWord =
   /^(?:\w*id|count\w*|line\w*|attempts?|retr\w+|term|version|rev\w*|offset|latency|duration|elapsed|took|timeout|ttl|deadline|size|bytes|port)$/
-/** These often describe the caller or the placement of a key, so they may name the object only in events without a key. */
+/**
+ * Matches field names that may identify the object only in events without a key, as they often describe the caller or a key's placement.
+ */
 const fallbackKeyName = /^(?:sku|product|user|customer|file|shard|partition)(?: ?(?:id|name|key))?$/
-/** These describe the caller, unless one process uses several values. */
+/** Matches field names that describe the caller, unless one process uses several values. */
 const callerName = /^(?:user|customer)\b/
 
 interface FieldRole {
-  /** Shared by the fields of one clock, such as `start_ms` and `end_ms`; null if the field cannot be a timestamp. */
+  /** The name of the field's clock, which fields such as `start_ms` and `end_ms` share, or null if the field cannot be a timestamp. */
   readonly clock: string | null
   readonly isNamedLikeTime: boolean
   readonly isSequenceNumber: boolean
@@ -173,7 +175,10 @@ export class OtherFields {
     if (this.#notes.usesAlternative(id)) event.time = moment
   }
 
-  /** A date in an unsupported notation cannot be used as a time, but its text still shows that the lines are out of order. */
+  /**
+   * Throws if a date sorts before the previous one as text. A date in an unsupported notation cannot be used as a time, but its text still
+   * shows that the lines are out of order.
+   */
   #requireSortedText({ line, column }: RawEvent, name: string, text: string, evidence: ClockEvidence): void {
     const { latest } = evidence
     if (typeof latest === 'string' && latest.length === text.length && text < latest) {

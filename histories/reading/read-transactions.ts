@@ -109,7 +109,10 @@ export function readTransactions(
   return buildTransactionTable({ ...open, events: history }, options, options.file, open.ties)
 }
 
-/** @param breaker given if the events may be held, so that transactions which touch at an open tie can be made concurrent */
+/**
+ * Reads the events of an open history into a table of transactions.
+ * @param breaker given if the events may be held, so that transactions which touch at an open tie can be made concurrent
+ */
 function buildTransactionTable(
   open: OpenHistory,
   options: ReadTransactionsOptions,
@@ -147,7 +150,10 @@ function buildTransactionTable(
   })
 }
 
-/** @throws HistoryError `history-operation` if the transactions belong to several objects, whose keys would be confused */
+/**
+ * Passes events through, and checks that they all concern one object.
+ * @throws HistoryError `history-operation` if the transactions belong to several objects, whose keys would be confused
+ */
 function* requireOneObject(events: Iterable<HistoryEvent<Value>>): Generator<HistoryEvent<Value>> {
   let object: Value | undefined
   for (const event of events) {
@@ -178,7 +184,10 @@ class ModelEvidence {
     return this.#explicit ?? this.#inferred ?? (this.#readsLists ? 'list-append' : 'rw-register')
   }
 
-  /** @throws HistoryError `history-operation` */
+  /**
+   * Takes a transaction into account, and rejects a mix of appends and register writes.
+   * @throws HistoryError `history-operation`
+   */
   add({ steps, began }: Transaction): void {
     for (const { f, value } of steps) {
       if (f === 'read' || f === 'scan') {

@@ -107,7 +107,7 @@ export interface OpenFile extends OpenHistory {
   /** The header of a saved history, or null if the file has none. */
   readonly header: FileHeader | null
   readonly times: InferredTimeUnit
-  /** After all events have been read, reports whether they were in chronological order and which values are missing. */
+  /** The reader of client events. After all have been read, it reports whether they were chronological and which values are missing. */
   readonly clients: ClientEvents
   readonly ties: TieBreaker
   /** The `index` field of the most recently yielded event. */

@@ -4,7 +4,7 @@ export interface HistoryRepairs {
   renumbered: number
   /** The number of invocations that were added, because only completions were recorded. */
   calls: number
-  /** Set if those completions had no process either and were treated as one client, which affects session-based levels. */
+  /** Whether the completions counted in `calls` also lacked a process and were treated as one client. This affects session-based levels. */
   areOfOneClient?: true
 }
 

@@ -18,7 +18,10 @@ interface SplitTie<E> {
   readonly trailing: E[]
 }
 
-/** @param group events with one timestamp, each process in its own order */
+/**
+ * Splits simultaneous events into those that go first, those that go last, and pairs of one process that go in between.
+ * @param group events with one timestamp, each process in its own order
+ */
 function splitTie<E extends TiedEvent>(group: readonly E[], ties: Ties): SplitTie<E> {
   const split: SplitTie<E> = { leading: [], pairs: [], trailing: [] }
   const waiting = new Map<number | string, E>()
@@ -49,7 +52,7 @@ export class TieBreaker {
   hasTies = false
   hasOpenTies = false
   readonly #ties: Ties
-  /** False for Porcupine, where even touching operations of one client are concurrent. */
+  /** Whether touching operations of one client are ordered. It is false for Porcupine, which treats even those as concurrent. */
   readonly ordersClients: boolean
 
   constructor(ties: Ties, ordersClients: boolean) {
@@ -110,7 +113,7 @@ export function* relaxTies<E extends TiedEvent>(
 
 /** Renumbers reordered events, and moves an operation that overlaps an earlier one of its process to a process of its own. */
 export function* separateOverlaps<E extends HistoryEvent>(events: Iterable<E>): Generator<E, void, undefined> {
-  /** For each process, the names of its open operations, oldest first. */
+  /** Maps each process to the process names that its open operations were given, oldest first. */
   const open = new Map<number | string, (number | string)[]>()
   let index = 0
   for (const event of events) {
@@ -185,7 +188,7 @@ export function settleOpenTies<E extends TiedEvent, R extends { readonly verdict
 export const openTiesReason =
   'some orders of the events with equal times are violations, and there are too many orders to try them all; record more precise times or an index'
 
-/** For each event of a sorted history, the positions of the first and the last event with the same time. */
+/** Returns the positions of the first and the last event with the same time, for each event of a sorted history. */
 export function findTieBounds(history: readonly TiedEvent[]): { readonly first: Int32Array; readonly last: Int32Array } {
   const [first, last] = [new Int32Array(history.length), new Int32Array(history.length)]
   let start = 0

@@ -2,7 +2,7 @@
 import type { Value } from '../../properties/index.ts'
 import { type RawEvent, rawEvent } from '../formats/raw-event.ts'
 
-/** `['r', key, value]` or `['w', key, value]`. */
+/** A read or write of a register: `['r', key, value]` or `['w', key, value]`. */
 export type RegisterStep = readonly ['r' | 'w', Value, Value]
 
 /** Yields the invocation of a committed transaction, directly followed by its completion. */

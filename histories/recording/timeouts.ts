@@ -4,7 +4,7 @@ import { HistoryError } from '../../core/history-error.ts'
 import { requireLimit } from '../../core/options.ts'
 import { startRealTimer } from '../../core/timers.ts'
 
-/** A recorded operation took too long, so its outcome is unknown. */
+/** The error for a recorded operation that took too long, and whose outcome is therefore unknown. */
 export class TimeoutError extends Error {
   override readonly name = 'TimeoutError'
 }

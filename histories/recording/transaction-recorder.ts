@@ -57,11 +57,11 @@ export interface RecordedTransaction {
   write(key: Value, value: Value): void
   /** Records the addition of an element to the list at `key`. Like `write`, call it before sending the statement. */
   append(key: Value, value: Value): void
-  /** Call this after the database has confirmed the commit. */
+  /** Records that the transaction committed. Call it after the database has confirmed the commit. */
   commit(): void
-  /** Call this only if the transaction certainly had no effect; otherwise call `unknown`. */
+  /** Records that the transaction aborted. Call it only if the transaction certainly had no effect; otherwise call `unknown`. */
   abort(): void
-  /** Call this if the transaction may or may not have committed, as after a timeout. */
+  /** Records that the transaction may or may not have committed, as after a timeout. */
   unknown(): void
   /** Whether no outcome has been recorded yet. */
   readonly isOpen: boolean
@@ -90,7 +90,7 @@ export interface TransactionRecorder {
   save(path: string, format?: WrittenFormat): void
 }
 
-/** `['r' | 'w' | 'append', key, value]` or `['rp', predicate, rows]`. */
+/** One step of a transaction: `['r' | 'w' | 'append', key, value]`, or `['rp', predicate, rows]` for a predicate read. */
 type RecordedStep = readonly ['r' | 'w' | 'append' | 'rp', Value, Value]
 
 interface TransactionState extends Caller {

@@ -36,7 +36,7 @@ export function checkByBruteForce(lines: readonly Fields[], initial: string | nu
   }
   for (const { call, at } of open.values()) if (at >= 0) ended.push({ call, at, until: Number.POSITIVE_INFINITY })
   const actions: Action[] = []
-  /** By value: when its first read returned, and when its first failed write was called. */
+  /** Maps each value to the time at which its first read returned. `failed` has the time at which its first failed write was called. */
   const found = new Map<string, number>()
   const failed = new Map<string, number>()
   const noteFirst = (firsts: Map<string, number>, value: string, at: number): unknown =>

@@ -9,11 +9,12 @@ type LevelVerdict = ConsistencyResult['verdict']
 
 export interface AmbiguityReview {
   readonly warnings: readonly string[]
-  /** For each level, why its verdict must become unknown; null if it stands. */
+  /** The reason why each level's verdict must become unknown, or null if the verdict stands. */
   readonly doubts: readonly (string | null)[]
 }
 
 /**
+ * Finds the verdicts that would change if an ambiguous part of the file had its other meaning.
  * @param notes of the pass that gave `verdicts`, one for each level
  * @param recheck reads and checks the history again with other notes
  * @param observesFailures whether the reading treats any failure as observed

@@ -34,7 +34,10 @@ const allReadsUnknownWarning =
 
 const stalledStreamWarning = 'The history was checked in memory despite --stream, because the streamed search stalled.'
 
-/** @param notes receives what the readers had to interpret, and selects the meaning of each ambiguity */
+/**
+ * Reads a history file once, and checks it at each requested level.
+ * @param notes receives what the readers had to interpret, and selects the meaning of each ambiguity
+ */
 export function checkFile(path: string, options: VerifyFileOptions, streams: boolean, notes: ReadNotes): CheckedFile {
   const { levels = ['linearizable'], merge = [] } = options
   const open = openHistoryFiles(path, options, streams, notes)

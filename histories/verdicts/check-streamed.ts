@@ -29,7 +29,7 @@ import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
 import { inapplicableVerdict, verdictIfTimesMissing } from '../reading/time-requirements.ts'
 import { type FileCheck, type FileCheckResult, isStartKnown, withInitial } from './pass.ts'
 
-/** Files of at least this size are streamed by default. */
+/** The file size from which a history is streamed by default. */
 export const streamingThresholdBytes: number = 64 * 2 ** 20
 
 /** Returns the reason why these options rule out streaming, or null if they allow it. */
@@ -95,7 +95,8 @@ export function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canH
 }
 
 /**
- * A violation in the beginning of a file is none if a later line has an earlier time, as in the concatenated logs of several clients.
+ * Reads the rest of a file to check that it is in chronological order. A violation near its start may be spurious if a later line has an
+ * earlier time, as in the concatenated logs of several clients.
  * @throws OrderError
  */
 function requireSortedRest({ events }: HistoryFiles): void {

@@ -45,7 +45,7 @@ export interface RecordingVerdict {
 /** How the calls of one kind, reads or updates, have fared. */
 export interface CallSummary {
   hasSucceeded: boolean
-  /** Set if such calls were made and none succeeded. */
+  /** A description of the failure if such calls were made and none succeeded, and otherwise null. */
   failure: string | null
 }
 
@@ -96,7 +96,9 @@ function describeCheck(spec: Spec, { reading, initial = reading?.initial }: Cons
   return { ...(specs.get(spec.name) === spec && { model: spec.name }), reading: { ...reading, ...(initial !== undefined && { initial }) } }
 }
 
-/** An update counts as successful if its outcome is visible, in its own completion or in a read. */
+/**
+ * Reports whether any update has succeeded. An update counts as successful if its outcome is visible, in its own completion or in a read.
+ */
 function summarizeUpdates(
   history: EventList,
   spec: Spec,

@@ -15,7 +15,7 @@ import type { HistoryRepairs } from '../reading/repairs.ts'
 export interface VerifyFileOptions extends Omit<VerifyOperationsOptions, 'level'>, ReadFileOptions {
   /** Overrides the specification that the file names, or that its operations match. */
   readonly spec?: Spec
-  /** `linearizable` by default. */
+  /** The consistency levels to check. The default is `linearizable` alone. */
   readonly levels?: readonly LevelName[]
   /** Overrides the format's meaning of failures, nil and the initial state. */
   readonly reading?: Reading

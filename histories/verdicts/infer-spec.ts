@@ -11,15 +11,18 @@ import { inferVersionedSpec } from './infer-versioned.ts'
 import { BroadcastHistoryError } from './infer-workload.ts'
 import { suggestOperationMapping } from './unknown-operations.ts'
 
-/** Preferred if several specifications have all operations of a history. */
+/** The specifications to prefer if several have all operations of a history. */
 const preferredSpecs = ['register', 'cas-register']
 /** Shares operation names with simpler specifications, so it is chosen only if no other matches. */
 const lastResortSpec = 'etcd'
 export const versionedSpecs: readonly string[] = ['versioned-key-value', 'tagged-key-value', 'zookeeper']
-/** Operation names cannot distinguish these from `key-value`. */
+/** The specifications that operation names cannot distinguish from `key-value`. */
 const keyValueVariants = ['swap-key-value', ...versionedSpecs]
 
-/** @throws HistoryError `option` if no specification matches, or several do */
+/**
+ * Chooses the built-in specification for a history.
+ * @throws HistoryError `option` if no specification matches, or several do
+ */
 export function inferSpec(open: HistoryFiles, events: PeekableEvents, file: string, notes: ReadNotes, map: FieldMap | undefined): Spec {
   const mayHaveVersions = open.model === null || (open.model === 'key-value' && open.header === null)
   const versioned = mayHaveVersions ? inferVersionedSpec(events.peek(), file, notes) : null

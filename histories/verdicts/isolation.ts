@@ -46,7 +46,10 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
   }
 }
 
-/** A read that throws is never recorded, so any transaction that ended in an error without a step, or has not ended, may have tried one. */
+/**
+ * Returns a message if reads may have been tried but none succeeded, and otherwise null. A read that throws is never recorded, so any
+ * transaction that ended in an error without a step, or has not ended, may have tried one.
+ */
 function describeFailedReads(transactions: readonly Transaction[]): string | null {
   const reads = ({ steps }: Transaction): boolean => steps.some(({ f }) => f === 'read' || f === 'scan')
   if (transactions.some((one) => one.status === 'committed' && reads(one))) return null

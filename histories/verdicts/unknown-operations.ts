@@ -3,7 +3,10 @@ import { distance } from 'fastest-levenshtein'
 import { type FieldMap, formatMapOption } from '../formats/field-map.ts'
 import { normalizeOperation } from '../formats/row-names.ts'
 
-/** @param map the renamings that were applied, so that the option uses the names in the file */
+/**
+ * Returns advice with a `--map` option that renames unknown operations to similar known ones.
+ * @param map the renamings that were applied, so that the option uses the names in the file
+ */
 export function suggestOperationMapping(unknown: readonly string[], known: readonly string[], map: FieldMap = {}): string {
   const entries = unknown.map((f) => {
     const entry = Object.keys(map).find((name) => name.startsWith('f.') && map[name] === f) ?? `f.${f}`

@@ -156,7 +156,10 @@ function measureProgress(found: CheckedFile | HistoryError): number {
   return decision?.verdict === 'violated' ? Math.min(decision.failing?.return ?? 0, found.events) : Number.POSITIVE_INFINITY
 }
 
-/** If another field supplies the times, a file that could be streamed may have to be sorted. */
+/**
+ * Checks a file under an alternative meaning, and retries without streaming if its events are out of order. If another field supplies the
+ * times, a file that could be streamed may have to be sorted.
+ */
 function checkAlternative(path: string, options: VerifyFileOptions, streams: boolean, notes: ReadNotes): CheckedFile {
   try {
     return checkFile(path, options, streams, notes)
