@@ -18,11 +18,11 @@ import { findClaim, mismatchError, programOf, type Replay, replay, stepText } fr
 /** A step of a walk, with what the edit of the model has made of it. */
 export interface AdaptedTransition extends Transition {
   /**
-   * Set if the model now disables the step, which then changes nothing. `former` holds the states before and after the step in the
-   * counterexample, or is null if they are unknown.
+   * Marks a step that the model now disables, and which therefore changes nothing. `former` holds the states before and after the step in
+   * the counterexample, or is null if they are unknown.
    */
   readonly disabled?: { readonly former: readonly [before: State, after: State] | null }
-  /** Set if the step was appended to leave the state in which the counterexample was stuck. The system may not refuse it. */
+  /** Whether the step was appended to leave the state in which the counterexample was stuck. The system may not refuse it. */
   readonly isRequired?: true
 }
 

@@ -84,7 +84,7 @@ export function* minimizingResult(model: Model, result: CheckResult): Generator<
 }
 
 interface Path {
-  /** Has one more entry than `steps`. The claim first holds at the last state. */
+  /** The states along the path, which are one more than its `steps`. The claim first holds at the last state. */
   readonly states: readonly CachedState[]
   readonly steps: readonly TraceStep[]
 }

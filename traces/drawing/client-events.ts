@@ -1,4 +1,4 @@
-/** Recognizes the monitors of properties/in-models/ among the slots of an execution, and describes their events. */
+/** Recognizes the monitors of properties/in-models/ among the slots of an executed trace, and describes their events. */
 import type { Json } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
 import type { ExecutedSlot, Execution } from '../document/execution-types.ts'

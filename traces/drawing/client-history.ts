@@ -12,7 +12,7 @@ import { argumentsOf, classifyMonitor, listMonitorEvents, nameClient } from './c
 import type { Drawable } from './drawable.ts'
 
 export interface ClientHistory {
-  /** In the order of their calls. A transaction is one operation, whose `f` lists its reads and writes. */
+  /** The clients' operations, in the order of their calls. A transaction is one operation, whose `f` lists its reads and writes. */
   readonly operations: readonly Operation[]
   /** The step number of each call or return, indexed like the events. */
   readonly steps: readonly number[]

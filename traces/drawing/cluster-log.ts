@@ -10,7 +10,10 @@ import { type Drawable, storedDrawable } from './drawable.ts'
 
 type DocumentStep = TraceDocument['steps'][number]
 
-/** @param maxSteps the most steps to draw. Those farthest from any call, fault or violation are omitted. */
+/**
+ * Converts the log of a failed cluster run to a trace that can be drawn.
+ * @param maxSteps the most steps to draw. Those farthest from any call, fault or violation are omitted.
+ */
 export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): Drawable {
   const { plan, log, violation, nowMs } = simulator
   const { property, message } = violation as ClusterViolation
@@ -75,7 +78,10 @@ function createStep(
   return { action, args: [], process: lane, did: { lane, writes, operations, calls: [] } }
 }
 
-/** @param undrawn the messages whose sending or arrival is omitted, and which the other step therefore lists in full */
+/**
+ * Lists the messages and outputs of a step as operations of a drawn trace.
+ * @param undrawn the messages whose sending or arrival is omitted, and which the other step therefore lists in full
+ */
 function listOperations(
   { node, taken, sent, outputs }: MessageStep,
   undrawn: ReadonlySet<LoggedMessage>,

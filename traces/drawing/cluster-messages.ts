@@ -62,7 +62,10 @@ function describeHandshake({ received }: LoggedStep): string | undefined {
   return label === 'SYN' ? 'accepts a connection' : label === 'SYN-ACK' ? 'is connected' : undefined
 }
 
-/** A part of a message is essential if the rest never arrives, since the receiver may act on it. */
+/**
+ * Returns whether a logged message matters to the application. A part of a message is essential if the rest never arrives, since the
+ * receiver may act on it.
+ */
 function isEssential({ from, to, segment }: LoggedMessage): boolean {
   return segment === undefined || ((segment.messages.length > 0 || segment.isLastReceived === true) && from >= 0 && to >= 0)
 }

@@ -146,7 +146,7 @@ function diffKeyOrder(before: readonly Json[], after: readonly Json[], path: str
   return sameJson(intersect(before, after), intersect(after, before)) ? [] : [{ path: `${path} (key order)`, before, after }]
 }
 
-/** A member is `undefined` on the side that lacks it. */
+/** Returns the changes to one member of a value. A member is `undefined` on the side that lacks it. */
 function diffMember(before: Json | undefined, after: Json | undefined, path: string): ValueChange[] {
   if (after === undefined) return [{ path, before: before as Json }]
   return before === undefined ? [{ path, after }] : diffValues(before, after, path)

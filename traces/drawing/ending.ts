@@ -30,7 +30,7 @@ export function explainEnding(replayed: Replay | Drawable): string[] {
   return [replayed.isFair ? 'No fair action can change the state.' : 'No action is declared fair.']
 }
 
-/** Like `explainEnding`, for an execution that violates a property of the given kind. */
+/** Like `explainEnding`, for an executed trace that violates a property of the given kind. */
 export function explainRun(run: InterpretedRun, kind: PropertyKind): string[] {
   const { program } = run.sim
   if (kind === 'deadlock') return describeBounds(program, findDeadlockCauses(run), 'deadlock').map(visible)

@@ -43,7 +43,7 @@ export function explanationOf(guard: Guard): ((s: StateObject, ...args: readonly
   return guardExplanations.get(guard) as ReturnType<typeof explanationOf>
 }
 
-/** Returns the execution as it is drawn. The complete one remains available as `stored`. */
+/** Returns the executed trace as it is drawn. The complete one remains available as `stored`. */
 export function withoutInternalState(execution: Execution, internal: InternalState | undefined): Execution {
   if (internal === undefined) return execution
   const { slots: families = [], fields = [] } = internal

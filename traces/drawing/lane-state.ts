@@ -94,7 +94,9 @@ export interface WordRun {
   readonly from: number
   /** The index of the last state, inclusive. */
   readonly to: number
-  /** 0 for a status present in the initial state. Others are numbered from 1 in order of first appearance. */
+  /**
+   * The number of the status, which is 0 if it is present in the initial state. Others are numbered from 1 in order of first appearance.
+   */
   readonly rank: number
 }
 

@@ -15,7 +15,7 @@ export interface RowOptions {
   /** The symbol for the acting node. Defaults to a dot. */
   readonly sign?: string
   readonly arrow?: LaneArrow
-  /** Set if a network partition begins or ends in this row. */
+  /** Marks the row in which a network partition begins or ends. */
   readonly cut?: 'begins' | 'ends'
 }
 

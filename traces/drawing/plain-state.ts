@@ -7,14 +7,14 @@ import type { ExecutedSlot, Execution, PlainState } from '../document/execution-
 import { copyReferents, removeAliases } from './shared-objects.ts'
 import { isRecord, removeTags } from './tagged-values.ts'
 
-/** Returns `undefined` if the program has no plain fields. */
+/** Returns `undefined` if the compiled model has no plain fields. */
 export function describePlainState({ shape, registry }: Program): PlainState | undefined {
   const fields = shape.slots.flatMap(({ name, slot }) => (slot.kind === 'cell' && slot.isPlain ? [name] : []))
   if (fields.length === 0) return undefined
   return { fields, keyOrders: [...registry.initialOrders.values()].filter((keys) => !sameJson(keys, keys.toSorted())) }
 }
 
-/** Returns the execution as it is drawn. The encoded one remains available as `stored`. */
+/** Returns the executed trace as it is drawn. The encoded one remains available as `stored`. */
 export function withPlainState(execution: Execution, plain: PlainState | undefined): Execution {
   if (plain === undefined) return execution
   const { slots, roles, lanes, states, steps } = execution

@@ -12,9 +12,9 @@ export interface ParsedObject {
   readonly kind: 'record' | 'array' | 'set' | 'map'
   /** The name of its class, or '' for a built-in one. */
   readonly name: string
-  /** For a map, each is `[key, value]`. */
+  /** The elements of a collection. For a map, each is `[key, value]`. */
   readonly elements: readonly Json[]
-  /** In the order of the object's keys. */
+  /** The names and values of the object's properties, in the order of its keys. */
   readonly properties: readonly (readonly [string, Json])[]
 }
 
@@ -23,7 +23,7 @@ export type ParsedValue =
   | ParsedObject
   | { readonly kind: 'primitive'; readonly value: Exclude<Json, object> }
   | { readonly kind: 'literal' | 'date'; readonly text: string }
-  /** `target` is `null` for a cycle in an argument or constant. */
+  /** A reference to an object that occurs elsewhere. `target` is `null` for a cycle in an argument or constant. */
   | { readonly kind: 'reference'; readonly target: readonly [path: string, field: string] | null }
   /** A constant, an argument, the value of a cell, or the data of the codec `name`. `occurrence` numbers equal values from 1. */
   | { readonly kind: 'wrapper'; readonly name: string; readonly value: Json; readonly occurrence: number }
@@ -120,7 +120,7 @@ export function findAnchor(within: Json | undefined, path: string): Json | undef
   return undefined
 }
 
-/** A graph with cycles has too many paths to unfold. */
+/** The most references that are replaced by copies of their targets. A graph with cycles has too many paths to unfold. */
 const maxCopies = 1000
 
 /** Replaces the references in a value of a state with copies of their objects, except those that close a cycle or exceed `maxCopies`. */

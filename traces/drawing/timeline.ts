@@ -16,7 +16,7 @@ import { Parties } from './parties.ts'
 import { diffTlaValues } from './tla-diff.ts'
 
 export interface DrawnMessage {
-  /** `m1`, `m2`, ... in sending order. Instantaneous calls are named `call 1`, `call 2`, ... */
+  /** The message's label: `m1`, `m2` and so on, in sending order. Instantaneous calls are named `call 1`, `call 2` and so on. */
   readonly name: string
   /** The sender's lane, or null if unknown. */
   readonly from: number | null
@@ -39,7 +39,7 @@ export interface SlotChange {
 }
 
 export interface TimelineStep extends Omit<ExecutedStep, 'operations' | 'calls'> {
-  /** Set if the action is shown under its own name, as a TLA+ operator or a PlusCal label is, and not as a phrase. */
+  /** Whether the action is shown under its own name, as a TLA+ operator or a PlusCal label is, and not as a phrase. */
   readonly keepsName?: true
   /** Messages delivered by this step. Those that the environment dropped or duplicated are in `lost` and `copied`. */
   readonly arrived: readonly DrawnMessage[]
@@ -70,7 +70,7 @@ export interface TraceTimeline {
   readonly hidden: (slot: number) => boolean
 }
 
-/** Follows every message through an execution and classifies the effects of each step. */
+/** Follows every message through an executed trace and classifies the effects of each step. */
 export function buildTimeline(execution: Execution): TraceTimeline {
   const { slots, roles, states } = execution
   const boxes = mailboxes(slots)
@@ -106,7 +106,7 @@ export function isEnvironmentStep({ lane, process, lost, copied, cut }: Timeline
   return lane === null && process === null && lost.length + copied.length === 0 && cut === undefined
 }
 
-/** If the slot belongs to a network, returns the last part of its name, such as `drops` or `side`. */
+/** Returns the last part of the name of a network's slot, such as `drops` or `side`, or null for any other slot. */
 function networkPart(name: string, networks: ReadonlySet<string>): string | null {
   const dot = name.lastIndexOf('.')
   return dot > 0 && networks.has(name.slice(0, dot)) ? name.slice(dot + 1) : null

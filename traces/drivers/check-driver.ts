@@ -24,7 +24,7 @@ export interface DriverCheckOptions
     Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'walkThread' | 'symmetry' | 'failOnWarning'> {}
 
 /**
- * Explores every execution of a cluster of real nodes within the budgets in `constants`. Without a strategy or budgets, it first simulates
+ * Explores every path of a cluster of real nodes within the budgets in `constants`. Without a strategy or budgets, it first simulates
  * long runs with every kind of fault, and runs a small search for each kind; `walks` and `seed` set the number and sample of the runs.
  * @param model the name of a bundled model of the protocol, such as `raft`
  * @throws UserError `bad-driver` if the driver misbehaves

@@ -65,7 +65,10 @@ export interface ClusterAction<L extends Layout> {
   /** The name of a timer that the node must offer. If `then` is omitted, the action fires this timer. */
   readonly timer?: string
   readonly when?: (s: StateView<L>, node: number, value: never) => boolean
-  /** @param count how often the budget has been used, including this step. It makes request IDs and written values unique. */
+  /**
+   * Applies the action's effect at a node.
+   * @param count how often the budget has been used, including this step. It makes request IDs and written values unique.
+   */
   readonly then?: (s: StateDraft<L>, node: number, value: never, count: number) => void
 }
 
@@ -96,7 +99,7 @@ export interface ClusterSpec<C extends ConstantDecls, State, Memory, Extra exten
   readonly setup?: (c: Constants<C>) => readonly (readonly [node: number, input: NodeInput])[]
   /** Throws a `UserError` if `setup` has not had its effect, so that a search would be vacuous. */
   readonly requireSetup?: (nodes: readonly NodeCell<State, Memory>[], c: Constants<C>) => void
-  /** Further slots, such as a monitor of the client history. */
+  /** Returns the slots to add to the cluster's own, such as a monitor of the client history. */
   readonly slots: (c: Constants<C>) => Extra
   /** The slots of `slots` that drawings omit. */
   readonly internalSlots?: readonly string[]
@@ -107,7 +110,7 @@ export interface ClusterSpec<C extends ConstantDecls, State, Memory, Extra exten
   ) => Readonly<Record<string, ClusterAction<ClusterLayout<State, Memory> & Extra>>>
   /** Restricts which messages can be delivered, for example during a partition. */
   readonly canReceive?: (s: StateView<ClusterLayout<State, Memory> & Extra>, to: number, from: number, c: Constants<C>) => boolean
-  /** Whether the execution has ended, so that no node acts any more. */
+  /** Whether the path has ended, so that no node acts any more. */
   readonly isOver?: (s: StateView<ClusterLayout<State, Memory> & Extra>, c: Constants<C>) => boolean
   readonly onAnswer: (s: StateDraft<ClusterLayout<State, Memory> & Extra>, node: number, answer: NodeAnswer, c: Constants<C>) => void
   /** The family's properties. `noFailure` is added. */
@@ -177,7 +180,7 @@ const maxSetupInputs = 2000
 type AnyCell = NodeCell<JsonObject, Json>
 type AnyConstants = Constants<ConstantDecls>
 type InternalLayout = ClusterLayout<JsonObject, Json> & {
-  /** By index in `budgetsOf`, how much of each budget is used. */
+  /** The amount of each budget that has been used, in the order of `budgetsOf`. */
   readonly spent: ReturnType<typeof cells<number>>
   /** The current stage of the guide; always 0 without one. */
   readonly stage: ReturnType<typeof cell<number>>
@@ -197,7 +200,7 @@ class RealNodes {
   readonly #spec: ErasedClusterSpec
   /** The node states whose reported state is valid. */
   readonly #validated: Set<number> = new Set()
-  /** By constants, the schema of each node. Building one costs far more than using it. */
+  /** Caches the schemas of the nodes' states for each set of constants. Building one costs far more than using it. */
   readonly #schemas: Map<AnyConstants, readonly z.ZodType[]> = new Map()
 
   constructor(driver: NodeDriver, spec: ErasedClusterSpec) {

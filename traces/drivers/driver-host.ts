@@ -22,7 +22,10 @@ export interface DriverHostOptions {
   readonly timeoutMs?: number
   /** Returns the `config` of a node's `start` input. */
   readonly config?: (id: number) => JsonObject
-  /** By name, how long a timer is offered before it fires: a time or a range, in virtual milliseconds. By default it varies between runs. */
+  /**
+   * Maps each timer's name to the delay from when a node offers it until it fires: a time or a range, in virtual milliseconds. By default,
+   * the delay varies between runs.
+   */
   readonly timers?: Readonly<Record<string, number | readonly [minMs: number, maxMs: number]>>
 }
 
@@ -44,7 +47,7 @@ export class DriverHost implements NodeHost {
   readonly #options: DriverHostOptions
   readonly #pool: DriverPool
   #driver: NodeDriver
-  /** By node, its state in `#driver`. */
+  /** The ID in `#driver` of each node's current state, indexed by node. */
   #states: number[] = []
   readonly #requestIds: Set<number> = new Set()
   readonly #offeredTimers: Set<string> = new Set()
@@ -71,7 +74,7 @@ export class DriverHost implements NodeHost {
 
   start({ id, peers, send, onMessage }: ClusterNodeContext, node: Incarnation, runOutside: RunOutside): Promise<DriverNode> {
     const pending = new Map<number, (answer: NodeAnswer) => void>()
-    /** By offered timer, a function that cancels it. */
+    /** Maps the name of each timer that the node currently offers to a function that cancels it. */
     const timers = new Map<string, () => void>()
     const view = { id, state: {}, request: (f: string, value: Json = null) => this.#request(f, value, pending, give) }
     const give = (input: NodeInput): void => runOutside(() => this.#step(node, input), apply)

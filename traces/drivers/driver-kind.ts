@@ -5,7 +5,10 @@ import { hasField } from './protocol.ts'
 
 type DriverKind = 'node' | 'implementation'
 
-/** @throws UserError `bad-driver` if the first line declares neither kind */
+/**
+ * Returns whether a process is a node driver or an implementation driver.
+ * @throws UserError `bad-driver` if the first line declares neither kind
+ */
 export function findDriverKind(process: DriverProcess): DriverKind {
   if (hasField(process.greeting, 'implementation')) return 'implementation'
   if (hasField(process.greeting, 'driver')) return 'node'

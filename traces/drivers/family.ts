@@ -6,7 +6,7 @@ import type { NodeDriver } from './node-driver.ts'
 import type { JsonObject, NodeGreeting } from './protocol.ts'
 import type { CheckContext, SimulationPreset } from './simulation/preset.ts'
 
-/** By kind of fault, the constants of its search that differ from the defaults. */
+/** Maps each kind of fault to the constants that the search for it overrides. */
 export type FaultBudgets = Readonly<Record<string, Program['constants']>>
 
 /** Everything that is specific to one protocol when real nodes are checked: its workload, properties and guides. */

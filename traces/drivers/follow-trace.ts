@@ -27,7 +27,7 @@ import { omitFields } from '../drawing/internal-state.ts'
 export interface StateDivergence {
   /** The 1-based number of the trace step after which the states differ; 0 for the initial state. */
   readonly step: number
-  /** `before` is the trace's value, and `after` the real one. Empty if the step itself is not possible. */
+  /** The values that differ: `before` is the trace's value, and `after` the real one. The list is empty if the step is not possible. */
   readonly differences: readonly ValueChange[]
 }
 

@@ -1,5 +1,5 @@
 /**
- * Guides restrict a search on real nodes to executions that resemble a model's counterexample. A guide only removes executions, so every
+ * Guides restrict a search on real nodes to paths that resemble a model's counterexample. A guide only removes paths, so every
  * violation that it finds is real, and finding none proves nothing.
  */
 import type { Json } from '../../core/json.ts'

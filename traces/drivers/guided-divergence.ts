@@ -33,7 +33,10 @@ export interface GuidedDivergence {
   readonly path: TraceDocument
 }
 
-/** The comparison only explains a result, so it must not take long. */
+/**
+ * The most states that are searched when real nodes are compared with the model. The comparison only explains a result, so it must not take
+ * long.
+ */
 const maxComparedStates = 200_000
 
 /**
@@ -114,7 +117,10 @@ function selectClosest(candidates: readonly RealPath[], expected: Json): RealPat
   return sortBy(ranked, ({ count }) => count)[0]?.path
 }
 
-/** A projection is an array by node, or a record whose keys start the paths. */
+/**
+ * Returns the differences between the projections of the model's state and of the real nodes. A projection is an array by node, or a record
+ * whose keys start the paths.
+ */
 function diffProjections(expected: Json, real: Json): ValueChange[] {
   const model = omitUnreported(expected, real)
   if (Array.isArray(model) && Array.isArray(real) && model.length === real.length)
@@ -152,7 +158,7 @@ class GuidedGraph {
   readonly #initialState: JsonObject
   readonly #stageSlot: number
   readonly #nodeSlots: readonly number[]
-  /** By the value IDs of the nodes. */
+  /** Caches the results of `#project`, keyed by the value IDs of the nodes' states. */
   readonly #projections: Map<string, Json> = new Map()
 
   constructor(instance: Program, bounds: SearchLimits, project: (nodes: readonly JsonObject[]) => Json) {

@@ -48,7 +48,7 @@ interface InputHistory {
 interface NodeState {
   /** The shortest known history that leads here; `null` for `unstartedNode`. */
   history: InputHistory | null
-  /** Another history that the driver's key merged into this state. */
+  /** A second history of inputs that the driver's key merged into this state, or null if there is none. */
   alternative: InputHistory | null
   /** The cached outputs, by canonical input. */
   readonly outputs: Map<string, NodeOutput>
@@ -144,7 +144,10 @@ export class NodeDriver {
     return next
   }
 
-  /** A crash is the library's failure if a new process starts, and dies at the same input. Any other is the driver's fault. */
+  /**
+   * Repeats the input at which a driver crashed, to find out who is at fault. A crash is the library's failure if a new process starts, and
+   * dies at the same input. Any other is the driver's fault.
+   */
   #confirmCrash(history: InputHistory | null, input: NodeInput, first: DriverCrash): InputHistory {
     if (history === null) return this.process.fail(first)
     this.#current.delete(this.process)

@@ -44,7 +44,7 @@ type Exchange = Extract<PipeRequest, { readonly kind: 'exchange' }>
 const { command, cwd, maxLineLength, port, signal } = workerData as PipeThreadData
 const stderrLengthMax = 8192
 
-/** Set by `spawn`, which is always the first request. */
+/** The driver's process. The request `spawn`, which always comes first, starts it. */
 let child: ChildProcessWithoutNullStreams
 let closed: Promise<unknown>
 let timer: NodeJS.Timeout | undefined

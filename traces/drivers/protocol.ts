@@ -57,7 +57,7 @@ export interface NodeFailure {
 // Values come from JSON.parse, so they need no further validation.
 const json = z.custom<Json>()
 
-/** Go encodes an empty slice as `null`. */
+/** Returns the schema of a list that is read as empty if it is missing or `null`. Go encodes an empty slice as `null`. */
 function optionalList<T>(element: z.ZodType<T>): z.ZodType<T[]> {
   return z
     .array(element)

@@ -40,7 +40,10 @@ const recordingMonitor: Omit<HistoryMonitor<RecordedEvents>, 'questions'> = {
   },
 }
 
-/** @param requests the most reads and writes in one execution, each with a process ID of its own */
+/**
+ * Creates the linearizability monitor of a register. With many requests, it records the history instead of tracking it.
+ * @param requests the most reads and writes in one path, each with a process ID of its own
+ */
 export function createRegisterMonitor(requests: number): HistoryMonitor {
   return requests > maxTrackedRequests ? (recordingMonitor as unknown as HistoryMonitor) : history(register)
 }

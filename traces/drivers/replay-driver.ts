@@ -31,9 +31,10 @@ export interface DriverReplay {
   /** The name that the driver reports. */
   readonly driver: string
   /**
-   * `reproduced`: the real nodes violate a property, which may differ from that of the trace. `prevented`: they ran the trace's
-   * schedule, or refused a part of it, without a violation; this proves nothing about other schedules. `conforms`: they repeat a saved path
-   * that violates nothing. `not-reproduced`: inconclusive, because the schedule could not be run or a limit was reached.
+   * The outcome of the replay. `reproduced`: the real nodes violate a property, which may differ from that of the trace. `prevented`: they
+   * ran the trace's schedule, or refused a part of it, without a violation; this proves nothing about other schedules. `conforms`: they
+   * repeat a saved path that violates nothing. `not-reproduced`: inconclusive, because the schedule could not be run or a limit was
+   * reached.
    */
   readonly verdict: 'reproduced' | 'prevented' | 'not-reproduced' | 'conforms'
   /** The verdict and its reason, as a sentence without a final stop. */

@@ -261,7 +261,10 @@ export class DriverSession {
     return { ...result, properties, ...(decisive && { verdict: 'inconclusive', reason: `${decisive[0]} was not tested: ${decisive[1]}` }) }
   }
 
-  /** A driver that forgets to report its timers, messages or answers satisfies every property, so such a search is inconclusive. */
+  /**
+   * Makes a pass inconclusive if no message was delivered or some kind of request never succeeded. A driver that forgets to report its
+   * timers, messages or answers would satisfy every property.
+   */
   #rejectVacuousPass(result: CheckResult, simulated: FamilySimulation | null): CheckResult {
     if (result.verdict !== 'holds') return result
     const isSilent = result.actions['receive']?.enabled === 0 && program(this.model, { constants: result.constants }).roles[0]?.count !== 1

@@ -12,7 +12,7 @@ import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
 
 export interface CalledSystem {
   readonly start: () => unknown
-  /** For each operation name, the function to call and whether its return value is compared with the model. */
+  /** Maps each operation name to the function to call, and to whether its return value is compared with the model. */
   readonly calls: ReadonlyMap<
     string,
     { readonly do: ((system: unknown, ...args: readonly never[]) => unknown) | null; readonly isCompared: boolean }
@@ -105,7 +105,10 @@ function locateError(error: unknown): string | null {
   return `${path.startsWith('..') ? frame.file : path}:${frame.line}:${frame.column}`
 }
 
-/** A `Map` or `Set` is not converted, because only the user knows whether its order matters. */
+/**
+ * Returns the canonical key of a value, and throws unless it is JSON. A `Map` or `Set` is not converted, because only the user knows
+ * whether its order matters.
+ */
 const requireJson: CanonicalKey = createCanonicalKey({
   bigints: false,
   refuse: (path, what) =>

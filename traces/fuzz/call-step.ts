@@ -7,13 +7,13 @@ import { findLastStepMismatch, type StepMismatch } from '../replay/replayer.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
 
 export interface CallStep extends PlannedStep {
-  /** False if the user mapped the step's action to no call. */
+  /** Whether the step calls the implementation. It is false if the user mapped the step's action to no call. */
   readonly hasCall: boolean
   /** Compares an observed value with the model, if the two can match without being equal. It replaces `allowed` and `refusals`. */
   readonly compare?: (observed: Json) => StepMismatch | null
   /**
-   * Present if the model now disables this call of a counterexample. It tests whether an observed value shows that the system declined
-   * the call, because it differs from the value in the counterexample.
+   * Returns whether an observed value shows that the system declined the call, because it differs from the value in the counterexample. It
+   * is present only if the model now disables this call.
    */
   readonly isDeclined?: (observed: Json) => boolean
 }

@@ -58,7 +58,7 @@ export class Tally {
     if (verdict === 'not-comparable') increment(this.#notComparable, reason)
   }
 
-  /** False if every step so far was mapped to no call, or was a rejected call. */
+  /** Whether any step so far has made a call that the implementation did not reject. */
   get hasEffectiveStep(): boolean {
     return this.#hasEffectiveStep
   }

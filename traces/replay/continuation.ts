@@ -18,8 +18,8 @@ export const stopAtRefusalOrNull: ReplayContinuation['next'] = (remaining, taken
     : stopAtRefusal(remaining, taken)
 
 /**
- * For scenarios that consist of the operations of independent clients. The operations of a blocked client are postponed until it resumes,
- * and a client stops at its first error.
+ * Picks the next step of a scenario that consists of the operations of independent clients. The operations of a blocked client are
+ * postponed until it resumes, and a client stops at its first error.
  */
 export const runReadyClients: ReplayContinuation['next'] = (remaining, taken) => {
   const latest = latestOutcomes(taken)

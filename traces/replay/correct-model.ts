@@ -40,8 +40,8 @@ export function correctStates(model: Model, { trace, states, program: { registry
 export type DesignRun = Pick<Replay, 'simulation' | 'states'>
 
 /**
- * For a counterexample without bugs, whose constants select the faulty design: returns the runs of the designs that take the same steps
- * without violating the property. Each differs from the trace in one flag or choice.
+ * Returns the runs of the designs that take a counterexample's steps without violating its property. Each differs from the trace in one
+ * flag or choice. This applies only to a trace without bugs, whose constants select the faulty design.
  */
 export function findCorrectDesigns(model: Model, replayed: Replay): readonly DesignRun[] {
   const { trace } = replayed

@@ -42,14 +42,14 @@ export interface Target {
   readonly models: readonly string[]
   /** The names of its isolation or consistency configurations. The first is the default. */
   readonly levels: readonly string[]
-  /** Set if the target runs in this process and uses no server. */
+  /** Whether the target runs in this process and uses no server. */
   readonly isInProcess?: true
-  /** Set if an existing server can be used for at least some traces. Only used for hints in errors. */
+  /** Whether an existing server can be used for at least some traces. This affects only the hints in errors. */
   readonly acceptsUrl?: true
   /** True if the target exposes no results or state, so that only errors can be detected. */
   readonly isSilent?: boolean
   /**
-   * Set if the target has no client history and is compared only with the model. Its `plan` then accepts the results of `adaptTrace`.
+   * Whether the target is compared only with the model, and has no client history. Its `plan` then accepts the results of `adaptTrace`.
    * @hidden
    */
   readonly isImplementation?: true
@@ -88,7 +88,7 @@ export function requirePrivate({ url }: TargetOptions, why: string): void {
 }
 
 /**
- * For targets whose private servers lose their data on exit.
+ * Rejects `keep` for a target whose private servers lose their data on exit.
  *
  * @throws UserError `bad-option` if `keep` is set without `url`
  */

@@ -13,7 +13,7 @@ export interface CommonSystemSpec<Instance> {
    * Programming errors, such as a `TypeError`, never are.
    */
   readonly isRefusal?: (error: unknown) => boolean
-  /** For a client that the scheduler cannot control: the milliseconds after which a call counts as blocked. Defaults to 100. */
+  /** The milliseconds after which a call counts as blocked, if the scheduler cannot control its client. Defaults to 100. */
   readonly blockedAfterMs?: number
 }
 
@@ -65,7 +65,7 @@ export interface ReplicaSession {
 
 /** A replicated key-value store whose nodes are numbered from 0. Set a hook to null if its fault does not apply. */
 export interface ReplicaSetSpec<Instance> extends CommonSystemSpec<Instance> {
-  /** With `replication`, writes go to a primary, which is node 0 at first. With `dynamo`, they go to any node. */
+  /** The replication scheme. With `replication`, writes go to a primary, which is node 0 at first. With `dynamo`, they go to any node. */
   readonly model: 'replication' | 'dynamo'
   /** The guarantees that the system claims. */
   readonly guarantee: ReplicaGuarantee | readonly ReplicaGuarantee[]
@@ -85,7 +85,10 @@ export interface ReplicaSetSpec<Instance> extends CommonSystemSpec<Instance> {
   readonly heal?: ((cluster: Instance, a: number, b: number) => unknown) | null
   /** Runs replication or repair over the links that are not cut. Needed only if the system does not do so by itself. */
   readonly replicate?: (cluster: Instance) => unknown
-  /** For `replication`: replaces the primary. If the system prefers another node to `candidate`, returns its number. It may refuse. */
+  /**
+   * Replaces the primary, if `model` is `replication`. If the system prefers another node to `candidate`, returns its number. It may
+   * refuse.
+   */
   readonly failover?: ((cluster: Instance, candidate: number) => unknown) | null
   /** Crashes a node, and starts it from its durable state. */
   readonly restart?: ((cluster: Instance, node: number) => unknown) | null
@@ -112,7 +115,7 @@ export interface LockSpec<Instance, Token> extends CommonSystemSpec<Instance> {
   readonly use?: (lock: Instance, client: string, token: Token) => unknown
   /** Lets the holder's lease run out without telling the holder, for example by sleeping, which takes virtual time. */
   readonly expire?: ((lock: Instance, client: string, token: Token) => unknown) | null
-  /** If waiters have leases too: ends the lease of a client whose `acquire` is pending, but not that of the holder. */
+  /** Ends the lease of a client whose `acquire` is pending, but not that of the holder. Define it if waiters have leases too. */
   readonly expireWaiter?: (lock: Instance, client: string) => unknown
   /** Crashes the lock service, and starts it from its durable state. */
   readonly restart?: ((lock: Instance) => unknown) | null

@@ -20,7 +20,7 @@ export interface SystemProfile extends IoUsage {
   sharesConnection?: boolean
 }
 
-/** The settings of one execution. */
+/** The settings of one run of a schedule. */
 export interface ExecutionSettings extends Omit<SteppedRunSettings, 'io'> {
   readonly isControl: boolean
   readonly signal?: AbortSignal | undefined
@@ -34,7 +34,7 @@ export interface SystemCommand {
   readonly client: string
   /** The command and its result. */
   readonly text: string
-  /** Its source line, such as `src/lock.ts:12`. */
+  /** The source line that sent the command, such as `src/lock.ts:12`. */
   readonly location?: string
 }
 
@@ -75,7 +75,7 @@ export class SystemExecution {
   readonly #run: SteppedRun
   readonly #signal: AbortSignal | undefined
   readonly #log: CallEntry[] = []
-  /** By client, the end of its queue of tasks. A client without tasks has no entry. */
+  /** Maps each client to the promise of the last task in its queue. A client without tasks has no entry. */
   readonly #queues = new Map<string, Promise<void>>()
   #started: { readonly instance: unknown } | null = null
   #failure: Error | null = null

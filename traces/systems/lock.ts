@@ -98,7 +98,7 @@ class LockRun implements Observation {
   #lock: unknown
   #generations = 0
   #firstGrantMs: number | undefined
-  /** While `expire` runs: the clients whose leases are yet to be ended. */
+  /** The clients whose leases `expire` has yet to end, or null if `expire` is not running. */
   #expiring: string[] | null = null
   #hasLapsed = false
   #isOver = false

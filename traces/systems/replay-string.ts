@@ -24,7 +24,10 @@ export function encodeSchedule(saved: SavedSchedule): string {
   return prefix + deflateSync(JSON.stringify(saved)).toString('base64url')
 }
 
-/** @throws UserError `bad-option` if the text is damaged, or belongs to another kind of system */
+/**
+ * Decodes a replay string into the schedule that it saved.
+ * @throws UserError `bad-option` if the text is damaged, or belongs to another kind of system
+ */
 export function decodeSchedule(text: string, model: string): SavedSchedule {
   const saved = parse(String(text).replace(/\s/g, ''))
   if (!Array.isArray(saved?.schedule?.steps))

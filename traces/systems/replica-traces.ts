@@ -50,7 +50,7 @@ function findInexpressible({ initial, property, steps }: TraceDocument): string 
   const offsets = Object.entries(initial).flatMap(([name, value]) => (name.startsWith('ahead[') ? [value] : []))
   // Skew affects convergence only through equal timestamps, which simultaneous writes have too.
   if (new Set(offsets).size > 1 && property !== 'convergence') return 'clock skew'
-  /** By link, the index of the step that began the latest write that it has delivered. */
+  /** Maps each link to the latest write that it has delivered, as the index of the step that began the write. */
   const delivered = new Map<string, number>()
   const writes = steps.map(({ action, args }) => (action === 'ask' ? (args[1] as unknown as CoordinatedOperation).operation.write : null))
   for (const [i, { action, args }] of steps.entries()) {

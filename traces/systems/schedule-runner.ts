@@ -109,7 +109,10 @@ export class ScheduleRunner {
     return failed
   }
 
-  /** @param locates whether to record the commands with their source lines */
+  /**
+   * Runs one schedule on the user's system.
+   * @param locates whether to record the commands with their source lines
+   */
   async run(schedule: SystemSchedule, locates = false): Promise<Trial> {
     const [trial, error] = await this.#execute(schedule, false, locates)
     if (!(await this.#fallBack(error?.message ?? null))) return trial

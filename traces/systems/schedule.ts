@@ -10,15 +10,15 @@ export interface SystemStep {
   /** The client that takes the step; absent for a fault. */
   readonly client?: string
   readonly node?: number
-  /** Set on a recorded read if its node was the current primary. */
+  /** Whether the node that served a recorded read was the current primary. */
   readonly isAtPrimary?: boolean
   readonly key?: string
   readonly value?: number
-  /** For `cut`: the groups of nodes that stay connected. Every other link is cut. */
+  /** The groups of nodes that stay connected in a `cut` step. Every other link is cut. */
   readonly groups?: readonly (readonly number[])[]
   /** Whether the next step starts without waiting for this one. */
   readonly overlapsNext?: boolean
-  /** With `overlapsNext`: the rounds of timers before the next step. If absent, both start at the same moment. */
+  /** The rounds of timers that a step with `overlapsNext` gets before the next step starts. If absent, both start at the same moment. */
   readonly headStart?: number
   /** The number of following steps that may fall within this call. It is 1 by default if the call overlaps the next step. */
   readonly span?: number
@@ -33,9 +33,9 @@ export interface SystemStep {
 /** The steps to run on one new instance of a system. */
 export interface SystemSchedule {
   readonly steps: readonly SystemStep[]
-  /** For a store: the keys that exist at the start. */
+  /** The keys that exist at the start, if the system is a store. */
   readonly existingKeys?: readonly string[]
-  /** For a replica set: its size. */
+  /** The number of nodes, if the system is a replica set. */
   readonly nodes?: number
   /** Whether it was generated. If so, a run leaves out the steps whose outcome could not be judged. */
   readonly isRandom?: boolean

@@ -14,7 +14,10 @@ export interface SystemResult extends SharedCheckResult {
   readonly name: string
   /** The guarantees that were claimed. */
   readonly guarantees: readonly string[]
-  /** `violated` if a forbidden anomaly was reproduced. Otherwise `inconclusive` if one was not run, the adapter failed, or nothing ran. */
+  /**
+   * The overall verdict. It is `violated` if a forbidden anomaly was reproduced. Otherwise it is `inconclusive` if one was not run, the
+   * adapter failed, or nothing ran.
+   */
   readonly verdict: 'holds' | 'violated' | 'inconclusive'
   /** The outcome of each anomaly, or of the trace. */
   readonly anomalies: readonly AnomalyResult[]

@@ -28,7 +28,7 @@ const idleRounds = 10
 const aloneCircumstance = 'no other transaction was open'
 
 export function createStoreKind(spec: UntypedSpec): SystemKind {
-  /** By level and history. Many interleavings have the same history. */
+  /** Caches `findViolation` for each level and history, because many interleavings have the same history. */
   const violations = new Map<string, string | null>()
   return {
     guarantees: isolationLevels,

@@ -21,7 +21,10 @@ import { unobservableError } from './trace-errors.ts'
 export interface AnomalyResult {
   /** The anomaly's name, or the trace's property. */
   readonly name: string
-  /** `not-run`: a hook is missing, or a schedule could not be completed. `skipped`: the options or the adapter exclude it. */
+  /**
+   * The outcome for this anomaly. `not-run` means that a hook is missing, or that a schedule could not be completed. `skipped` means that
+   * the options or the adapter exclude the anomaly.
+   */
   readonly verdict: 'reproduced' | 'prevented' | 'not-run' | 'skipped'
   /** Whether the claimed guarantee forbids the anomaly. Always true for a trace. */
   readonly isForbidden: boolean
@@ -33,9 +36,9 @@ export interface AnomalyResult {
   readonly schedules: number
   /** The run that shows the verdict, with its steps and history. Null if there is none. */
   readonly run: RealRun | null
-  /** For a violation in the catalogue: the value of the option `replay` that runs only its schedule. */
+  /** The value of the option `replay` that runs only the violating schedule. Only a reproduced anomaly of the catalogue has one. */
   readonly replay?: string
-  /** For a violation in the catalogue: the commands that its run sent to servers. */
+  /** The commands that the violating run sent to servers. Only a reproduced anomaly of the catalogue has them. */
   readonly commands?: readonly SystemCommand[]
 }
 

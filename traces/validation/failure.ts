@@ -29,7 +29,7 @@ export interface Failure {
 export interface Difference extends Mismatch {
   /** The candidate step, or null if the event only observes the state. */
   readonly step: TraceStep | null
-  /** `arguments` if the step's arguments do not match; `state` if they match but the resulting state does not. */
+  /** The part of the step that differs from the event: its `arguments`, or the resulting `state` if the arguments match. */
   readonly of: 'arguments' | 'state'
 }
 

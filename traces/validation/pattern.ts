@@ -11,7 +11,7 @@ export interface Mismatch {
   /** The path to the difference, such as `.message.term` or `[0]`. Empty for the whole value. */
   readonly path: string
   readonly logged: Json
-  /** Absent if the model has no value at this path. */
+  /** The model's value at this path. It is absent if the model has none there. */
   readonly model?: Json
 }
 

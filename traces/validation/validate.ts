@@ -60,7 +60,7 @@ export interface Validation {
   readonly model: string
   readonly constants: TraceDocument['constants']
   readonly bugs: readonly string[]
-  /** `explained` if `trace` explains the log, `impossible` if no path does, and `inconclusive` if a limit ended the search. */
+  /** The verdict: `explained` if `trace` explains the log, `impossible` if no path does, and `inconclusive` if a limit ended the search. */
   readonly verdict: 'explained' | 'impossible' | 'inconclusive'
   /** The limit that ended the search, if any. `hidden` refers to `maxHidden`. */
   readonly limit: Limit | 'hidden' | null
@@ -70,7 +70,7 @@ export interface Validation {
   readonly explained: number
   /** A path that explains that prefix. */
   readonly trace: TraceDocument
-  /** For each step of `trace`, the index of the event that it explains, or null for a hidden step. */
+  /** The index of the log event that each step of `trace` explains, or null for a hidden step. */
   readonly stepEvents: readonly (number | null)[]
   /** The diagnosis of the first unexplained event, or null if all are explained. */
   readonly failure: Failure | null

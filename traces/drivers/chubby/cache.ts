@@ -27,7 +27,10 @@ interface CacheNodeState {
   readonly notified?: number | null
 }
 
-/** Its memory is the newest value of which it has been notified, or 0. Events may arrive out of order. */
+/**
+ * The state of a node in the cache model. Its memory is the newest value of which it has been notified, or 0. Events may arrive out of
+ * order.
+ */
 type CacheCell = NodeCell<CacheNodeState, number>
 
 /** Distinguishes the IDs of reads from those of writes. */
@@ -96,9 +99,9 @@ function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {
     setup: () => [openSessions],
     slots: (c) => ({
       isDead: cells(c.clients, false as boolean),
-      /** By client, the oldest value that its pending read may return according to the events, or `null` if it is not reading. */
+      /** The oldest value that each client's pending read may return according to the events, or `null` if it is not reading. */
       oldest: cells<number | null>(c.clients, null),
-      /** By client, the ID of its pending read. */
+      /** The ID of each client's pending read, or `null` if it has none. */
       reading: cells<number | null>(c.clients, null),
       /** The ID of the write that the current master has not answered. */
       writing: cell<number | null>(null),

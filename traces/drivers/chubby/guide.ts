@@ -13,7 +13,10 @@ interface ScheduledAction {
   readonly node?: number
 }
 
-/** By action of a model: the name of the cluster's action on the same node, a function that finds it, or `null` if it is not scheduled. */
+/**
+ * Maps each action of a model to its counterpart on real nodes: the name of the cluster's action on the same node, a function that finds
+ * that action, or `null` if the step is not scheduled.
+ */
 type StepTranslations = Readonly<Record<string, string | null | ((step: TraceStep) => ScheduledAction | null)>>
 
 const clockSteps: StepTranslations = { tick: null, runAhead: 'runAhead', receive: null }

@@ -7,7 +7,7 @@ import type { NodeDriver } from '../node-driver.ts'
 import type { NodeInput } from '../protocol.ts'
 import type { CheckContext } from '../simulation/preset.ts'
 
-/** One driver may serve all three families, so each accepts the requests of the others. */
+/** The client requests of the Chubby families. One driver may serve all three families, so each accepts the requests of the others. */
 export const chubbyRequests: readonly string[] = ['acquire', 'release', 'use', 'read', 'write']
 
 /** @throws UserError `bad-driver` if the driver lacks a request, because a check without it would pass vacuously */

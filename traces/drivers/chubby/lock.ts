@@ -136,7 +136,7 @@ function createLockModel(driver: NodeDriver, guide: Guide | null): Model {
     setup: (c) => [c.isHeld ? [0, { do: 'request', f: 'acquire', value: null }] : openSessions],
     slots: (c) => ({
       isDead: cells(c.clients, false as boolean),
-      /** By client, the ticks for which its requests to the resource have been in flight. Counted only if `latency` bounds them. */
+      /** The ticks for which each client's requests to the resource have been in flight. They count only if `latency` bounds them. */
       delay: cells(c.clients, 0),
     }),
     internalSlots: ['delay'],

@@ -105,7 +105,7 @@ function createSlots(c: DynamoConstants) {
     /** How far each node's clock is ahead of `time`. It is chosen at the node's first write, so that there is one initial state. */
     ahead: cells<number | null>(c.nodes, c.skew > 0 ? null : 0),
     writes: cell<readonly ClientWrite[]>([]),
-    /** By client, the writes that were acknowledged when its pending read began. */
+    /** The writes that had been acknowledged when each client's pending read began. They are used to detect stale reads. */
     floor: cells<readonly number[]>(clients, []),
     staleRead: cell<string | null>(null),
     /** Whether a crash, a lost disk or a suspicion may have kept a write from a replica for good. Always false with anti-entropy. */
@@ -332,7 +332,10 @@ function createReadProperties(on: PropertyBuilder<DynamoLayout>, c: DynamoConsta
   return { freshReads: on.always('no read returns a value older than a write acknowledged before it began', (s) => s.staleRead ?? true) }
 }
 
-/** `check=auto` expects fresh reads if every read quorum shares an intact disk with every write quorum. */
+/**
+ * Returns whether stale reads count as violations. `check=auto` expects fresh reads if every read quorum shares an intact disk with every
+ * write quorum.
+ */
 function checksFreshness({ check, nodes, N, R, W, quorum, losses }: DynamoConstants): boolean {
   return check === 'freshness' || (check === 'auto' && R + W > N + losses && (quorum === 'strict' || nodes === N))
 }
@@ -355,7 +358,7 @@ export function actionOf({ f, isDelete }: KeyOperation): string {
   return isDelete ? 'delete' : f
 }
 
-/** A client has at most six operations, so the IDs are unique. */
+/** Returns the ID of a client's next request. A client has at most six operations, so the IDs are unique. */
 function requestId(client: number, done: number): number {
   return 10 * client + done + 1
 }

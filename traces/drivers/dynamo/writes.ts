@@ -13,7 +13,7 @@ export interface ClientWrite {
   readonly time: number
   /** The writes that this one must replace, transitively and in ascending order. */
   readonly replaces: readonly number[]
-  /** `unknown` while the write is pending, and forever if its coordinator crashes. */
+  /** The result that the client saw. It is `unknown` while the write is pending, and forever if its coordinator crashes. */
   readonly outcome: 'unknown' | 'ok' | 'fail'
 }
 

@@ -27,7 +27,10 @@ export function createDriverStep(operation: string, input: ImplementationInput |
   return { kind: 'operation', actor: 'driver', operation, argument: input }
 }
 
-/** Every scenario begins with a `start` step, so the adapter needs no setup or reset. The process remains the caller's to close. */
+/**
+ * Executes the steps of a scenario on an implementation driver. Every scenario begins with a `start` step, so the adapter needs no setup or
+ * reset. The process remains the caller's to close.
+ */
 export class DriverAdapter implements Adapter {
   readonly name: string
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
@@ -56,7 +59,10 @@ export class DriverAdapter implements Adapter {
 
   async teardown(): Promise<void> {}
 
-  /** @throws UserError `bad-driver` */
+  /**
+   * Sends a step's input to the driver, if it has one, and returns the outcome.
+   * @throws UserError `bad-driver`
+   */
   async step(step: RealStep): Promise<StepResult> {
     const input = step.kind === 'operation' ? (step.argument as ImplementationInput | null) : null
     return { outcome: input === null ? { kind: 'ok', value: this.#state } : this.#send(input), completed: [] }
@@ -100,7 +106,10 @@ export class DriverAdapter implements Adapter {
     }
   }
 
-  /** An encoder that omits zero values, as Go's `omitempty` does, would otherwise hide every divergence to zero. */
+  /**
+   * Fails unless a reply has the same variables as the first. An encoder that omits zero values, as Go's `omitempty` does, would otherwise
+   * hide every divergence to zero.
+   */
   #requireSameVariables(reported: readonly string[]): void {
     const { compared } = this.#variables
     const remedy = 'report the same variables in every reply, even if they are empty'

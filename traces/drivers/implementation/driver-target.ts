@@ -50,7 +50,10 @@ export class DriverTarget implements Target {
     return null
   }
 
-  /** @throws UserError `bad-driver` if the driver's first line maps an action that the model does not have */
+  /**
+   * Validates the driver's actions against the model, and opens the target.
+   * @throws UserError `bad-driver` if the driver's first line maps an action that the model does not have
+   */
   async open(options: TargetOptions, _: Scenario, replayed: Replay): Promise<OpenTarget> {
     this.#validateActions(replayed.program)
     return openInProcess(this.name, options, () => this.adapter)

@@ -17,9 +17,9 @@ export type ExpectedValue =
 /** A TLA+ function, record or sequence. It matches an object, or an array if its domain is 1..n or 0..n. */
 interface TlaFunction {
   readonly kind: 'function'
-  /** Set for a JavaScript object or `Map`, which never is an array. */
+  /** Whether the value is a JavaScript object or `Map`, which never matches an array. */
   readonly isObject?: true
-  /** In the order of the domain. */
+  /** The function's arguments and values, in the order of the domain. */
   readonly entries: readonly (readonly [key: ExpectedValue, value: ExpectedValue])[]
 }
 

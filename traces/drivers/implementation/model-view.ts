@@ -8,7 +8,10 @@ import { decodeItf, decodeTagged, type ExpectedValue, encodeJson, exactValue } f
 /** The variables of a state, by name. */
 export type ModelVariables = ReadonlyMap<string, ExpectedValue>
 
-/** A variable is a TLA+ variable, a slot, or a family of slots. Each part of a network is a variable of its own, such as `net.inbox`. */
+/**
+ * Returns the variables of a state by name. A variable is a TLA+ variable, a slot, or a family of slots. Each part of a network is a
+ * variable of its own, such as `net.inbox`.
+ */
 export function readVariables({ program, view }: Simulation, state: State): ModelVariables {
   if (program.tlc !== null && program.itf !== null)
     return new Map(Object.entries(program.itf(view(state))).map(([name, value]) => [name, decodeItf(value)]))

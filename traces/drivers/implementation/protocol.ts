@@ -24,7 +24,7 @@ export type ImplementationInput =
   | { readonly do: 'start'; readonly model: string; readonly constants: JsonObject; readonly state: JsonObject }
   | { readonly do: 'step'; readonly action: string; readonly args: readonly Json[] }
 
-/** Has exactly one field. */
+/** A driver's reply to one step. It has exactly one of these fields. */
 export interface ImplementationReply {
   /** The observed values of some of the model's variables. */
   readonly state?: JsonObject
@@ -34,7 +34,7 @@ export interface ImplementationReply {
   readonly failed?: string
 }
 
-/** Go encodes an empty map or slice as `null`. */
+/** Extends a schema to read `null` as `empty`. Go encodes an empty map or slice as `null`. */
 function emptyIfNull<T>(schema: z.ZodType<T>, empty: T): z.ZodType<T> {
   return schema.nullable().transform((value) => value ?? empty)
 }

@@ -45,7 +45,10 @@ export async function fuzzDriver(model: Model, options: DriverFuzzOptions): Prom
   return withDriverProcess(options, (process) => fuzzProcess(model, process, walkOptions))
 }
 
-/** @param process remains the caller's to close */
+/**
+ * Runs random walks of a model on a running implementation driver.
+ * @param process remains the caller's to close
+ */
 export async function fuzzProcess(model: Model, process: DriverProcess, options: WalkOptions): Promise<DriverFuzzResult> {
   const target = new DriverTarget(process, model)
   const result = await runWalks(model, target, options)

@@ -27,7 +27,10 @@ export type RaftConstantDecls = Readonly<Record<BudgetName | 'servers' | 'spares
 
 export type RaftConstants = Constants<RaftConstantDecls>
 
-/** Other budgets default to 0. A stale read needs three nodes, which makes `raft-clients` the largest search. */
+/**
+ * The default constants for each bundled Raft model. Other budgets default to 0. A stale read needs three nodes, which makes `raft-clients`
+ * the largest search.
+ */
 const defaultsByModel: Readonly<Record<string, Partial<RaftConstants>>> = {
   raft: { elections: 2, restarts: 1 },
   'raft-clients': { isElected: true, elections: 1, writes: 1, reads: 1 },

@@ -159,8 +159,8 @@ function restartVoters(phases: readonly RaftPhase[], initiallyLed: readonly numb
 }
 
 /**
- * Before an election that follows a membership change, lets the leader replicate to a majority that includes the candidate, and then
- * commit a write under the new configuration.
+ * Inserts phases before each election that follows a membership change. They let the leader replicate to a majority that includes the
+ * candidate, and then commit a write under the new configuration.
  */
 function commitChanges(phases: readonly RaftPhase[], members: number, canWrite: boolean): RaftPhase[] {
   let changer: number | null = null
@@ -251,7 +251,10 @@ function matchPhase(phase: RaftPhase, event: ClusterEvent, isFifo: boolean): Ret
   return acceptsMessage(phase, from, node, message.kind, isFifo) ? 'allowed' : null
 }
 
-/** On a FIFO network, a phase accepts every message of its channels, because the one that it waits for may be behind them. */
+/**
+ * Returns whether a message may be delivered in a phase. On a FIFO network, a phase accepts every message of its channels, because the one
+ * that it waits for may be behind them.
+ */
 function acceptsMessage(phase: RaftPhase, from: number, to: number, kind: string, isFifo: boolean): boolean {
   switch (phase.is) {
     case 'vote': {

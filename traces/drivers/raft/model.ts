@@ -141,7 +141,7 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
   })
 }
 
-/** A commit index beyond the log of a new node means that the driver counts differently. */
+/** Rejects a driver whose new node has a commit index beyond its log, which means that the driver counts differently. */
 function requireCommitWithinLog(driver: NodeDriver, after: RaftNodeState, input: NodeInput): void {
   const { length } = logOf(after)
   if (after.committed <= length) return

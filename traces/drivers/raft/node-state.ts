@@ -29,7 +29,7 @@ export interface RaftMemory {
   readonly led: readonly number[]
   /** The entries that the node has ever reported as committed. */
   readonly committed: ReportedLog
-  /** For each of them, the node's term when it first did. The entry was committed in that term or an earlier one. */
+  /** The node's term when it first reported each entry of `committed`. The entry was committed in that term or an earlier one. */
   readonly committedIn: readonly number[]
   /**
    * The number of restarts in which the node lost entries, its commit index, its term or its vote, or remained the leader. It exempts

@@ -3,7 +3,7 @@ import { ample, type Budgets, type CheckContext, type PresetCluster, type Simula
 import { requestBudgets } from './constants.ts'
 import { isLeading, type RaftCell } from './node-state.ts'
 
-/** Every reply contains the node's log, so long logs are slow. */
+/** The most writes and reads in a simulated run. Every reply contains the node's log, so long logs are slow. */
 const clientBudgets = { write: 16, read: ample }
 /** The further requests that each bundled model is about. */
 const requestsByModel: Readonly<Record<string, object>> = {
@@ -51,7 +51,10 @@ export const raftPreset: SimulationPreset = {
   finish: 'stabilize',
 }
 
-/** @param asksFollowers whether followers get requests too, provided that the driver and the user allow it */
+/**
+ * Returns the budgets of requests and faults for a simulated run.
+ * @param asksFollowers whether followers get requests too, provided that the driver and the user allow it
+ */
 function listBudgets({ greeting, model, given }: CheckContext, asksFollowers: boolean): Budgets {
   const { driver: version, requests, network } = greeting
   const leaderOnly = Boolean(given['leaderOnly'] ?? (version === 1 || !asksFollowers))
@@ -82,7 +85,10 @@ function makeCall(cluster: PresetCluster, action: string, node: number): void {
   if (!isServed && !cluster.isBusy && !cluster.takeAnywhere('heartbeat', node)) elect(cluster, node)
 }
 
-/** A driver's own timers are typically leases, during which a node ignores candidates. */
+/**
+ * Fires the timers of all nodes, and then starts an election. A driver's own timers are typically leases, during which a node ignores
+ * candidates.
+ */
 function elect(cluster: PresetCluster, node: number): void {
   for (const other of cluster.nodes) cluster.take('timer', other)
   cluster.takeAnywhere('election', node)

@@ -141,7 +141,10 @@ function voteStays(before: RaftCell, after: RaftCell): PredicateResult {
   return `in term ${after.term}, the vote changes from ${literal(before.vote ?? null)} to ${literal(after.vote ?? null)}`
 }
 
-/** If the log shrinks below the commit index instead, the library violates `committedStays`. */
+/**
+ * Checks that the commit index does not advance beyond the end of the log. If the log shrinks below the commit index instead, the library
+ * violates `committedStays`.
+ */
 function commitWithinLog(before: RaftCell, after: RaftCell): PredicateResult {
   const { length } = logOf(after)
   if (after.committed <= Math.max(length, before.committed)) return true

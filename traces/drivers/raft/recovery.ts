@@ -17,10 +17,10 @@ export interface RecoveringNodes {
   readonly give: (node: number, input: NodeInput) => NodeReply['sent']
 }
 
-/** Enough for a library that backs up by one entry per heartbeat. */
+/** The most rounds that a recovery may take. They suffice for a library that backs up by one entry per heartbeat. */
 const maxRounds = 60
 const maxInputsPerRound = 100
-/** A leader that makes no progress gets its other timers, and a refused write again, this often. */
+/** The number of rounds between retries, in which a leader that makes no progress gets its other timers, and a refused write again. */
 const retryRounds = 8
 /** The ID and value of the first write, above those of the clients. */
 const firstWrite = 1001

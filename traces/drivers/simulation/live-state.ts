@@ -59,7 +59,10 @@ export class LiveState {
     return all.filter((args) => action.when?.(this.#view, ...args) ?? true)
   }
 
-  /** @param args an element of `listArguments` */
+  /**
+   * Applies an action to the state in place, and records the step.
+   * @param args an element of `listArguments`
+   */
   take(name: string, args: readonly Json[]): void {
     const action = this.#findAction(name)
     this.#before = [...this.#nodes]

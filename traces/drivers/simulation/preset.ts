@@ -40,7 +40,7 @@ export interface SimulationPreset {
   readonly drawBudgets: (context: CheckContext, random: RandomStream, run: number) => Budgets
   /** Returns the budgets of the swarm walks on one cluster, which is numbered from 0. Defaults to `drawBudgets`. */
   readonly drawWalkBudgets?: (context: CheckContext, random: RandomStream, cluster: number) => Budgets
-  /** By action, the relative frequencies from which each run picks one. */
+  /** Maps each action to its possible relative frequencies. Each run picks one of them. */
   readonly weights: Readonly<Record<string, readonly number[]>>
   /** Makes a planned call. Defaults to `takeAnywhere`. */
   readonly call?: (cluster: PresetCluster, action: string, node: number) => void

@@ -34,7 +34,7 @@ export interface FamilySimulation {
   readonly trace: TraceDocument | null
   /** The properties that some run exercised. */
   readonly tested: ReadonlySet<string>
-  /** By action, how often it was taken. */
+  /** Maps each action's name to the number of times that it was taken. */
   readonly actions: ReadonlyMap<string, number>
   /** The number of steps of the longest run. */
   readonly longest: number
@@ -53,15 +53,15 @@ interface SimulationTarget {
   createContext(options: Pick<CheckOptions, 'constants'>): CheckContext
 }
 
-/** Drivers have no clock, so only the ratio of the time between calls to the latency matters. */
+/** The simulated network latency. Drivers have no clock, so only the ratio of the time between calls to the latency matters. */
 const latencyMs = 10
 const callIntervalsMs = [3, 10, 25]
 const callCounts = [12, 25, 50]
-/** The rest of a plan is skipped after this many events. Some libraries answer every reply with another message. */
+/** The number of events after which the rest of a plan is skipped. Some libraries answer every reply with another message. */
 const maxEvents = 1500
 /** The budget of each of the two phases of shrinking: the candidates tried, and the inputs that the cache could not answer. */
 const shrinking = { attempts: 200, inputs: 4000 } as const
-/** The runs are followed by one swarm walk for this many of them. */
+/** The ratio of simulated runs to the swarm walks that follow them. */
 const runsPerWalk = 3
 /** The number of walks after which the budgets and the size of the cluster are drawn again. */
 const walksPerCluster = 10

@@ -9,7 +9,7 @@ export interface LeaseState {
   readonly served: readonly number[]
 }
 
-/** By default there are two clients and a lease lasts two ticks. */
+/** A model of a lock with a lease. By default there are two clients and a lease lasts two ticks. */
 export const leases: Model = defineModel({
   name: 'leases',
   about: 'Clients acquire and release a lock with a lease',

@@ -59,7 +59,10 @@ export function historyOfQueue(taken: readonly ReplayedStep[]): readonly History
   return events.map((event, index) => ({ ...event, index }))
 }
 
-/** `once`: no message takes effect twice. `ordered`: messages take effect in order. `all`: no message is lost. */
+/**
+ * A delivery guarantee of a queue. `once`: no message takes effect twice. `ordered`: messages take effect in order. `all`: no message is
+ * lost.
+ */
 export type QueueGuarantee = 'once' | 'ordered' | 'all'
 
 /** Checks a guarantee. A message counts as lost only if it never took effect and the last `receive` found the queue empty. */

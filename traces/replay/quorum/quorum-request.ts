@@ -13,7 +13,7 @@ import { type OptionRules, validateOptions } from '../../../core/options.ts'
 export interface QuorumVersion {
   readonly time: number
   readonly value: number
-  /** Set if the version records a deletion. `value` then only identifies it. */
+  /** Whether the version records a deletion. `value` then only identifies it. */
   readonly isTombstone?: true
 }
 
@@ -35,7 +35,7 @@ export interface QuorumOptions {
   readonly R: number
   /** The write quorum. */
   readonly W: number
-  /** With `sloppy`, other servers stand in for unreachable owners, and store hints. */
+  /** The kind of quorum. With `sloppy`, other servers stand in for unreachable owners, and store hints. */
   readonly quorum: 'strict' | 'sloppy'
   /**
    * Read repair. `after` writes the result back after replying. `before` replies only once W servers have it. `at once` is like `before`,

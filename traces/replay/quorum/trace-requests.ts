@@ -24,7 +24,7 @@ export interface TraceRequest {
   end: number | null
 }
 
-/** These actions affect only which replicas a request reaches. */
+/** The model's actions that affect only which replicas a request reaches. */
 const networkActions: readonly string[] = ['drop', 'partition', 'heal', 'suspect', 'trust', 'sendLater']
 
 /**

@@ -16,7 +16,7 @@ type LogValue = {
   readonly log: readonly number[]
   /** The request ID of each entry. */
   readonly requests: readonly number[]
-  /** Only in `log` events. */
+  /** Whether the server was the leader. Only `log` events have this field. */
   readonly isLeader?: boolean
 }
 
@@ -112,7 +112,10 @@ function* checkLogMatching(observations: readonly Observation[]): Iterable<strin
   }
 }
 
-/** An entry that a server reports as committed was committed no later than that server's current term. */
+/**
+ * Yields a message for each leader that lacks an entry committed in an earlier term. An entry that a server reports as committed was
+ * committed no later than that server's current term.
+ */
 function* checkLeaderCompleteness(observations: readonly Observation[]): Iterable<string> {
   for (const commit of ofKind('commit', observations)) {
     for (const leader of ofKind('lead', observations)) {
@@ -123,7 +126,10 @@ function* checkLeaderCompleteness(observations: readonly Observation[]): Iterabl
   }
 }
 
-/** As in the model, a server also violates the property if it removes an entry that it has committed. */
+/**
+ * Yields a message for each pair of commits that disagree on an entry. As in the model, a server also violates the property if it removes
+ * an entry that it has committed.
+ */
 function* checkStateMachineSafety(observations: readonly Observation[]): Iterable<string> {
   const commits: Observation[] = []
   for (const one of observations) {

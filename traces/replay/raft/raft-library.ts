@@ -22,7 +22,7 @@ export type ObservedNode = NodeState & {
 export interface Packet {
   readonly from: number
   readonly to: number
-  /** A `rejection` is a negative response that does not specify the kind of its request. */
+  /** The type of the message. A `rejection` is a negative response that does not specify the kind of its request. */
   readonly kind: 'requestVote' | 'requestVoteResult' | 'appendEntries' | 'appendEntriesResult' | 'rejection' | 'other'
   readonly term: number
   /** Whether a response is positive. Null for a request. */

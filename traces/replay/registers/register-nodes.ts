@@ -56,8 +56,8 @@ export class RefusedError extends Error {
 }
 
 /**
- * Values are padded to this size so that a link's byte count shows when a log entry has crossed it. Other traffic in the meantime is much
- * smaller.
+ * The size to which values are padded, so that a link's byte count shows when a log entry has crossed it. Other traffic in the meantime is
+ * much smaller.
  */
 export const entryBytes = 16_384
 

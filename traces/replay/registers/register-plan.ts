@@ -63,7 +63,7 @@ class RegisterPlanner {
   readonly #held = new Set<string>()
   /** The actor that waits for each write, by "term index" of its log entry. */
   readonly #actors = new Map<string, string>()
-  /** For each server, the index of the last write that an election has made it apply. */
+  /** Maps each server to the index of the last write that an election has made it apply. */
   readonly #caughtUpTo = new Map<number, number>()
   #leader = 0
   #retries = 0
@@ -204,7 +204,10 @@ class RegisterPlanner {
     return [registerAt(log, lastApplied, this.#deduplicates), ...later.map((index) => registerAt(leaderLog, index, this.#deduplicates))]
   }
 
-  /** @param isConfirmed Whether the model answers after a round trip to a majority, for which a real leader needs open links. */
+  /**
+   * Plans a read for each client whose read the model answers in this step.
+   * @param isConfirmed Whether the model answers after a round trip to a majority, for which a real leader needs open links.
+   */
   #planReads(node: number, isConfirmed: boolean, of: number): void {
     const { clients, writers, writes } = this.#trace.constants as Readonly<Record<'clients' | 'writers' | 'writes', number>>
     for (const reader of ids(clients)) {

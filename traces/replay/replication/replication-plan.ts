@@ -57,7 +57,7 @@ export function replicationPlan(replayed: Replay): Scenario {
   /** The states in which a system without the trace's bugs may be after each step. */
   const correct = trace.bugs.length > 0 ? correctStates(replication, replayed).map((all) => all.map(modelState)) : []
   const acknowledged: number[] = []
-  /** For each demoted server, the writes copied by its initial sync. The model ships these in later steps. */
+  /** Maps each demoted server to the writes that its initial sync copied. The model ships these in later steps. */
   const copied = new Map<number, readonly number[]>()
 
   const planStep = ({ action, args }: (typeof steps)[number], i: number): readonly PlannedStep[] => {

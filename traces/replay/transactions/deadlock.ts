@@ -13,7 +13,10 @@ const deadlockCodes = ['40P01', '1213']
 /** PostgreSQL rejects the victim's COMMIT. In MariaDB it succeeds, with nothing to commit. */
 const abortedTransactionCodes = ['25P02']
 
-/** @param scenario The plan for the trace's own steps. */
+/**
+ * Extends the plan of a trace that ends in a deadlock with the steps in which the server resolves it.
+ * @param scenario The plan for the trace's own steps.
+ */
 export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
   const { trace, states, simulation } = replayed
   const last = states.at(-1) as State

@@ -14,7 +14,7 @@ export const lockTimeoutCodes: readonly string[] = ['1205', '55P03']
 export interface SqlRequest {
   readonly is: DatabaseOperation
   readonly key: string | null
-  /** True for an intermediate write, which the same transaction later overwrites. */
+  /** Whether this is an intermediate write, which the same transaction later overwrites. */
   readonly isDraft?: boolean
 }
 

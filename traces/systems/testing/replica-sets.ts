@@ -49,7 +49,10 @@ function replicate(cluster: Cluster): void {
   for (const node of cluster.logs.keys()) cluster.gossip(node)
 }
 
-/** By default, a write needs a majority, and replicas forward reads. Replication runs on a timer. */
+/**
+ * Returns the adapter of an in-memory primary with backups, which `variants` modify. By default, a write needs a majority, and replicas
+ * forward reads. Replication runs on a timer.
+ */
 export function connectPrimaryBackup(...variants: readonly string[]): ReplicaSetSpec<Cluster> {
   const has = (variant: string): boolean => variants.includes(variant)
   const ship = (cluster: Cluster): void => {

@@ -18,14 +18,14 @@ export interface LockDelay {
 interface Entry {
   readonly LockIndex: number
   readonly Session?: string
-  /** Base64-encoded JSON. */
+  /** The stored value, as Base64-encoded JSON. */
   readonly Value: string
 }
 
-/** Longer than any run, so that sessions end only through an explicit step. */
+/** The lifetime of a session. It is longer than any run, so that sessions end only through an explicit step. */
 const sessionTtl = '1h'
 
-/** Node's timers may fire slightly early. */
+/** The extra time to wait after a lock delay, because Node's timers may fire slightly early. */
 const timerMarginMs = 20
 
 export class ConsulLock implements LockService {
@@ -74,7 +74,7 @@ export class ConsulLock implements LockService {
     return (await this.#server.request('PUT', `session/renew/${this.#sessions.get(token)}`)) !== null
   }
 
-  /** Destroying a session invalidates it as its TTL would: Consul frees the lock and starts the lock delay. */
+  /** Expires a lease by destroying its session. As when the TTL ends, Consul frees the lock and starts the lock delay. */
   async expire(_client: string, token: number): Promise<void> {
     await this.#server.request('PUT', `session/destroy/${this.#sessions.get(token)}`)
     if (this.#delay.isAwaited) await sleep(this.#delay.seconds * 1000 + timerMarginMs)

@@ -30,8 +30,9 @@ export const consulTarget: Target = {
 }
 
 /**
- * A replay skips the model's ticks, so any real delay would appear to prevent every trace. A delay protects only against requests of bounded
- * latency, and only if the trace has not already waited for one. Such a trace gets Consul's longest delay; all others outlast a short one.
+ * Chooses the lock delay with which a trace is replayed. A replay skips the model's ticks, so any real delay would appear to prevent every
+ * trace. A delay protects only against requests of bounded latency, and only if the trace has not already waited for one. Such a trace gets
+ * Consul's longest delay; all others outlast a short one.
  */
 function chooseLockDelay({ property, constants, bugs }: TraceDocument): LockDelay {
   const lacksDelay = constants['lockDelay'] === 0 || bugs.includes('no-lock-delay')

@@ -11,7 +11,7 @@ import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../../.
 import { withVersion } from '../../../servers/versions.ts'
 import { LockConfig, type LockOptions, type LockService, type StoredLock, serverIndexFor } from '../../replay/locks/lock-service.ts'
 
-/** Longer than any run, so that leases expire only through an explicit step. */
+/** The duration of a lease. It is longer than any run, so that leases expire only through an explicit step. */
 const leaseSeconds = 3600
 
 export class EtcdLock implements LockService {

@@ -72,7 +72,7 @@ export class EtcdRegister implements RegisterNodes {
   /** Does nothing, because actors have no dedicated connections. */
   async close(): Promise<void> {}
 
-  /** Each run uses a new key, so that writes still in flight from an earlier run cannot affect it. */
+  /** The key that stores the register. Each run uses a new key, so that writes still in flight from an earlier run cannot affect it. */
   get #key(): string {
     return `${this.#root}/${this.#runs}`
   }

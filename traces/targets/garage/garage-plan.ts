@@ -28,7 +28,10 @@ export const noQuorumCode = '503'
 /** The bugs that affect only which siblings a write replaces. */
 const replayableBugs: readonly string[] = ['siblings-dropped', 'clock-without-dot', 'clock-truncated']
 
-/** With more replicas, a write that misses its quorum may or may not arrive at the other nodes that it can reach. */
+/**
+ * The largest N of a trace that can be replayed. With more replicas, a write that misses its quorum may or may not arrive at the other
+ * nodes that it can reach.
+ */
 const maxReplicas = 3
 
 /** The candidate orders of requests: reads and writes each take effect either when they start or when they complete. */
@@ -105,7 +108,10 @@ export function auditQuorum(first: number, { N, R }: Omit<Quorums, 'W'>): readon
   return ids(R).map((i) => (first + i) % N)
 }
 
-/** @throws UserError `bad-option` if no consistency mode has the trace's quorums */
+/**
+ * Returns the consistency mode of Garage that has the trace's quorums.
+ * @throws UserError `bad-option` if no consistency mode has the trace's quorums
+ */
 export function modeOf({ constants }: TraceDocument): ConsistencyMode {
   const quorums = constants as unknown as Quorums
   const format = ({ R, W }: Quorums): string => `R=${R} W=${W}`
@@ -148,7 +154,9 @@ function planRequest({ client, write, replicas, end }: TraceRequest, of: number,
   }
 }
 
-/** A write without a quorum is indeterminate, because its coordinator may have stored it. */
+/**
+ * Builds the client history of the replayed steps. A write without a quorum is indeterminate, because its coordinator may have stored it.
+ */
 function buildHistory(taken: readonly Pick<ReplayedStep, 'planned' | 'outcome'>[], hasSiblings: boolean): readonly HistoryEvent<Value>[] {
   const events: Omit<HistoryEvent<Value>, 'index'>[] = []
   for (const { planned, outcome } of taken) {

@@ -94,7 +94,10 @@ export class MemcachedCache implements Adapter {
     return this.#set(cacheFact, value, ` C${lease}`)
   }
 
-  /** @param condition An optional CAS flag, such as ` C12`. */
+  /**
+   * Stores a value, and returns an error if the server refuses it.
+   * @param condition An optional CAS flag, such as ` C12`.
+   */
   async #set(key: string, value: number, condition = ''): Promise<OperationResult> {
     const text = String(value)
     const { code } = await this.#command(`ms ${key} ${text.length}${condition}`, text)

@@ -25,7 +25,10 @@ export class PostgresRecovery implements Adapter {
   readonly #level: string
   readonly #size: TableSize
   readonly #sessions = new Map<string, Client>()
-  /** A suspended process would not notice the end of its postmaster, and has its own process group, so it needs its own reaper. */
+  /**
+   * The suspended WAL writer, or null if there is none. A suspended process would not notice the end of its postmaster, and has its own
+   * process group, so it needs its own reaper.
+   */
   #walWriter: { readonly pid: number; readonly reaper: ProcessReaper } | null = null
   #version = ''
 

@@ -44,7 +44,10 @@ export const postgresReplicationTarget: Target = {
     }),
 }
 
-/** @throws UserError `bad-option` if a server follows a new primary */
+/**
+ * Plans the replay of a replication trace in which no server rejoins.
+ * @throws UserError `bad-option` if a server follows a new primary
+ */
 function planWithoutRejoining(replayed: Replay): Scenario {
   const scenario = replicationPlan(replayed)
   const demotion = scenario.steps.find(({ step }) => step.kind === 'demote')

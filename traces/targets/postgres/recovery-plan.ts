@@ -10,14 +10,17 @@ import type { HistoryFinding, PlannedStep, ReplayedStep, Scenario } from '../../
 
 export type RecoveryOperation = 'update' | 'commit' | 'abort' | 'read'
 
-/** Only an update has a `page`. */
+/** The argument of an operation in a replay of the model `recovery`. Only an update has a `page`. */
 export type RecoveryArgument = { readonly transaction: number; readonly page?: number }
 
 type ModelState = StorageEngine & { readonly outcomes: readonly string[] }
 
 const replayableBug = 'acknowledged-before-sync'
 
-/** @throws UserError `bad-option` for any other trace, whose disk faults the target cannot inject */
+/**
+ * Plans the replay of a trace that violates `durability` through `replayableBug`.
+ * @throws UserError `bad-option` for any other trace, whose disk faults the target cannot inject
+ */
 export function recoveryPlan({ trace, states, simulation }: Replay): Scenario {
   if (trace.property !== 'durability' || trace.bugs.join() !== replayableBug || trace.constants['passes'] !== 'both')
     throw new UserError(

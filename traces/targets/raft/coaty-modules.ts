@@ -24,7 +24,10 @@ export interface CoatyModules {
   readonly MessageType: Readonly<Record<string, number>>
 }
 
-/** @throws Error if the package is not installed */
+/**
+ * Loads the parts of `@coaty/consensus.raft` that a replay needs.
+ * @throws Error if the package is not installed
+ */
 export function loadCoatyModules(): CoatyModules {
   return loadWithoutSqlite(() => {
     const { RawNode } = require('@coaty/consensus.raft/ported/rawnode.js') as Pick<CoatyModules, 'RawNode'>

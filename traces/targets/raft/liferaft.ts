@@ -14,7 +14,7 @@ import {
   type RaftNode,
 } from '../../replay/raft/raft-library.ts'
 
-/** The packages are optional, so they are loaded on demand. */
+/** Loads liferaft and its storage on demand, because those packages are optional. */
 const require = createRequire(import.meta.url)
 
 export const liferaftRemedy = 'run: npm install @markwylde/liferaft memdown'
@@ -57,7 +57,10 @@ class LiferaftNode implements RaftNode {
     this.#send = send
     const io: LogActivity = { holdsReads: false, heldReads: [], closed: Promise.resolve(), writes: new Set() }
     this.#io = io
-    /** The library does not await these writes, so a rejection would end the process. `receive` reports it instead. */
+    /**
+     * Records a pending write to the log, and suppresses its rejection. The library does not await these writes, so a rejection would end
+     * the process. `receive` reports it instead.
+     */
     const trackWrite = (write: Promise<unknown>): Promise<unknown> => {
       io.writes.add(write)
       return write.catch(() => {})
@@ -191,7 +194,9 @@ const packetKinds: Readonly<Record<string, Packet['kind']>> = {
 
 const responseResults: Readonly<Record<string, boolean>> = { 'append ack': true, 'append fail': false, error: false }
 
-/** Only steps fire timers, so the library's own timeouts exceed the length of any run. */
+/**
+ * The options that keep liferaft's timers from firing. Only steps fire timers, so the library's own timeouts exceed the length of any run.
+ */
 const disabledTimers = { 'election min': '5 days', 'election max': '6 days', heartbeat: '5 days' }
 
 interface LiferaftPacket {

@@ -9,7 +9,7 @@ import { RedisClients } from '../../../servers/redis/redis-clients.ts'
 import type { RedisAddress } from '../../../servers/redis/redis-server.ts'
 import { LockConfig, LockFailure, type LockOptions, type LockService, type StoredLock } from '../../replay/locks/lock-service.ts'
 
-/** Longer than any run, so that leases expire only through an explicit step. */
+/** The duration of a lease. It is longer than any run, so that leases expire only through an explicit step. */
 export const leaseMs = 3_600_000
 
 /** Deletes the lock if the caller owns it. */

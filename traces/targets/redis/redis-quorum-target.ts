@@ -10,7 +10,7 @@ import { RedisQuorum, type RedisQuorumOptions } from './redis-quorum.ts'
 
 const withoutBugs = 'without bugs'
 
-/** For each level, the coordinator options that override those of the trace. */
+/** Maps each replay level to the coordinator options that override those of the trace. */
 const levels: Readonly<Record<string, (as: QuorumOptions) => Partial<QuorumOptions>>> = {
   'as in the trace': () => ({}),
   'R + W > N': ({ N, W }) => ({ R: N - W + 1 }),

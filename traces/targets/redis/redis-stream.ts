@@ -141,7 +141,7 @@ export class RedisStream implements Adapter {
     return firstMessage((await this.#monitorCommand('XCLAIM', this.#stream, group, consumer, visibilityMs, late)) as Entries)
   }
 
-  /** After a crash, returns the consumer's first unacknowledged message. */
+  /** Returns a consumer's first unacknowledged message if it has just restarted after a crash, and otherwise null. */
   async #readPending(consumer: string): Promise<ReceivedMessage | null> {
     return this.#restarted.delete(consumer) ? this.#read(consumer, '0') : null
   }

@@ -30,7 +30,10 @@ export const redisTransactionsTarget: Target = {
     }),
 }
 
-/** @throws UserError `bad-option` if a wait for a lock times out */
+/**
+ * Plans the replay of a transaction trace on Redis.
+ * @throws UserError `bad-option` if a wait for a lock times out
+ */
 function planWithoutLocks(replayed: Replay): Scenario {
   const scenario = transactionsPlan(replayed)
   const timeout = scenario.steps.find(({ step }) => step.kind === 'expire')

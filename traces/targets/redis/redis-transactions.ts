@@ -125,7 +125,7 @@ export class RedisTransactions implements Adapter {
     return writes
   }
 
-  /** A missing item has its initial value of 0, and a missing row is null. */
+  /** Parses a stored value. A missing item has its initial value of 0, and a missing row is null. */
   #parseValue(key: string, stored: string | null = null): number | null {
     if (stored !== null) return Number(stored)
     return this.#options.keyspace.rows.includes(key) ? null : 0

@@ -57,7 +57,7 @@ export class ZookeeperLock implements LockService {
     return isOwn
   }
 
-  /** Any request extends a session. */
+  /** Extends the client's session, as any request does, and returns whether the client still holds the lock. */
   async renew(client: string, token: number): Promise<boolean> {
     return (await (await this.#connectionOf(client)).stat(this.#config.lock))?.created === token
   }

@@ -59,7 +59,7 @@ export class ZookeeperRegister implements RegisterNodes {
     return this.#ensemble.catchUp(server)
   }
 
-  /** A follower stops serving as soon as it notices that the connection to its leader is closed. */
+  /** Waits until an isolated follower stops serving, which it does as soon as it notices that the connection to its leader is closed. */
   async awaitIsolation(server: number): Promise<void> {
     if (server === 0) return
     const port = this.#ensemble.ports[server] ?? 0
@@ -80,7 +80,7 @@ export class ZookeeperRegister implements RegisterNodes {
     return decodeEntry((await mapRefusal(connection.get(this.#path))).data)
   }
 
-  /** A server may queue a local read behind an uncommitted write. */
+  /** Returns whether a read may have to wait. A server may queue a local read behind an uncommitted write. */
   canReadBlock(hasPendingOperations: boolean): boolean {
     return hasPendingOperations || this.#options.reads === 'after sync'
   }
@@ -94,7 +94,10 @@ export class ZookeeperRegister implements RegisterNodes {
     this.#connections.clear()
   }
 
-  /** Each run uses a new node, so that writes still in flight from an earlier run cannot affect it. */
+  /**
+   * The path of the znode that stores the register. Each run uses a new node, so that writes still in flight from an earlier run cannot
+   * affect it.
+   */
   get #path(): string {
     return this.#runs === 0 ? this.#options.path : `${this.#options.path}-${this.#runs}`
   }
