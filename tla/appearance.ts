@@ -51,7 +51,10 @@ function namesIn(value: TlaValue): string[] {
   return value instanceof ModelValue ? [value.name] : typeof value === 'string' ? [value] : []
 }
 
-/** TLC repeatedly searches the parsed modules, depth first, for one that is extended but not parsed yet, or else for such an instance. */
+/**
+ * Lists the modules in the order in which TLC parses them. TLC repeatedly searches the parsed modules, depth first, for one that is
+ * extended but not parsed yet, or else for such an instance.
+ */
 function listInParseOrder(root: string, textsOf: (name: string) => ModuleTexts): string[] {
   const parsed = [root]
   const findUnparsed = (relation: 'extends' | 'instances', name: string, visited: Set<string>): string | undefined => {

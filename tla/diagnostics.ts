@@ -3,7 +3,7 @@ import { UserError } from '../core/errors.ts'
 import { placeText } from './syntax/tokens.ts'
 import type { SourcePlace } from './syntax/tree.ts'
 
-/** Further warnings are only counted. */
+/** The most warnings that are shown. Further warnings are only counted. */
 const warningsMax = 20
 
 export class Diagnostics {

@@ -32,7 +32,7 @@ export interface TlaOptions {
   readonly config?: string
   /** Rejects everything that TLC rejects. By default, a specification with a clear meaning is checked, with warnings. */
   readonly strict?: boolean
-  /** Further directories to search for modules, after that of the specification and before those in `TLA_PATH`. */
+  /** The extra directories to search for modules, after that of the specification and before those in `TLA_PATH`. */
   readonly modulePath?: readonly string[]
   /** Applies SYMMETRY without verifying it, as TLC does. */
   readonly trustSymmetry?: boolean

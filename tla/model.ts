@@ -203,7 +203,7 @@ function rejectUnsupported({ postconditions, possible, invariants, properties }:
     throw new UserError('bad-file', `${file}: a property cannot be named __proto__; rename it`)
 }
 
-/** Module-scoped constants cannot be overridden from outside. */
+/** Returns whether a check can override a configured constant. Module-scoped constants cannot be overridden from outside. */
 function isOverridable(value: ConfiguredValue): value is Extract<ConfiguredValue, { kind: 'value' }> {
   return value.kind === 'value' && value.module === null
 }
@@ -235,7 +235,7 @@ function constantsInItf({ constants }: TlcConfiguration): Readonly<Record<string
   return Object.fromEntries(constants.flatMap(({ name, value }) => (isOverridable(value) ? [[name, itfOf(value.value)]] : [])))
 }
 
-/** In the arguments of a step, a subaction's key precedes the outcome, and `actionOf` may omit either. */
+/** Splits the arguments of a step into its subaction and its outcome. The subaction's key comes first, and `actionOf` may omit either. */
 function splitArguments(
   subactions: readonly Subaction[],
   args: readonly Json[],

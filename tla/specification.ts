@@ -47,7 +47,7 @@ export interface StateFunction {
   readonly evaluate: (before: StoredState, after: StoredState) => unknown
   /** Returns `null` if the function has no generated form. */
   readonly generate: (generator: CodeGenerator) => GeneratedFunction | null
-  /** For a part of an invariant, returns the function for all of it, which is faster than its parts. */
+  /** Returns the function for the whole invariant, if this is a part of one. That function is faster than all the parts. */
   readonly whole?: () => object
 }
 
@@ -64,7 +64,7 @@ export class Specification {
   readonly describeSymmetry: ((numberOf: (value: ModelValue) => number) => Symmetry) | null
   /** The other forms of each function of state objects that this class returns. */
   readonly functions: WeakMap<object, StateFunction> = new WeakMap()
-  /** `null` if only the closure evaluator has the required checks or side effects. */
+  /** The generator of JavaScript code, or `null` if only the closure evaluator has the required checks or side effects. */
   readonly generator: CodeGenerator | null
   readonly #machine: TlaMachine
   readonly #compiler: Compiler
@@ -78,7 +78,10 @@ export class Specification {
   readonly #claims: readonly TemporalClaim[]
   /** The conjuncts of the specification that are fairness conditions. */
   readonly fairnessClaims: readonly FairnessClaim[]
-  /** Its other conjuncts, except Init and [][Next]_vars. As in TLC, only liveness properties assume them. */
+  /**
+   * The conjuncts of the specification other than Init, [][Next]_vars and fairness conditions. As in TLC, only liveness properties assume
+   * them.
+   */
   readonly premises: readonly TemporalClaim[]
 
   constructor(source: SpecificationSource, configuration: TlcConfiguration, settings: TlaSettings) {
@@ -206,7 +209,10 @@ export class Specification {
     return this.#program.assumptions.length > 0
   }
 
-  /** TLC evaluates constants before the search starts, when registers and statistics have no values. */
+  /**
+   * Reports each constant whose replacement depends on the search. TLC evaluates constants before the search starts, when registers and
+   * statistics have no values.
+   */
   #checkConstants(): void {
     for (const { name, place, value } of this.#configuration.constants) {
       if (value.kind !== 'operator') continue

@@ -40,7 +40,7 @@ export interface Subaction {
 interface CachedSuccessors {
   readonly reads: RecordingReader
   readonly outcomes: readonly OutcomeLabel[]
-  /** For each alternative, the number of outcomes that it and the earlier ones produced. */
+  /** The index at which each alternative's outcomes end: the number that it and the earlier alternatives produced. */
   readonly ends: readonly number[]
   /** The assignments of each outcome. */
   readonly changes: readonly TlaMachine['next'][]
@@ -99,7 +99,10 @@ function compileSubaction(
   // A search undoes its assignments unless it throws, so the array can be reused.
   let unassigned: TlaMachine['next'] = []
   let isClean = false
-  /** @param endAlternative called after the successors of each alternative */
+  /**
+   * Evaluates the subaction in a state, and calls `visit` for each successor.
+   * @param endAlternative called after the successors of each alternative
+   */
   const forEachSuccessor = (state: StoredState, visit: typeof found, endAlternative?: () => void): void => {
     if (!isClean) unassigned = names.map(() => undefined)
     isClean = false

@@ -45,7 +45,7 @@ export class DeclaredSymmetry {
   readonly #ties = new TieDetector()
   #tieCheck: TieCheck | null = null
 
-  /** Must be created before any other formula is compiled, so that every CHOOSE reports its ties. */
+  /** Evaluates the SYMMETRY. This must happen before any other formula is compiled, so that every CHOOSE reports its ties. */
   constructor(name: string, compiler: Compiler, named: (name: string) => Formula) {
     this.#name = name
     this.#compiler = compiler
@@ -57,6 +57,7 @@ export class DeclaredSymmetry {
   }
 
   /**
+   * Converts the SYMMETRY declaration to the engine's description of a symmetry.
    * @param numberOf returns the process number of a model value
    * @throws UserError `bad-model` if the declaration is not a set of permutations of model values
    */

@@ -20,7 +20,7 @@ import { areSame, type ListedSet, type Operand, type TlaValue } from './values/v
 /** Returns a list that identifies the result. */
 type Evaluation = (now: readonly TlaValue[], picker: ChoicePicker) => readonly TlaValue[]
 
-/** With more ways of picking than this, comparing the orbit is faster. */
+/** The most ways of breaking ties that are evaluated. With more, comparing the orbit is faster. */
 const evaluationsMax = 64
 
 export class TieCheck {

@@ -15,7 +15,7 @@ import { ExpressionGenerator, type GeneratorContext, readsNextState, Unsupported
 import { type Linker, listFreeNames, rename } from './linker.ts'
 import { giveUp } from './runtime.ts'
 
-/** By variable. */
+/** Records what an action has done so far to each variable's next value, indexed by variable. */
 type Assignments = readonly ('unassigned' | 'assigned' | 'unchanged')[]
 
 /** Generates the rest of a search. */
@@ -205,7 +205,10 @@ export class ActionGenerator {
     return this.#readPrimed(this.expressions.generateTest(e, scope, 'now'), given)
   }
 
-  /** A read of an unassigned variable may be on a path that no state takes, so it fails only at run time. */
+  /**
+   * Rewrites the reads of primed variables in generated code to match the assignments so far. A read of an unassigned variable may be on a
+   * path that no state takes, so it fails only at run time.
+   */
   #readPrimed(code: string, given: Assignments): string {
     return rename(code, (name) => {
       const status = name.startsWith('p') ? given[Number(name.slice(1))] : 'assigned'

@@ -40,7 +40,7 @@ export interface Loops {
 export interface GeneratorContext {
   readonly compiler: Compiler
   readonly linker: Linker
-  /** `null` to decide each CHOOSE by the order of values. */
+  /** The context that picks the result of each CHOOSE, or `null` to decide it by the order of values. */
   readonly picker: PickerContext | null
 }
 
@@ -58,7 +58,7 @@ type Of<Kind extends Expression['kind']> = Extract<Expression, { kind: Kind }>
 
 const integerOperators = new Map((['+', '-', '*', '<', '<=', '>', '>='] as const).map((name) => [naturals.operators[name], name]))
 
-/** Longer code gets a function of its own, which equal uses share. */
+/** The longest code, in characters, that is inlined. Longer code gets a function of its own, which equal uses share. */
 const inlinedLengthMax = 200
 
 export class ExpressionGenerator {
@@ -77,7 +77,7 @@ export class ExpressionGenerator {
   readonly #recursions: Map<Binding, { readonly self: string; readonly variant: CodeVariant }> = new Map()
   /** The locals that hold operators and recursive functions. They keep the primed variables of the place that created them. */
   readonly #closures: Set<string> = new Set()
-  /** Keeping one object per key lets equal fragments have equal text. */
+  /** The access site of each record field, by name. Keeping one object per key lets equal fragments have equal text. */
   readonly #fields: Map<string, runtime.FieldSite> = new Map()
   readonly #helpers: Map<unknown, string> = new Map()
 
@@ -116,7 +116,10 @@ export class ExpressionGenerator {
     return { ...fragment, code: `(${fixed} ?? ${fragment.code})` }
   }
 
-  /** @param condition a predicate that every relevant element satisfies, if there is one */
+  /**
+   * Generates the nested loops over a quantifier's bounds, and the scope of their body.
+   * @param condition a predicate that every relevant element satisfies, if there is one
+   */
   generateLoops(bounds: readonly SingleBound[], scope: Scope, mode: Mode, condition: Expression | null = null): Loops {
     const names: [string, Binding][] = []
     const heads = bounds.map((bound) => {
@@ -518,7 +521,10 @@ export class ExpressionGenerator {
     return asValue(linker.lift(`return ${linker.call(runtime.choose, ...context, set, linker.lambda([element], accepts))}`, 'table'))
   }
 
-  /** @param isCounted whether to generate the cardinality instead of the set */
+  /**
+   * Generates the code for `{x \in S : P}`.
+   * @param isCounted whether to generate the cardinality instead of the set
+   */
   #generateFilter(e: Of<'filter' | 'choose'>, scope: Scope, mode: Mode, isCounted: boolean): Fragment {
     const linker = this.#linker
     const { set, element, accepts } = this.#generateCondition(e, scope, mode)

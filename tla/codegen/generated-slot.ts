@@ -1,6 +1,6 @@
 import { throwIfHalted } from '../../core/halt.ts'
 
-/** An exception costs as much as this many evaluations by the closure evaluator. */
+/** The cost of an exception in generated code, as an equivalent number of evaluations by the closure evaluator. */
 const failureCost = 16
 /** The number of failures that generated code may have in any case. */
 const freeFailures = 64

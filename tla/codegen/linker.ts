@@ -31,7 +31,10 @@ export class Linker {
   readonly #names: Map<unknown, string> = new Map()
   /** The names of lifted functions, by retention and body. */
   readonly #functions: Map<string, string> = new Map()
-  /** By index in the constant table. Fragments are often discarded, so each is compiled only if an entry point reaches it. */
+  /**
+   * The functions that produce the source of uncompiled fragments, keyed by index in the constant table. Fragments are often discarded, so
+   * each is compiled only if an entry point reaches it.
+   */
   readonly #uncompiled: Map<number, () => string> = new Map()
   /** The name of the variant of each accessor that does not throw. */
   readonly #accessors: ReadonlyMap<string, string>

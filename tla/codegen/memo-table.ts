@@ -31,7 +31,7 @@ export class MemoTable {
   /** The number of calls that bypass the table. */
   pause: number
   hits = 0
-  /** Each entry has the arguments and then the result. */
+  /** The table's entries, in one flat array. Each entry has the arguments and then the result. */
   entries: unknown[] = []
   readonly #arity: number
   readonly #isPermanent: boolean
@@ -68,5 +68,5 @@ export class MemoTable {
   }
 }
 
-/** Small enough for V8 to store unboxed. */
+/** The longest pause of an ineffective memo table. It is small enough for V8 to store unboxed. */
 const pauseMax = 2 ** 29

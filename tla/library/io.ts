@@ -80,7 +80,7 @@ function appendLines(path: Operand, lines: readonly string[]): boolean {
   return true
 }
 
-/** As in the module, a missing file has no lines. */
+/** Reads the lines of a file. As in the module, a missing file has no lines. */
 function readLines(path: Operand): string[] {
   const text = existsSync(asString(path)) ? readDataFile(asString(path)) : ''
   return text === '' ? [] : text.replace(/\n$/, '').split('\n')

@@ -34,7 +34,10 @@ export function formatJsonLines(order: ValueOrder, values: Operand): string {
     .join('')
 }
 
-/** @param source the file, or the file and line, for messages */
+/**
+ * Parses JSON text into a TLA+ value.
+ * @param source the file, or the file and line, for messages
+ */
 function parseJson(text: string, source: string): TlaValue {
   const convert = (json: unknown, path: string): TlaValue => {
     if (typeof json === 'string' || typeof json === 'boolean' || Number.isSafeInteger(json)) return json as TlaValue

@@ -26,7 +26,7 @@ export const composition: Native = plain((_a: Operand, _b: Operand): Operand => 
 
 type Test = () => boolean
 
-/** Boolean operators take thunks, so that they can short-circuit. */
+/** Defines a Boolean operator. Its operands are thunks, so that it can short-circuit. */
 const logical = (run: (a: Test, b: Test) => boolean): Native => ({ ...plain(run), takesTests: true })
 
 export const languageOperators: BuiltinOperators = defineOperators({

@@ -12,7 +12,7 @@ export interface BuiltinExports {
 }
 
 export interface BuiltinModule extends BuiltinExports {
-  /** If true, these operators also replace the definitions in a file of this module, which are not executable. */
+  /** Whether these operators also replace the definitions in a file of this module, which are not executable. */
   readonly overridesFile: boolean
   /** The names that only some releases of the module export. A specification may use them, and may also define them itself. */
   readonly optional?: BuiltinExports

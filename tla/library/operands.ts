@@ -23,7 +23,7 @@ export function asNatural(value: Operand): number {
   throw new TlaEvaluationError(`expected a natural number, found ${textOf(value)}`)
 }
 
-/** `f[argument]` */
+/** Applies a TLA+ function to an argument, as in `f[argument]`. */
 export function valueAt(f: Operand, argument: Operand): TlaValue {
   const at = materialize(argument)
   return f instanceof LazyFunction ? materialize(applyLazily(f, at)) : applyFunction(asFunction(f), at)

@@ -32,7 +32,10 @@ export function completeLabels(expanded: Algorithm, options: TranslatorOptions):
     return written.some((label) => label.name === name) ? createName() : name
   }
 
-  /** @param assigned the variables that the current step may have assigned. Updated to those at the end of the block. */
+  /**
+   * Returns a block with the labels that the rules require.
+   * @param assigned the variables that the current step may have assigned. Updated to those at the end of the block.
+   */
   const labelBlock = (routine: Routine, block: StatementBlock, assigned: Set<NameBinding>, isInWith: boolean): StatementBlock => {
     const assignedAtEntry = new Set(assigned)
     let previous: AlgorithmStatement | undefined

@@ -4,7 +4,10 @@ import type { Expression } from '../syntax/tree.ts'
 import { type Replacements, renameBoundNames, substitute } from './substitute.ts'
 import { type Algorithm, type AlgorithmStatement, algorithmError, listStatements, type Macro, type StatementBlock } from './tree.ts'
 
-/** @throws UserError if a macro is unknown, recursive, or contains a label */
+/**
+ * Replaces every macro call in an algorithm by the macro's statements.
+ * @throws UserError if a macro is unknown, recursive, or contains a label
+ */
 export function expandMacros(algorithm: Algorithm): Algorithm {
   const { macros, routines } = algorithm
   for (const macro of macros) {
@@ -13,7 +16,10 @@ export function expandMacros(algorithm: Algorithm): Algorithm {
     const labelled = listStatements(body).find(({ label }) => label !== undefined)
     if (labelled) throw algorithmError(labelled.place, `macro ${name} cannot contain a label; make it a procedure`)
   }
-  /** @param active the macros that are being expanded */
+  /**
+   * Expands the macro calls in a block and its nested blocks.
+   * @param active the macros that are being expanded
+   */
   const expand = (block: StatementBlock, active: readonly Macro[]): StatementBlock =>
     block.flatMap((statement) => {
       if (statement.kind !== 'macro') return { ...statement, blocks: (statement.blocks ?? []).map((inner) => expand(inner, active)) }

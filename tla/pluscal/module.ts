@@ -20,7 +20,7 @@ const variants: readonly (readonly RedundantPart[])[] = [[], ['pc'], ['pc', 'Ter
 export class AlgorithmLoader {
   /** The PlusCal location of each action that a checked algorithm defines. */
   readonly actionPlaces: Map<string, SourcePlace> = new Map()
-  /** For each file whose algorithm was translated in memory, a function that returns its text with that translation. */
+  /** Maps each file whose algorithm was translated in memory to a function that returns its text with that translation. */
   readonly translatedTexts: Map<string, () => string> = new Map()
   readonly #warnings: Set<string> = new Set()
   readonly #read: ReadModule

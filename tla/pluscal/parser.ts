@@ -23,7 +23,10 @@ const reservedWords: ReadonlySet<string> = new Set(
    when while with`.split(/\s+/),
 )
 
-/** @throws UserError at the first syntax error */
+/**
+ * Parses a PlusCal algorithm into its syntax tree.
+ * @throws UserError at the first syntax error
+ */
 export function parseAlgorithm({ text, file, algorithm }: AlgorithmSource): Algorithm {
   const tokens = tokenize(text.slice(0, algorithm.to), file, algorithm.from).map((token): Token => {
     if (token.kind === 'end') return { ...token, text: 'the end of the algorithm' }
@@ -34,7 +37,7 @@ export function parseAlgorithm({ text, file, algorithm }: AlgorithmSource): Algo
 }
 
 class AlgorithmParser extends ModuleParser {
-  /** True for the C-syntax. */
+  /** Whether the algorithm uses the C-syntax, as opposed to the P-syntax. */
   #hasBraces = false
 
   algorithm(): Algorithm {
@@ -68,7 +71,10 @@ class AlgorithmParser extends ModuleParser {
     return this.token.kind === 'word' && reservedWords.has(this.token.text) ? this.fail('an expression') : this.expression()
   }
 
-  /** @param isOptional whether the name may stand alone */
+  /**
+   * Parses `name = value` or `name \in set`.
+   * @param isOptional whether the name may stand alone
+   */
   #declaration(expected: string, isOptional: boolean): NameBinding {
     const named = this.#named(expected)
     const relation = this.is('\\in') ? '\\in' : '='
@@ -138,7 +144,10 @@ class AlgorithmParser extends ModuleParser {
     return !this.skip('fair') ? null : this.skip('+') ? 'strong' : 'weak'
   }
 
-  /** @param keyword the word after `end` in the P-syntax, or null if the body has no `end` of its own */
+  /**
+   * Parses a body of statements with its delimiters.
+   * @param keyword the word after `end` in the P-syntax, or null if the body has no `end` of its own
+   */
   #body(keyword: string | null): StatementBlock {
     this.take(this.#hasBraces ? '{' : 'begin')
     const body = this.#sequence()

@@ -24,7 +24,10 @@ export function findVariable({ variables, routines }: Algorithm, routine: Routin
   return [...(routine ? localsOf(routine) : []), ...variables, ...others.map(([variable]) => variable)].find((one) => one.name === name)
 }
 
-/** @throws UserError if the target is not a variable of the algorithm, or a component of one */
+/**
+ * Returns the declaration of the variable that an assignment changes.
+ * @throws UserError if the target is not a variable of the algorithm, or a component of one
+ */
 export function findAssignedVariable(algorithm: Algorithm, routine: Routine, target: Expression): NameBinding {
   const { root } = splitTarget(target)
   if (!isBare(root)) throw algorithmError(root.place, 'this expression is assigned to; only a variable or a component of one can be')
@@ -33,7 +36,10 @@ export function findAssignedVariable(algorithm: Algorithm, routine: Routine, tar
   throw algorithmError(root.place, `${root.name} is assigned to, but is not a variable of the algorithm; declare it after "variables"`)
 }
 
-/** @throws UserError if there is no such procedure, or it has another number of parameters */
+/**
+ * Returns the procedure that a call names.
+ * @throws UserError if there is no such procedure, or it has another number of parameters
+ */
 export function findProcedure({ routines }: Algorithm, { name, args, place }: ProcedureCall): Routine {
   const procedures = routines.filter(({ kind }) => kind === 'procedure')
   const namesOf = (all: readonly Named[]): string[] => all.map((one) => one.name)

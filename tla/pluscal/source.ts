@@ -12,11 +12,11 @@ export interface AlgorithmSource {
   /** The whole file, with \n as its line ending. */
   readonly text: string
   readonly file: string
-  /** From `--algorithm` or `--fair` to the closing `}` or `end algorithm`. */
+  /** The range of the algorithm, from `--algorithm` or `--fair` to the closing `}` or `end algorithm`. */
   readonly algorithm: Range
   /** The lines between those with BEGIN TRANSLATION and END TRANSLATION, or null if the file lacks one of them. */
   readonly block: Range | null
-  /** Where the translation belongs: the start of `block`, or else the end of the comment that contains the algorithm. */
+  /** The offset at which the translation belongs: the start of `block`, or else the end of the comment that contains the algorithm. */
   readonly anchor: number
   /** The name of the module that contains `anchor`, or null if there is none. */
   readonly owner: string | null
@@ -34,7 +34,10 @@ export interface TranslatorOptions {
 export const outsideModule: string =
   'it is outside the module; add the lines \\* BEGIN TRANSLATION and \\* END TRANSLATION where its translation belongs'
 
-/** Prose may mention the keyword. It starts an algorithm if it is the first word of its line, or is followed by a name and a declaration. */
+/**
+ * Matches the keyword `--algorithm`, except where prose only mentions it. It starts an algorithm if it is the first word of its line, or is
+ * followed by a name and a declaration.
+ */
 const algorithmStart =
   /(?<=^[^\w\n`'"]*)--(?:fair\s+)?algorithm\b|--(?:fair\s+)?algorithm\s+\w+\s*(?:\{|\\\*|\(\*|(?:variables?|define|macro|procedure|process|fair|begin)\b)/m
 
@@ -56,7 +59,10 @@ export function findAlgorithm(text: string, file: string): AlgorithmSource | nul
   return { text, file, algorithm: { from, to }, block, anchor, owner: open.at(-1) ?? null }
 }
 
-/** The prose after an algorithm need not consist of valid tokens, so its end is found before it is tokenized. */
+/**
+ * Returns the offset at which an algorithm ends. The prose after an algorithm need not consist of valid tokens, so its end is found before
+ * it is tokenized.
+ */
 function findAlgorithmEnd(text: string, from: number): number {
   const hasBraces = /^--(?:fair\s+)?algorithm\s+\w+(?:\s|\\\*.*|\(\*[\s\S]*?\*\))*?(\{|\w)/.exec(text.slice(from))?.[1] === '{'
   const pattern = /\(\*|\*\)|\\\*.*|"(?:[^"\\\n]|\\.)*"|[{}]|\bend\s+algorithm\b/g

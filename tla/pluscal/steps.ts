@@ -26,7 +26,7 @@ import {
 
 /** The translation context that all routines share. */
 export interface Context {
-  /** With its macros expanded and its labels complete. */
+  /** The algorithm to translate, with its macros expanded and its labels complete. */
   readonly algorithm: Algorithm
   readonly nameOf: (declaration: Named) => string
   /** All variables of the translation. It has no `pc` if every process is one endless step. */
@@ -37,7 +37,7 @@ export interface Context {
 
 /** The state of the translation at one point of a step. */
 interface Point {
-  /** Shared by the statements of one control path, which add to it. */
+  /** The variables that the step has assigned so far. The statements of one control path share the set, and add to it. */
   readonly assigned: Set<string>
   /** The names that enclosing `with` statements bind. */
   readonly bound: readonly string[]
@@ -80,7 +80,7 @@ export function translateExpression(
 export class StepTranslator {
   readonly #context: Context
   readonly #routine: Routine
-  /** Null in an algorithm without processes. */
+  /** The expression for the ID of the current process, or null in an algorithm without processes. */
   readonly #self: Expression | null
 
   constructor(context: Context, routine: Routine) {
@@ -94,7 +94,10 @@ export class StepTranslator {
     return this.#listSteps(this.#routine.body, this.#routine.kind === 'procedure' ? 'Error' : 'Done')
   }
 
-  /** @param exit the label that follows the block */
+  /**
+   * Translates each labelled step of a block, including those in nested blocks.
+   * @param exit the label that follows the block
+   */
   #listSteps(block: StatementBlock, exit: string): (readonly [StepLabel, Expression])[] {
     return block.flatMap((statement, i) => {
       const { kind, label, blocks = [] } = statement
@@ -136,7 +139,10 @@ export class StepTranslator {
     return exit === null ? conjuncts : [...conjuncts, ...this.#jump(place, exit, point)]
   }
 
-  /** @param exit the label that follows the statement if it can end the step, and otherwise null */
+  /**
+   * Translates one statement into TLA+ conjuncts.
+   * @param exit the label that follows the statement if it can end the step, and otherwise null
+   */
   #statement(statement: AlgorithmStatement, exit: string | null, point: Point): Expression[] {
     const { place, blocks = [] } = statement
     const branches = blocks.map((block) => (inner: Point) => this.#block(block, exit, inner, place))
@@ -205,7 +211,10 @@ export class StepTranslator {
     )
   }
 
-  /** A call pushes a frame with the return label and the old values of the callee's variables. A tail call replaces the top frame. */
+  /**
+   * Translates a procedure call. A call pushes a frame with the return label and the old values of the callee's variables. A tail call
+   * replaces the top frame.
+   */
   #call(call: ProcedureCall, exit: string, point: Point): Expression[] {
     const { algorithm, nameOf } = this.#context
     const { place, args, followedBy } = call

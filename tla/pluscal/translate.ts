@@ -218,7 +218,10 @@ function variesByProcess(routine: Routine, variable: NameBinding): boolean {
   return contains(variable.value, (part) => part.kind === 'name' && varies(part.name))
 }
 
-/** A process is fair to its own steps, and separately to those of each procedure that it calls. */
+/**
+ * Returns the fairness conditions of the translation. A process is fair to its own steps, and separately to those of each procedure that it
+ * calls.
+ */
 function listFairness(context: Context, options: TranslatorOptions): Expression[] {
   const { algorithm, nameOf } = context
   const [main] = listRoutines(algorithm, 'main')

@@ -11,11 +11,11 @@ export interface Named {
 }
 
 export interface StepLabel extends Named {
-  /** `+` asks for strong fairness of the step, and `-` for none. */
+  /** The label's fairness modifier. `+` asks for strong fairness of the step, and `-` for none. */
   readonly modifier: '+' | '-' | null
 }
 
-/** `name = value` or `name \in value`: a variable with its initial value, a process with its identifiers, or the head of a `with`. */
+/** A binding `name = value` or `name \in value`: a variable's initial value, a process's identifiers, or the head of a `with`. */
 export interface NameBinding extends Named {
   readonly relation: '=' | '\\in'
   readonly value: Expression
@@ -27,7 +27,10 @@ export interface Assignment {
   readonly value: Expression
 }
 
-/** `blocks` are the nested statement sequences: both branches of an `if`, the clauses of an `either`, or the body of a `while` or `with`. */
+/**
+ * A PlusCal statement. `blocks` are the nested statement sequences: both branches of an `if`, the clauses of an `either`, or the body of a
+ * `while` or `with`.
+ */
 export type AlgorithmStatement = {
   readonly place: SourcePlace
   readonly label?: StepLabel
@@ -35,13 +38,13 @@ export type AlgorithmStatement = {
 } & (
   | { readonly kind: 'assign'; readonly assignments: readonly Assignment[] }
   | { readonly kind: 'if' | 'await' | 'print' | 'assert'; readonly value: Expression }
-  /** `isEndless` is true if the test is the single word TRUE. As in the official translator, further parentheses hide it. */
+  /** A loop. `isEndless` is true if the test is the single word TRUE. As in the official translator, further parentheses hide it. */
   | { readonly kind: 'while'; readonly value: Expression; readonly isEndless: boolean }
   | { readonly kind: 'with'; readonly binding: NameBinding }
   | { readonly kind: 'either' | 'skip' | 'return' }
   | { readonly kind: 'goto'; readonly target: string }
   | { readonly kind: 'macro'; readonly name: string; readonly args: readonly Expression[] }
-  /** `followedBy` is an unlabelled `return` or `goto` directly after the call, which belongs to the same step. */
+  /** A procedure call. `followedBy` is an unlabelled `return` or `goto` directly after the call, which belongs to the same step. */
   | { readonly kind: 'call'; readonly name: string; readonly args: readonly Expression[]; readonly followedBy?: AlgorithmStatement }
 )
 
@@ -66,7 +69,7 @@ export interface Routine extends Named {
 }
 
 export interface Algorithm extends Named {
-  /** True for `--fair algorithm`. */
+  /** Whether the algorithm is declared as `--fair algorithm`. */
   readonly isFair: boolean
   readonly variables: readonly NameBinding[]
   /** The `define` section. Its text begins with the indentation of its first line. */

@@ -16,13 +16,13 @@ export type Declaration = {
   readonly id: string
   /** The arity of each parameter, or null if it is unknown. */
   readonly arities: readonly number[] | null
-  /** Null for a built-in name. */
+  /** The position of the declaration, or null for a built-in name. */
   readonly place: SourcePlace | null
   /** The module that declares it, or null for a built-in name. */
   readonly home: ResolvedModule | null
 } & (
   | { readonly kind: 'builtin' | 'constant' | 'variable' | 'bound' | 'unresolved' }
-  /** `source` is null until the body is resolved. */
+  /** A defined name. `source` is null until the body is resolved. */
   | { readonly kind: 'definition'; source: DefinitionSource | null }
   | { readonly kind: 'instance'; readonly module: ResolvedModule }
   /** A name that the unnamed INSTANCE `via` brings into scope. */
@@ -110,7 +110,7 @@ export class Block {
   readonly outer: Block | null
   readonly module: ResolvedModule
   readonly names: Map<string, Declaration>
-  /** For each name that is declared further down, a function that resolves its declaration ahead of time. */
+  /** Maps each name that is declared further down to a function that resolves its declaration ahead of time. */
   readonly pending: Map<string, () => void> = new Map()
   /** The operators whose bodies are being resolved. They are not in scope yet. */
   readonly unfinished: Set<string> = new Set()

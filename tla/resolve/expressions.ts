@@ -212,7 +212,10 @@ export abstract class ExpressionResolver {
     return body
   }
 
-  /** @param arity the number of arguments that the reference must still take, or null for any */
+  /**
+   * Resolves a use of a name, with its arguments.
+   * @param arity the number of arguments that the reference must still take, or null for any
+   */
   #reference(e: NameExpression, arity: number | null, context: ExpressionContext): Expression {
     const { place, name } = e
     const { diagnostics } = this.symbols

@@ -45,7 +45,7 @@ export class LevelChecker {
   readonly #visited: Set<GlobalDefinition> = new Set()
   readonly #stack: GlobalDefinition[] = []
   #hasChanged = false
-  /** Set only during the last pass. */
+  /** The collector of problems. It is null except during the last pass, so that earlier passes report nothing. */
   #diagnostics: Diagnostics | null = null
 
   constructor(symbols: SymbolTable, replacements: ReadonlyMap<string, GlobalDefinition>, statements: readonly Expression[]) {
@@ -254,7 +254,10 @@ export class LevelChecker {
     }
   }
 
-  /** A variable needs a state function. A constant needs a constant, unless its module has no variables. */
+  /**
+   * Checks the levels of the expressions that an INSTANCE substitutes. A variable needs a state function. A constant needs a constant,
+   * unless its module has no variables.
+   */
   #checkSubstitutions({ substitutions }: ModuleInstance): void {
     const isVariable = (id: string): boolean => this.#symbols.globals.get(id)?.kind === 'variable'
     const hasVariables = substitutions.some(([id]) => isVariable(id))

@@ -164,7 +164,10 @@ export class ModuleResolver extends DefinitionResolver {
     return module
   }
 
-  /** @param outer the language, or the enclosing module of a submodule */
+  /**
+   * Resolves the names in a module, after loading the modules that it extends.
+   * @param outer the language, or the enclosing module of a submodule
+   */
   #resolve(syntax: Module, outer: Block): ResolvedModule {
     const module = emptyModule(syntax.name)
     const block = new Block(outer, module, module.names)

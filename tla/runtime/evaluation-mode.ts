@@ -9,7 +9,10 @@ import type { Expression, NameExpression } from '../syntax/tree.ts'
 import { effectOf, isRandom, type RuntimeEffect, readsLevel } from './operators.ts'
 import type { EvaluationMode } from './runtime.ts'
 
-/** ASSUME, POSTCONDITION and ALIAS are evaluated outside the search, so their effects do not matter. */
+/**
+ * Chooses how the search must evaluate a specification, given the impure operators that it uses. ASSUME, POSTCONDITION and ALIAS are
+ * evaluated outside the search, so their effects do not matter.
+ */
 export function findEvaluationMode(program: ResolvedProgram, configuration: TlcConfiguration): EvaluationMode {
   const { view, possible } = configuration
   const { effects } = findUses(program, [...listFormulas(program, configuration), ...(view === null ? [] : [program.reference(view)])])
@@ -117,7 +120,10 @@ export function mayAssert(program: ResolvedProgram, formulas: readonly Formula[]
   return formulas.some(({ body, scope }) => reaches(body, scope))
 }
 
-/** The arguments of a write are not searched, since what they read only flows into a register. */
+/**
+ * Collects the run-time effects and the literals that are reachable from `roots`. The arguments of a write are not searched, since what
+ * they read only flows into a register.
+ */
 function findUses(
   program: ResolvedProgram,
   roots: readonly Expression[],

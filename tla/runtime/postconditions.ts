@@ -13,7 +13,10 @@ import type { SequentialSearch } from './sequential-search.ts'
 
 const holds: FinalVerdict = { verdict: 'holds', message: null }
 
-/** @param isAfterViolation if true, an evaluation error is reported in the verdict, so that it does not hide the counterexample */
+/**
+ * Evaluates a POSTCONDITION, and returns its verdict.
+ * @param isAfterViolation if true, an evaluation error is reported in the verdict, so that it does not hide the counterexample
+ */
 export function decidePostcondition(
   specification: Specification,
   name: string,

@@ -79,7 +79,10 @@ export class RecordedGraph {
     return expansion?.edges.filter((edge) => edge.subaction === subaction) ?? []
   }
 
-  /** @param subactions one for each element of the action's `each` */
+  /**
+   * Returns a version of an action that follows the recorded edges instead of evaluating the specification.
+   * @param subactions one for each element of the action's `each`
+   */
   replayAction(action: Action, subactions: readonly Subaction[]): Action {
     const byKey = new Map(action.each?.map((key, i) => [JSON.stringify(key), subactions[i]]))
     const edgesOf = (s: unknown, args: readonly unknown[]): readonly SearchEdge[] =>

@@ -22,7 +22,7 @@ export type EvaluationMode = 'cached' | 'observed' | 'sequential' | 'simulated'
 /** A state, with the path by which the search reached it. */
 export interface SearchPosition {
   readonly cells: Cells
-  /** Initial states have level 1. */
+  /** The number of states on the path, which is 1 for an initial state. */
   readonly level: number
   readonly parent: SearchPosition | null
 }
@@ -34,7 +34,7 @@ export interface TlcStatistics {
   readonly initial: number
   readonly queue: number
   readonly diameter: number
-  /** In seconds. */
+  /** The elapsed time, in seconds. */
   readonly duration: number
 }
 
@@ -43,7 +43,7 @@ export class Registers {
   readonly values: Map<number | string, TlaValue>
   /** The values of TLCCache, by the location of the call and its key. */
   readonly cached: Map<string, Operand>
-  /** Set by `TLCSet("exit", TRUE)`. */
+  /** Whether the specification has asked to stop the search with `TLCSet("exit", TRUE)`. */
   isExiting: boolean
 
   constructor(original?: Registers) {
@@ -56,7 +56,7 @@ export class Registers {
 /** What impure operators see during an evaluation. Those that need an absent field throw. */
 export interface RuntimeContext {
   readonly registers?: Registers
-  /** Absent in ASSUME, Init and POSTCONDITION. */
+  /** The current position in the search. It is absent in ASSUME, Init and POSTCONDITION. */
   readonly position?: SearchPosition
   readonly statistics?: () => Partial<TlcStatistics>
   readonly counterexample?: () => TlaValue
@@ -94,11 +94,11 @@ export class TlcRuntime {
   readonly mode: EvaluationMode
   /** The registers as ASSUME and Init leave them. Each search works on a copy. */
   readonly initialRegisters: Registers = new Registers()
-  /** `null` while the engine evaluates, which it may do any number of times. */
+  /** The context that impure operators see. It is `null` while the engine evaluates, which it may do any number of times. */
   context: RuntimeContext | null = { registers: this.initialRegisters }
   /** Returns the context that a sequential search recorded for a state, or `null` if there is none. */
   recall: (cells: Cells) => RuntimeContext | null = () => null
-  /** Set once `TLCGet("config")` has told the specification that the search is breadth-first. */
+  /** Whether `TLCGet("config")` has told the specification that the search is breadth-first. */
   assumesBfs = false
   /**
    * A local that impure code claims to read. It precedes all other locals, so the compiler never folds or caches such code, or any code
@@ -110,7 +110,7 @@ export class TlcRuntime {
   readonly #printed = new Set<string>()
   #walk: WalkEvaluation | null = null
 
-  /** Must be called before anything is compiled for the machine. */
+  /** Attaches a runtime to a machine. This must happen before anything is compiled for that machine. */
   constructor(machine: TlaMachine, mode: EvaluationMode, host: RuntimeHost) {
     this.#machine = machine
     this.mode = mode
@@ -134,7 +134,10 @@ export class TlcRuntime {
     }
   }
 
-  /** Must be called at the start of each evaluation. `cells` is `null` if it is not about a state of the search. */
+  /**
+   * Resets the per-evaluation state, and must be called at the start of each evaluation. `cells` is `null` if it is not about a state of
+   * the search.
+   */
   begin(cells: Cells | null, name = ''): void {
     if (this.mode === 'simulated') this.#walk = cells && { cells, name, draws: 0, levelsAhead: 0 }
   }

@@ -28,7 +28,7 @@ export interface SearchNode extends SearchPosition {
   isOutside: boolean
   /** The failed checks of the state, by `checkKey`. */
   failures: Map<string, CheckFailure> | null
-  /** `null` until the node is expanded. A node that a constraint excludes is never expanded. */
+  /** The result of expanding the node, or `null` until then. A node that a constraint excludes is never expanded. */
   expansion: NodeExpansion | null
   /** The node that is expanded instead of this one, because it has the same view and was found first. */
   representative: SearchNode | null
@@ -71,7 +71,7 @@ export class SequentialSearch {
   readonly initial: SearchNode[] = []
   /** How often each predicate under `_POSSIBLE` was true. */
   readonly witnesses: Map<string, number> = new Map()
-  /** True once a property has failed or an evaluation has thrown. */
+  /** Whether a property has failed or an evaluation has thrown. */
   hasFailed = false
   hasDeadlock = false
   /** True if the VIEW has merged two initial states. */

@@ -54,7 +54,7 @@ export class ActionCompiler {
   readonly choices: Choices = new Choices()
   /** The number of assignments to primed variables compiled so far. */
   #assignments = 0
-  /** The number of those that are in a region compiled by `#uncounted`. */
+  /** The number of the `#assignments` that are in a region compiled by `#uncounted`. */
   #uncountedAssignments = 0
   /** The function definitions whose bodies are being compiled as actions. */
   readonly #applying: Set<Binding> = new Set()

@@ -30,11 +30,11 @@ export interface Alternative extends Formula {
 
 /** The context that a disjunct inherits from its enclosing expressions. */
 interface EnclosingPath extends Pick<Alternative, 'name' | 'args'>, Partial<Pick<Alternative, 'parameters' | 'inputs' | 'guards'>> {
-  /** Set if an operator called from here may read a quantified name without receiving it as an argument, as a LET definition can. */
+  /** Whether an operator called from here may read a quantified name without receiving it as an argument, as a LET definition can. */
   readonly mayCapture?: boolean
 }
 
-/** A quantifier with more combinations than this is not expanded, and is enumerated in each state. */
+/** The most combinations of values for which a quantifier is expanded. A larger one is enumerated in each state. */
 const elementsMax = 1024
 
 /**
@@ -169,9 +169,9 @@ function quantifyOverOthers<E extends Extract<Expression, { kind: 'exists' | 'fo
   }
 }
 
-/** With more candidates than this, enumerating the set in each state is faster. */
+/** The most candidate elements for which a quantifier is expanded. With more, enumerating the set in each state is faster. */
 const candidatesMax = 64
-/** Not a valid TLA+ identifier, so it cannot clash. */
+/** The name of the set of elements that an expansion does not cover. It is not a valid TLA+ identifier, so it cannot clash. */
 const othersName = '(others)'
 
 function constantOf(compiler: Compiler, e: Expression, scope: Scope): TlaValue | null {

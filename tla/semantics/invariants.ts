@@ -11,7 +11,7 @@ import type { Compiler } from './expressions.ts'
 import type { VariablePart } from './parts.ts'
 import type { Code, Formula } from './scope.ts'
 
-/** With more parts than this, the lookups cost more than they save. */
+/** The most parts into which an invariant is split. With more, the lookups cost more than they save. */
 const partsMax = 1000
 
 /**
@@ -31,7 +31,7 @@ export function splitInvariant(
     parts.set(duplicates === 0 ? label : `${label} #${duplicates + 1}`, parts.size === 0 ? test : guarded(test))
   }
   let undivided: (() => boolean) | undefined
-  /** A conjunct may fail to evaluate when an earlier one is false. That is a violation, not an error. */
+  /** Wraps a conjunct, which may fail to evaluate when an earlier one is false, so that this counts as a violation and not an error. */
   const guarded = (test: () => boolean) => (): boolean => {
     try {
       return test()

@@ -50,13 +50,13 @@ export interface SetPatch {
   readonly removed: readonly TlaValue[]
 }
 
-/** A set variable with a larger range is stored whole. */
+/** The most possible elements for which a set variable is stored element by element. With more, it is stored whole. */
 export const maxRangeSize = 1024
 
 export const unchangedMarker = 'same as before'
 type Next = { readonly value: TlaValue } | Patch | SetPatch | typeof unchangedMarker
 
-/** A state by the values of its variables. */
+/** Creates a store for the state whose variables have the given values. */
 export function storeFromValues(values: readonly TlaValue[]): VariableStore {
   return {
     whole: (variable) => values[variable] as TlaValue,
@@ -75,15 +75,15 @@ export class TlaMachine {
   readonly mapped: (() => TlaValue)[] = []
   readonly locals: (Operand | Callable | undefined)[] = []
   slots = 0
-  /** If true, the next function constructor to run returns a lazy function, and clears this flag. */
+  /** Whether the next function constructor to run must return a lazy function. That constructor clears the flag. */
   defersFunction = false
   /** True if evaluation may have side effects, so that the compiler must not duplicate a conjunct. */
   hasSideEffects = false
   /** The expected range of elements of each set variable, if known. */
   readonly ranges: Map<number, Operand> = new Map()
-  /** Incremented whenever the current state changes, to invalidate per-state caches. */
+  /** A counter that increases whenever the current state changes, to invalidate per-state caches. */
   stateEpoch = 0
-  /** Present if the configuration has a SYMMETRY. */
+  /** Detects a CHOOSE that breaks a tie between symmetric values. It is null unless the configuration has a SYMMETRY. */
   ties: TieDetector | null = null
   #store: VariableStore | null = null
   /** The complete next state when a given step is being checked, or null while successors are being generated. */
@@ -100,7 +100,7 @@ export class TlaMachine {
     return this.#store
   }
 
-  /** Setting the current store again preserves the per-state caches. */
+  /** Selects the store from which the current state is read. Setting the current store again preserves the per-state caches. */
   set store(store: VariableStore | null) {
     if (store !== this.#store || store === null) this.stateEpoch++
     this.#store = store

@@ -9,7 +9,10 @@ export interface OrderDependentNative extends Native {
   readonly withOrder: (order: ValueOrder) => Native['run']
 }
 
-/** @param arities as for `plain`, without the order */
+/**
+ * Defines a built-in operator that receives the order of values as its first argument.
+ * @param arities as for `plain`, without the order
+ */
 export function orderDependent(
   run: (order: ValueOrder, ...args: never[]) => Operand,
   arities: readonly number[] = Array.from({ length: run.length - 1 }, () => 0),

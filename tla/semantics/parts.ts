@@ -17,7 +17,7 @@ interface PartShape {
 
 export interface VariablePart extends PartShape {
   readonly parts: readonly VariablePart[]
-  /** Unique among the parts of all variables. */
+  /** The part's ID, which is unique among the parts of all variables. */
   readonly id: number
   /** The index of its first slot. The others follow it. */
   readonly slot: number

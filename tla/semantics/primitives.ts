@@ -35,7 +35,10 @@ function compileElementTest(expected: boolean): BinaryCompiler {
     })
 }
 
-/** The arguments are the results for a left operand that is less than, equal to and greater than the right one. */
+/**
+ * Returns the compiler of an integer comparison. The arguments are the results for a left operand that is less than, equal to and greater
+ * than the right one.
+ */
 function compileComparison(ifLess: boolean, ifEqual: boolean, ifGreater: boolean): BinaryCompiler {
   return (a, b, place) =>
     markAsTest(() => {

@@ -18,14 +18,14 @@ export interface Evaluator {
   (): Operand
   /** The local slot that holds the result whenever it is not `undefined`. */
   readonly slot?: number
-  /** Present if the result is always a boolean and every error has a source location. */
+  /** Whether the result is always a boolean and every error has a source location. */
   readonly isTest?: true
 }
 
 /** A compiled expression. */
 export interface Code {
   readonly run: Evaluator
-  /** 0 for a constant, 1 if it reads the current state, 2 if it reads the next state. */
+  /** The TLA+ level of the expression: 0 for a constant, 1 if it reads the current state, and 2 if it reads the next state. */
   readonly level: 0 | 1 | 2
   /** The lowest local slot that it reads, or infinity if it reads none. */
   readonly from: number
@@ -52,7 +52,7 @@ export interface Native {
   readonly takesTests: boolean
   /** True if the result may depend on the order or the names of values. */
   readonly isAsymmetric?: boolean
-  /** If present, it compiles direct calls, and `run` serves only where the operator is passed as an argument. */
+  /** Compiles a direct call of the operator. If it is present, `run` serves only where the operator is passed as an argument. */
   readonly compile?: (call: NativeCall) => Code
 }
 
@@ -65,7 +65,7 @@ export interface NativeCall {
   readonly mode: Mode
   readonly args: readonly Expression[]
   readonly codes: readonly Code[]
-  /** For each argument, a function that evaluates it, or that applies it if it is an operator. */
+  /** The arguments, each as a function that evaluates it, or that applies it if it is an operator. */
   readonly thunks: readonly Callable[]
 }
 
@@ -101,16 +101,16 @@ export interface DefinedFunction {
 export interface AppliedFunction {
   readonly domain: () => Operand
   readonly apply: (argument: TlaValue) => Operand
-  /** Its first local slot. */
+  /** The index of the function's first local slot. */
   readonly first: number
-  /** Null while the body is being compiled. */
+  /** The compiled body, or null while it is being compiled. */
   code: Code | null
 }
 
 /** A variable of an instance for which an expression is substituted. An ENABLED inside the instance still treats it as a variable. */
 export interface MappedVariable {
   readonly instance: symbol
-  /** Its variable index, or null until one is needed. */
+  /** The index that is allocated to this variable, or null until one is needed. */
   index: number | null
 }
 
@@ -122,9 +122,9 @@ interface Narrowing {
 
 export type Binding =
   | { readonly kind: 'variable'; readonly index: number; readonly name: string }
-  /** `isQuantified` marks one element of a quantifier that was expanded. */
+  /** A value that is known at compile time. `isQuantified` marks one element of a quantifier that was expanded. */
   | { readonly kind: 'value'; readonly value: Operand; readonly isQuantified?: true }
-  /** `primed` marks a placeholder argument, and is called when that is compiled under a prime. */
+  /** A value that is read from a local slot. `primed` marks a placeholder argument, and is called when that is compiled under a prime. */
   | { readonly kind: 'local'; readonly slot: number; readonly primed?: () => void }
   | { readonly kind: 'callable'; readonly slot: number; readonly arity: number; readonly primed?: () => void }
   /** An expression that is substituted at each use, and compiled in its own scope. */

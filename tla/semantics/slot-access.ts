@@ -30,7 +30,10 @@ export interface SlotReader {
 export interface SlotWriter extends SlotReader {
   put(slot: number, content: SlotContent): void
   changeSet(set: SetLayout, added: readonly TlaValue[], removed: readonly TlaValue[]): void
-  /** @param current the present value of the set, if it is known */
+  /**
+   * Replaces all elements of a set variable.
+   * @param current the present value of the set, if it is known
+   */
   replaceSet(set: SetLayout, value: ListedSet, current?: ListedSet): void
 }
 
@@ -170,7 +173,7 @@ export class VectorSlots extends EngineSlots {
   readonly changed: Int32Array
   readonly #state: Int32Array
   readonly #values: ValueIds
-  /** By slot and value ID. */
+  /** The decoded contents of the slots, indexed by slot and then by value ID. */
   readonly #contents: readonly (readonly unknown[])[]
   /** Pairs of slot and value ID, with `endOfSuccessor` after each successor. */
   readonly #writes: number[] = []

@@ -49,7 +49,10 @@ export function decodeContent(stored: Stored): SlotContent {
   return typeof stored === 'string' ? storedValue(stored) : stored
 }
 
-/** Unlike `setOf`, accepts elements of different types. A step may store such a set, and only reading all of it is an error. */
+/**
+ * Builds a set whose elements may have different types, unlike `setOf`. A step may store such a set, and only reading all of it is an
+ * error.
+ */
 export function uncheckedSetOf(elements: readonly TlaValue[]): ListedSet {
   return setInOrder(elements.toSorted((a, b) => compare(a, b, true)))
 }

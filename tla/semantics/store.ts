@@ -35,7 +35,7 @@ interface VariableLayout {
   readonly part: VariablePart
   /** True if the variable is a set slot, which supports reading single elements. */
   readonly isSet: boolean
-  /** `null` unless `isSet`. */
+  /** The layout of a variable that is stored as a set, or `null` unless `isSet`. */
   readonly set: SetLayout | null
 }
 

@@ -59,7 +59,9 @@ export class PermutationGroup {
   readonly members: readonly ModelValue[]
   /** The sets S if the declaration is a union of `Permutations(S)` for disjoint sets, and otherwise `null`. */
   readonly factors: readonly (readonly ModelValue[])[] | null
-  /** With `factors`, the transpositions of adjacent members of each. Otherwise the declared permutations. */
+  /**
+   * The permutations that generate the group: the swaps of adjacent members of each of the `factors`, or else the declared permutations.
+   */
   readonly generators: readonly ModelValuePermutation[]
   readonly #isMovable: MovableTest
   readonly #permutations: Map<string, ModelValuePermutation> = new Map()

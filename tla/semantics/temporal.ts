@@ -12,7 +12,10 @@ import type { Formula } from './scope.ts'
 
 /** Compiles the parts of a temporal formula that contain no temporal operator. */
 export interface PredicateCompiler {
-  /** @param isInitial whether the predicate matters only in initial states, and must not be evaluated in others */
+  /**
+   * Compiles a state predicate.
+   * @param isInitial whether the predicate matters only in initial states, and must not be evaluated in others
+   */
   readonly state: (formula: Formula, isInitial: boolean) => StatePredicate
   readonly step: (formula: Formula) => StepPredicate
 }
@@ -32,7 +35,10 @@ export class TemporalTranslator {
     this.#predicates = predicates
   }
 
-  /** @throws UserError if the claim has a temporal quantifier, `-+->`, an action without a subscript, or a bound that is not constant */
+  /**
+   * Translates a claim into the checker's linear temporal logic.
+   * @throws UserError if the claim has a temporal quantifier, `-+->`, an action without a subscript, or a bound that is not constant
+   */
   translateClaim(claim: TemporalClaim): TemporalFormula {
     const state = (formula: Formula): TemporalFormula => this.#translate(formula, false)
     switch (claim.kind) {
@@ -62,7 +68,10 @@ export class TemporalTranslator {
     }
   }
 
-  /** @param isInitial whether no temporal operator encloses the formula */
+  /**
+   * Translates a formula and its subformulas.
+   * @param isInitial whether no temporal operator encloses the formula
+   */
   #translate(formula: Formula, isInitial: boolean): TemporalFormula {
     const { body: e, scope, fresh } = formula
     if (++this.#subformulas > maxSubformulas)

@@ -9,7 +9,7 @@ import { tryEvaluate } from './code.ts'
 export class TieDetector {
   /** The CHOOSE expressions that have had a tie. A cached result does not report its tie again, so they are never removed. */
   readonly tied: Set<SourcePlace> = new Set()
-  /** `null` until the SYMMETRY is evaluated. All model values count as permuted until then. */
+  /** The model values that the SYMMETRY permutes, or `null` until it is evaluated. All model values count as permuted until then. */
   #permuted: ReadonlySet<TlaValue> | null = null
   readonly #cache: Map<TlaValue, boolean> = new Map()
 
@@ -50,5 +50,5 @@ export class TieDetector {
   }
 }
 
-/** A CHOOSE with more remaining elements than this is assumed to have a tie. */
+/** The most remaining elements of a CHOOSE that are inspected for a tie. With more, a tie is assumed. */
 const maxInspected = 10_000

@@ -22,7 +22,7 @@ type Relation = (a: Operand, b: Operand) => boolean
 
 export class ValueRules {
   readonly order: ValueOrder
-  /** Null unless the specification is checked in strict mode. */
+  /** The type checks of strict mode, or null if that mode is off. */
   readonly checks: TypeChecks | null
   readonly warn: (place: SourcePlace, message: string) => void
   readonly equal: Relation = equal

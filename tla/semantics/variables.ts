@@ -14,7 +14,10 @@ export function primedVariable(compiler: Compiler, e: Expression, scope: Scope):
   return findVariable(compiler, e, scope, true)
 }
 
-/** TLC does not look for a variable behind a call with arguments, as in `Id(x') = 1`, so neither does strict mode. */
+/**
+ * Returns whether a call may be unfolded in search of a variable. TLC does not look for a variable behind a call with arguments, as in
+ * `Id(x') = 1`, so neither does strict mode.
+ */
 export function canUnfoldCall(compiler: Compiler, args: readonly Expression[]): boolean {
   return args.length === 0 || compiler.machine.rules.checks === null
 }

@@ -7,7 +7,7 @@ import { type Storage, StoredState } from './store.ts'
 export class VectorCursor {
   readonly slots: VectorSlots
   readonly #storage: Storage
-  /** By slot of the engine. */
+  /** Maps each slot of the engine to the index of the TLA+ variable that it belongs to. */
   readonly #variableOf: Int32Array
   readonly #values: TlaValue[] = []
   /** The variables whose entries in `#values` belong to an earlier vector. */
@@ -39,7 +39,7 @@ export class VectorCursor {
     return this
   }
 
-  /** Equal vectors share the store, and with it the caches of the closure evaluator. */
+  /** The current vector as a variable store. Equal vectors share the store, and with it the caches of the closure evaluator. */
   get store(): StoredState {
     this.#store ??= new StoredState(this.#storage, this.slots, null)
     return this.#store

@@ -6,10 +6,10 @@ import { Cursor } from './cursor.ts'
 import { placeText, tokenize } from './tokens.ts'
 import type { SourcePlace } from './tree.ts'
 
-/** `module` is set by the prefix `[Module]`, and selects a definition of that module. */
+/** The value that a configuration gives to a name. `module` is set by the prefix `[Module]`, and selects a definition of that module. */
 export type ConfiguredValue = { readonly module: string | null } & (
   | { readonly kind: 'value'; readonly value: TlaValue }
-  /** `name <- other` */
+  /** A substitution: `name <- other`. */
   | { readonly kind: 'operator'; readonly name: string }
   /** One case of an operator: `name(1, 2) = value`. */
   | { readonly kind: 'case'; readonly args: readonly TlaValue[]; readonly value: TlaValue }

@@ -24,7 +24,10 @@ export abstract class ExpressionParser extends Cursor {
 
   abstract definition(): Definition
 
-  /** @param after the operator whose right operand this is; parsing stops before an operator that does not bind more tightly */
+  /**
+   * Parses an expression, and records where it ends.
+   * @param after the operator whose right operand this is; parsing stops before an operator that does not bind more tightly
+   */
   expression(after?: string): Expression {
     const found = this.#expression(after)
     const { line, column, from, to } = this.peek(-1)
@@ -199,8 +202,8 @@ export abstract class ExpressionParser extends Cursor {
   }
 
   /**
-   * As in SANY, an arm belongs to the innermost CASE that is still open, whatever its indentation. A CASE is closed by its OTHER arm,
-   * by a closing delimiter, or by the end of the bulleted item that contains it.
+   * Parses the arms of a CASE. As in SANY, an arm belongs to the innermost CASE that is still open, whatever its indentation. A CASE is
+   * closed by its OTHER arm, by a closing delimiter, or by the end of the bulleted item that contains it.
    */
   #cases(place: SourcePlace): Expression {
     const arms: (readonly [Expression, Expression])[] = []

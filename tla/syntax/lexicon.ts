@@ -8,7 +8,7 @@ export interface Precedence {
   readonly isAssociative: boolean
 }
 
-/** Lamport, Specifying Systems, 2002, table 6. */
+/** The precedence of each infix operator, from Lamport, Specifying Systems, 2002, table 6. */
 export const infix: ReadonlyMap<string, Precedence> = new Map(
   (
     [

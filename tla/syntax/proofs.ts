@@ -82,7 +82,7 @@ export abstract class ProofParser extends ExpressionParser {
   /** Parses a step after its number, with its proof. */
   #step(level: number): StepScope {
     const place = this.place
-    /** `own` belongs to this step, and `declared` is in scope in the later ones. */
+    /** Builds the scope of a proof step. `own` belongs to this step, and `declared` is in scope in the later ones. */
     const scopeOf =
       (own: readonly Expression[], declared: readonly NewSymbol[] = []): StepScope =>
       (rest) =>

@@ -6,7 +6,7 @@
 export interface SourcePlace {
   /** The file name. */
   readonly module: string
-  /** 1-based, or 0 if the position is unknown. */
+  /** The 1-based line number, or 0 if the position is unknown. */
   readonly line: number
   readonly column: number
 }
@@ -14,15 +14,15 @@ export interface SourcePlace {
 /** Names that range over one set: `x, y \in S` or `<<x, y>> \in S`. */
 export interface Bound {
   readonly names: readonly (string | readonly string[])[]
-  /** Null if the names are unbounded. */
+  /** The set that the names range over, or null if they are unbounded. */
   readonly set: Expression | null
-  /** Absent in generated trees. */
+  /** The position in the source. It is absent in generated trees. */
   readonly place?: SourcePlace
 }
 
 export interface Parameter {
   readonly name: string
-  /** Positive for an operator parameter such as `Op(_, _)`. */
+  /** The number of arguments of an operator parameter such as `Op(_, _)`, or 0 for an ordinary parameter. */
   readonly arity: number
 }
 
@@ -42,7 +42,7 @@ export interface ExceptUpdate {
   readonly value: Expression
 }
 
-/** `end` is the position of the last character. It is absent in generated trees. */
+/** A node in the syntax tree of a TLA+ expression. `end` is the position of the last character. It is absent in generated trees. */
 export type Expression = { readonly place: SourcePlace; readonly end?: Pick<SourcePlace, 'line' | 'column'> } & (
   | { readonly kind: 'literal'; readonly value: number | string | boolean }
   /** A number with a fractional part, which cannot be evaluated. */
@@ -77,9 +77,9 @@ export type Expression = { readonly place: SourcePlace; readonly end?: Pick<Sour
   | { readonly kind: 'except'; readonly function: Expression; readonly updates: readonly ExceptUpdate[] }
   | { readonly kind: 'product'; readonly factors: readonly Expression[] }
   | { readonly kind: 'prime' | 'enabled' | 'unchanged' | 'always' | 'eventually'; readonly body: Expression }
-  /** `\EE x : F` and `\AA x : F`. */
+  /** A temporal quantifier: `\EE x : F` or `\AA x : F`. */
   | { readonly kind: 'hidden'; readonly quantifier: string; readonly names: readonly string[]; readonly body: Expression }
-  /** `[A]_v` and `<<A>>_v`. */
+  /** An action with a subscript: `[A]_v` or `<<A>>_v`. */
   | { readonly kind: 'box' | 'angle'; readonly action: Expression; readonly variables: Expression }
   | { readonly kind: 'fair'; readonly strength: 'weak' | 'strong'; readonly action: Expression; readonly variables: Expression }
   /** `ASSUME ... PROVE ...`, whose `parts` are its assumptions followed by its goal. It also represents the scopes of a proof. */
@@ -104,7 +104,7 @@ export interface OperatorDefinition {
   readonly body: Expression
   /** The source of the body, on one line and without comments. */
   readonly text: string
-  /** Set by the resolver. */
+  /** Whether the operator is recursive. The resolver sets this field. */
   readonly isRecursive?: boolean
 }
 
@@ -116,7 +116,10 @@ export interface FunctionDefinition {
   readonly body: Expression
 }
 
-/** `Name(parameters) == INSTANCE module WITH ...`. After resolution it has a name, and substitutes for every constant and variable. */
+/**
+ * A module instantiation: `Name(parameters) == INSTANCE module WITH ...`. After resolution it has a name, and substitutes for every
+ * constant and variable.
+ */
 export interface ModuleInstance {
   readonly kind: 'instance'
   readonly name: string | null

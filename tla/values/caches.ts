@@ -32,7 +32,10 @@ const results: (CachedResult | null)[] = new Array<CachedResult | null>(2 ** res
 let resultCacheCount = 0
 let generation = cacheUsage.generation
 
-/** After `lookups` with fewer than `hits`, a cache skips the next `pause` lookups, since a miss costs as much as a small call. */
+/**
+ * The thresholds for bypassing an ineffective cache. After `lookups` with fewer than `hits`, a cache skips the next `pause` lookups, since
+ * a miss costs as much as a small call.
+ */
 const review = { lookups: 8192, hits: 1024, pause: 2 ** 17 }
 
 /** The results of one function, by its arguments. */

@@ -5,7 +5,7 @@
 interface LibraryWords {
   readonly extends: readonly string[]
   readonly instances: readonly string[]
-  /** Separated by white space. */
+  /** The module's words, separated by white space. */
   readonly words: string
 }
 

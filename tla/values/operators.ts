@@ -32,7 +32,7 @@ import {
 
 export { materialize, sizeOf } from './value.ts'
 
-/** Operations enumerate a lazy set with up to this many elements, because interned results are faster to compare and to cache. */
+/** The largest lazy set that operations enumerate, because interned results are faster to compare and to cache. */
 const smallMax = 4096
 
 /** Returns true if a value is interned, or is a lazy set that is cheap to enumerate. */
@@ -96,7 +96,7 @@ export function nonEmpty(s: Operand, what: string): readonly TlaValue[] {
   return values
 }
 
-/** `SubSeq(s, first, last)` for a sequence or string. */
+/** Evaluates `SubSeq(s, first, last)` for a sequence or string. */
 export function subSequence(s: Operand, first: number, last: number): TlaValue {
   const values = typeof s === 'string' ? s : asSequence(s)
   if (first <= last && (first < 1 || last > values.length))
@@ -105,7 +105,7 @@ export function subSequence(s: Operand, first: number, last: number): TlaValue {
   return typeof part === 'string' ? part : sequence(part)
 }
 
-/** `a \o b` for sequences or strings. */
+/** Evaluates the concatenation `a \o b` of sequences or strings. */
 export function concatSequences(a: Operand, b: Operand): TlaValue {
   return typeof a === 'string' && typeof b === 'string' ? a + b : sequence(asSequence(a).concat(asSequence(b)))
 }
@@ -296,7 +296,7 @@ function knownSizeOf(set: Operand): number | null {
   return isKnown && !Number.isNaN(size) ? size : null
 }
 
-/** `Cardinality(set)`. */
+/** Evaluates `Cardinality(set)`. */
 export function cardinalityOf(set: Operand): number {
   return set instanceof LazySet && set.isCountExact && set.list !== null
     ? requireSafeInteger(set.count(cardinalityOf))
@@ -396,7 +396,7 @@ export function isInfinite(set: Operand): boolean {
   return set instanceof LazySet && set.list === null
 }
 
-/** `IsFiniteSet(set)`. */
+/** Evaluates `IsFiniteSet(set)`. */
 export function isFinite(set: Operand): boolean {
   if (!(set instanceof LazySet) || set.list !== null) return maxSizeOf(set) >= 0
   const { structure } = set
@@ -428,7 +428,7 @@ export function functionsFrom(from: Operand, to: Operand): LazySet {
   return made
 }
 
-/** JavaScript defines `1 ** Infinity` as NaN. */
+/** Returns the number of functions between two sets. A range of size 1 is special, because `1 ** Infinity` is NaN in JavaScript. */
 function countFunctions(domainSize: number, rangeSize: number): number {
   return rangeSize === 1 ? 1 : rangeSize ** domainSize
 }
@@ -488,7 +488,7 @@ export function setUnion(a: Operand, b: Operand): Operand {
   return a instanceof LazySet && b instanceof LazySet ? lazyUnion([a, b]) : unionOf([a, b])
 }
 
-/** `UNION sets`. */
+/** Evaluates `UNION sets`. */
 export function unionOfMembers(sets: Operand): Operand {
   return unionOf(membersOf(sets))
 }
@@ -564,7 +564,7 @@ export function setDifference(a: Operand, b: Operand): Operand {
   )
 }
 
-/** `{x \in base : accepts(x)}` as a lazy set. */
+/** Returns `{x \in base : accepts(x)}` as a lazy set. */
 export function filterLazily(base: Operand, name: string, accepts: (element: Operand) => boolean): Operand {
   if (base instanceof LazySet && base.structure.kind === 'members') return setOfOperands(base.structure.members.filter(accepts))
   const made: LazySet = new LazySet(
@@ -595,7 +595,7 @@ export function drawElement(set: Operand, below: (limit: number) => number): Tla
   }
 }
 
-/** `f @@ g`: the union of two functions, in which `f` takes precedence. */
+/** Evaluates `a @@ b`: the union of two functions, in which `a` takes precedence. */
 export function mergeFunctions(a: Operand, b: Operand): TlaValue {
   return mergeListedFunctions(asFunction(a), asFunction(b))
 }
@@ -614,7 +614,7 @@ const mergeListedFunctions = memoizePairs((f: FunctionValue, g: FunctionValue): 
 })
 
 /**
- * `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged.
+ * Evaluates `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged.
  *
  * @param onMissing is called if an argument is outside its function's domain
  */

@@ -61,7 +61,10 @@ export class ValueOrder {
     return sorted
   }
 
-  /** A total order. As in TLC, model values come first, and sets and functions are ordered by size, then domain, then values. */
+  /**
+   * Compares two values in a total order. As in TLC, model values come first, and sets and functions are ordered by size, then domain, then
+   * values.
+   */
   compare(a: TlaValue, b: TlaValue): number {
     if (a === b) return 0
     if (this.#listNames === null) return compare(a, b, true)
@@ -104,8 +107,9 @@ export class ValueOrder {
   }
 
   /**
-   * TLC ranks a string that is built at run time by when it is first built, which depends on the search. Here such strings come last,
-   * shorter ones first, which agrees with TLC for `"n" \o ToString(i)` with ascending i.
+   * Compares two names by their first appearance in the specification. TLC ranks a string that is built at run time by when it is first
+   * built, which depends on the search. Here such strings come last, shorter ones first, which agrees with TLC for `"n" \o ToString(i)`
+   * with ascending i.
    */
   #compareNames(a: string, b: string): number {
     this.#ranks ??= new Map([...new Set(this.#listNames?.())].map((name, rank) => [name, rank]))

@@ -25,7 +25,7 @@ export class ListedSet {
   readonly elements: readonly TlaValue[]
   readonly id: number
   text: string | null = null
-  /** True once `storedText` has registered this value. */
+  /** Whether `storedText` has registered this value. */
   isStored = false
   /** The index of each element, or the number of scans so far. Sets are never freed, so only those in heavy use get a map. */
   #indexes: ReadonlyMap<TlaValue, number> | number = 0
@@ -48,9 +48,9 @@ export class ListedSet {
   }
 }
 
-/** Scanning a set of up to this size is about as fast as a hash lookup. */
+/** The size up to which a set is always searched linearly, which is then about as fast as a hash lookup. */
 const scannedSizeMax = 24
-/** Building the map of a set costs about as much as this many scans. */
+/** The number of linear searches after which a set gets a hash index. Building the index costs about as much as they do. */
 const scansMax = 200
 
 /** A function. Sequences and tuples have the domain 1..n, and records have a domain of strings. */
@@ -61,7 +61,7 @@ export class FunctionValue {
   readonly isSequence: boolean
   readonly id: number
   text: string | null = null
-  /** True once `storedText` has registered this value. */
+  /** Whether `storedText` has registered this value. */
   isStored = false
   constructor(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean, id: number) {
     this.domain = domain
@@ -155,7 +155,7 @@ export class LazySet {
 
 const listedMax = 10_000_000
 const inexactKinds: ReadonlySet<SetStructure['kind']> = new Set(['union', 'intersection', 'difference', 'filter', 'members'])
-/** Most lazy sets are temporary, so a set gets a cache only after this many membership tests. */
+/** The number of membership tests after which a lazy set gets a cache. Most lazy sets are temporary, and never need one. */
 const uncachedTestsMax = 256
 /** A power of two. */
 const acceptedCacheSize = 2048
@@ -256,7 +256,7 @@ export function setOf(elements: readonly TlaValue[]): ListedSet {
   return setInOrder(sorted)
 }
 
-/** Up to this length, insertion is faster than `Array.prototype.sort`. */
+/** The longest list that is sorted by insertion, which is faster than `Array.prototype.sort` up to this length. */
 const insertionSortMax = 32
 
 /** Returns the index of the first element at or after `from` that is not less than `value`. */
@@ -288,7 +288,10 @@ export function sequence(values: readonly TlaValue[]): FunctionValue {
   return functionWith(oneTo(values.length), values, true)
 }
 
-/** @param values in the order of the domain */
+/**
+ * Returns the TLA+ function with the given domain and values.
+ * @param values in the order of the domain
+ */
 export function functionOn(domain: ListedSet, values: readonly TlaValue[]): FunctionValue {
   const { elements } = domain
   return functionWith(domain, values, elements.length === 0 || (elements[0] === 1 && domain === oneTo(elements.length)))
@@ -374,7 +377,7 @@ function rank(value: TlaValue): number {
 }
 
 /**
- * A total order that is independent of creation order, so that CHOOSE is deterministic across runs.
+ * Compares two values in a total order that is independent of creation order, so that CHOOSE is deterministic across runs.
  *
  * @param areParts allows values of different kinds, as components of composites such as `[type |-> "put", arg |-> 5]` and `[type |-> "get",
  * arg |-> "key"]`
