@@ -1,7 +1,8 @@
 import { UserError } from '../core/errors.ts'
 
 /**
- * Private servers and Maelstrom nodes are controlled through process groups and signals, which Windows does not have.
+ * Rejects a feature on Windows. Private servers and Maelstrom nodes are controlled through process groups and signals, which Windows does
+ * not have.
  * @throws UserError `bad-option` on Windows
  */
 export function requirePosix(feature: string, remedy = 'run it in WSL'): void {

@@ -16,20 +16,23 @@ export function decodeText(bytes: Uint8Array): string {
 
 export interface DecodedChunk {
   readonly text: string
-  /** False if the chunk contains invalid bytes. `text` then holds only the part before them. */
+  /** Whether the whole chunk was decoded. If it contains invalid bytes, `text` holds only the part before them. */
   readonly isWhole: boolean
 }
 
 /** Decodes a UTF-8 or UTF-16 file incrementally, and normalizes line endings to \n. Chunks may be split at any byte. */
 export class TextFileDecoder {
-  /** Detected from the first bytes. */
+  /** The file's encoding, as detected from its first bytes. */
   encoding: Encoding = 'utf-8'
   #decoder: TextDecoder | null = null
   #prefix: Uint8Array = new Uint8Array()
   /** A trailing \r, held back because the next chunk may start with \n. */
   #pendingCr = ''
 
-  /** @param bytes the next chunk, or `undefined` at the end of the file */
+  /**
+   * Decodes the next part of the file.
+   * @param bytes the next chunk, or `undefined` at the end of the file
+   */
   decode(bytes: Uint8Array | undefined): DecodedChunk {
     const isLast = bytes === undefined
     let chunk = bytes

@@ -66,7 +66,7 @@ function temporaryPathFor(path: string): string {
   return join(dirname(path), `.${basename(path)}.${randomUUID()}.tmp`)
 }
 
-/** A rename is durable only once its directory has been synced. */
+/** Flushes a directory to disk. A rename is durable only once its directory has been synced. */
 function syncDirectory(path: string): void {
   // Windows cannot open a directory.
   if (process.platform === 'win32') return
