@@ -34,7 +34,10 @@ export interface DatabaseGuarantee {
   readonly name: string
   /** The level that the histories must satisfy. */
   readonly promised: string
-  /** `holds` means that no violation of the promise was observed, not that none is possible. */
+  /**
+   * The verdict on the guarantee that the server promises. `holds` means that no violation of the promise was observed, not that none is
+   * possible.
+   */
   readonly verdict: OracleVerdict
   /** The tested levels that every history satisfies. */
   readonly observed: readonly string[]
@@ -198,7 +201,10 @@ const isolationLevels: readonly IsolationLevel[] = [
   'serializable',
 ]
 const replicaLevels: readonly LevelName[] = ['monotonic-reads', 'read-your-writes', 'linearizable']
-/** With real-time order, the final read must see every acknowledged commit, and all or nothing of the others. */
+/**
+ * The isolation level at which atomicity is checked. With real-time order, the final read must see every acknowledged commit, and all or
+ * nothing of the others.
+ */
 const allOrNothing: IsolationLevel = 'strong-read-atomic'
 
 function listTests({ sql, statements, connectReplica, crash }: ScratchDatabase): GuaranteeTest[] {

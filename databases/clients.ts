@@ -5,7 +5,7 @@ import { withTimeout } from '../servers/timeout.ts'
 import type { DatabaseConnection, ScratchDatabase } from './database.ts'
 
 export const clientCount = 6
-/** Long enough for a private server on a busy machine. */
+/** The longest wait for the reply to a statement. It suffices for a private server on a busy machine. */
 const responseTimeoutMs = 60_000
 
 export interface WorkloadContext {
@@ -38,7 +38,10 @@ export class DatabaseClient {
     this.#connect = connect
   }
 
-  /** @throws StatementError, or Error if the server cannot be reached or does not respond */
+  /**
+   * Runs a statement and returns its result, connecting first if necessary.
+   * @throws StatementError, or Error if the server cannot be reached or does not respond
+   */
   async send(statement: string): Promise<Json> {
     this.#connection ??= await this.#connect()
     const outcome = await withTimeout(this.#connection.run(statement), responseTimeoutMs)
@@ -46,7 +49,10 @@ export class DatabaseClient {
     return outcome.kind === 'ok' ? outcome.value : null
   }
 
-  /** @param last a statement to send without waiting for its reply */
+  /**
+   * Closes the connection, if there is one.
+   * @param last a statement to send without waiting for its reply
+   */
   async disconnect(last?: string): Promise<void> {
     const connection = this.#connection
     this.#connection = undefined

@@ -4,7 +4,7 @@ import type { OperationResult } from '../servers/operation-result.ts'
 import type { SqlTables } from '../servers/sql/scratch-schema.ts'
 
 export interface DatabaseConnection {
-  /** Never rejects. */
+  /** Runs a statement. It never rejects, and returns an error as a result instead. */
   run(statement: string): Promise<OperationResult>
   close(): Promise<void>
 }
@@ -44,7 +44,7 @@ export interface ScratchDatabase {
 }
 
 export interface DatabaseSetup {
-  /** `undefined` to start a private server. */
+  /** The URL of the server to test, or `undefined` to start a private one. */
   readonly url: string | undefined
   readonly replica: string | undefined
   /** A unique name for the objects that the check creates. */

@@ -31,7 +31,7 @@ export interface DatabaseWorkload {
   readonly completed: number
   /** The number of transactions that began while another was open. Absent for workloads of single operations. */
   readonly overlapping?: number
-  /** By level. `holds` means that this history does not violate it. */
+  /** The verdict for each level, keyed by the level's name. `holds` means only that this history does not violate the level. */
   readonly verdicts: Readonly<Record<string, OracleVerdict>>
   readonly anomalies: readonly DatabaseAnomaly[]
 }

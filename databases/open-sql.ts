@@ -17,7 +17,7 @@ import { withVersion } from '../servers/versions.ts'
 import { withClient } from './clients.ts'
 import { createKeyNamer, type DatabaseConnection, type DatabaseSetup, type ScratchDatabase } from './database.ts'
 
-/** PostgreSQL runs read uncommitted as read committed. */
+/** Maps each SQL isolation level to the guarantee that PostgreSQL documents for it. PostgreSQL runs read uncommitted as read committed. */
 const postgresPromises: Readonly<Record<string, IsolationLevel>> = {
   'read committed': 'read-committed',
   'repeatable read': 'snapshot-isolation',
@@ -159,7 +159,10 @@ async function replicateTable(sessions: SqlSessions, table: string): Promise<voi
     throw new Error(`the publication ${publication} would send table ${table} to its subscribers; use another database, or no replica`)
 }
 
-/** Under a server's default of read uncommitted, a final read could see a disconnected transaction that is still rolling back. */
+/**
+ * Opens a connection with autocommit, at read committed. Under a server's default of read uncommitted, a final read could see a
+ * disconnected transaction that is still rolling back.
+ */
 async function connectWithAutocommit(sessions: SqlSessions): Promise<DatabaseConnection> {
   const connection = await sessions.connect()
   const outcome = await connection.run('set autocommit = 1; set session transaction isolation level read committed')

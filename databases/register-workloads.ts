@@ -8,7 +8,7 @@ import { targetTimeoutMs } from '../servers/timeout.ts'
 import { clientCount, DatabaseClient, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
 import type { DatabaseConnection } from './database.ts'
 
-/** Clients read and write two registers, or read and increment two counters of Redis. */
+/** Runs a workload in which clients read and write two registers, or read and increment two counters of Redis. */
 export async function runOperations(context: WorkloadContext, update: 'write' | 'add'): Promise<History> {
   const { statements, createKeys } = context.database
   const [keys, record] = [await createKeys(2), recorder()]
@@ -42,7 +42,8 @@ interface ReplicaClient {
 }
 
 /**
- * Each client writes increasing numbers to its own key at the primary, and reads its own and another key at the replica.
+ * Runs the workload for replicas. Each client writes increasing numbers to its own key at the primary, and reads its own and another key at
+ * the replica.
  * @throws Error if the replica does not catch up, before or afterwards
  */
 export async function runReplicaReads(context: WorkloadContext, connect: () => Promise<DatabaseConnection>): Promise<ReplicaRun> {

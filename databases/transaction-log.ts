@@ -17,12 +17,12 @@ interface LoggedStatement {
 }
 
 export class TransactionLog {
-  /** Set once the server has been killed, and resolves when it is back. From then on, a connection may fail. */
+  /** A promise that resolves when the killed server is back, or `undefined` before the kill. Once it exists, a connection may fail. */
   recovery: Promise<void> | undefined
   readonly #statements: DatabaseStatements
   readonly #level: string
   readonly #recorder: TransactionRecorder = transactionRecorder()
-  /** In the order of their replies. */
+  /** The statements of all transactions, in the order of their replies. */
   readonly #logged: LoggedStatement[] = []
   #count = 0
   /** The number of transactions that the server has begun, and that their clients have not yet asked to end. */
@@ -43,7 +43,10 @@ export class TransactionLog {
     return this.#overlapCount
   }
 
-  /** @throws Error if a statement fails for a reason other than a conflict or the crash of the server */
+  /**
+   * Runs `body` in a transaction, and records its statements and outcome.
+   * @throws Error if a statement fails for a reason other than a transaction conflict or the crash of the server
+   */
   async transact(client: DatabaseClient, body: TransactionBody): Promise<void> {
     const { begin, end } = this.#statements
     const [recorded, log] = this.#begin(client)
@@ -78,7 +81,10 @@ export class TransactionLog {
     recorded.commit()
   }
 
-  /** @param labels the names of transactions, by the index of their invocation in the history */
+  /**
+   * Returns the logged statements of the labelled transactions, each preceded by its label.
+   * @param labels the names of transactions, by the index of their invocation in the history
+   */
   listStatements(labels: ReadonlyMap<number, string>): string[] {
     const invocations = this.history.filter(({ type }) => type === 'invoke')
     return this.#logged.flatMap(({ ordinal, text }) => {
@@ -93,7 +99,10 @@ export class TransactionLog {
   }
 }
 
-/** @param shown replaces a statement that also changes settings, and whose reply means nothing */
+/**
+ * Runs a statement, and logs it with its result or error.
+ * @param shown replaces a statement that also changes settings, and whose reply means nothing
+ */
 async function sendAndLog(client: DatabaseClient, statement: string, log: (text: string) => void, shown?: string): Promise<Json> {
   try {
     const reply = await client.send(statement)

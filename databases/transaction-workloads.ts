@@ -13,11 +13,14 @@ import type { TransactionBody, TransactionEnding, TransactionLog } from './trans
 
 /** The workloads move on to new keys after so many transactions, which keeps lists short and proofs small. */
 const transactionsPerGroup = 20
-/** With fewer keys, most transactions conflict and abort. With more, few of them meet. */
+/**
+ * The number of keys that a group of transactions shares. With fewer keys, most transactions conflict and abort. With more, few of them
+ * meet.
+ */
 const keysPerGroup = 6
 const accountCount = 3
 
-/** Transactions read and append to lists, whose contents reveal the order of the writes. Some roll back. */
+/** Runs the list-append workload. Transactions read and append to lists, whose contents reveal the order of the writes. Some roll back. */
 export async function runAppends(context: WorkloadContext, log: TransactionLog): Promise<void> {
   const { append, readLists } = context.database.statements
   const groups = await createKeyGroups(context)
@@ -69,7 +72,7 @@ export async function runTransfers(context: WorkloadContext, log: TransactionLog
   )
 }
 
-/** Transactions book a room if a query finds it free, or repeat the query. */
+/** Runs a workload whose transactions book a room if a query finds it free, or repeat the query. */
 export async function runBookings(context: WorkloadContext, log: TransactionLog, { rows }: SqlTables): Promise<void> {
   // Keys are never reused, so their numbers can also serve as rooms.
   const keys = await context.database.createKeys(context.count)
@@ -108,8 +111,9 @@ const transactionsPerRound = 3
 const initialWaitMs = 2000
 
 /**
- * In each round, a long transaction takes its snapshot, waits while two short ones run, and then uses the same rows, which did not exist
- * when it began. Clients that run freely seldom fall two versions behind. PostgreSQL 12.3 misses a conflict in that case (Jepsen, 2020).
+ * Runs the workload of concurrent upserts. In each round, a long transaction takes its snapshot, waits while two short ones run, and then
+ * uses the same rows, which did not exist when it began. Clients that run freely seldom fall two versions behind. PostgreSQL 12.3 misses a
+ * conflict in that case (Jepsen, 2020).
  */
 export async function runUpserts(
   { database, count, onStart }: WorkloadContext,
@@ -179,13 +183,13 @@ export async function runUpserts(
   }
 }
 
-/** Transactions append to two lists, and half of them lose their connection. A final read must see each whole or not at all. */
+/** Runs transactions that append to two lists, and disconnects half of them. A final read must see each whole or not at all. */
 export function runDisconnections(context: WorkloadContext, log: TransactionLog): Promise<void> {
   const endings: readonly TransactionEnding[] = ['commit', 'disconnect', 'commit', 'commit and disconnect']
   return appendPairs(context, log, (index) => endings[index % endings.length] as TransactionEnding)
 }
 
-/** Transactions append to two lists, and the server is killed halfway through. A final read must see every acknowledged commit. */
+/** Runs transactions that append to two lists, and kills the server halfway through. A final read must see every acknowledged commit. */
 export function runCrash(context: WorkloadContext, log: TransactionLog, crash: () => Promise<void>): Promise<void> {
   return appendPairs(context, log, (index) => {
     if (index === Math.floor(context.count / 2)) log.recovery = crash()
