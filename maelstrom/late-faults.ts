@@ -4,7 +4,7 @@ import { createScheduler, type ScheduleSearchOptions } from './explorer.ts'
 import { createFaultSource } from './faults.ts'
 import { type DeliveryScheduler, deliveryStep, type FaultSource } from './schedule.ts'
 
-/** Many programs gossip only every 5 s. */
+/** The time to wait for the nodes' timers after the clients have finished. Many nodes gossip only every 5 s. */
 const waitMs = 6000
 const advanceMs = 500
 /** Ends the wait if the nodes never stop sending. */

@@ -40,9 +40,9 @@ interface RunResources {
   readonly program: NodeProgram
   readonly services: ReturnType<typeof startServices>
   readonly reaper: ProcessReaper
-  /** By node, its latest process. */
+  /** The latest process of each node, indexed by node ID. */
   readonly processes: NodeProcess[]
-  /** By `msg_id`, the client's requests. Any node may reply to one. */
+  /** The callbacks that receive the replies to the client's requests, indexed by `msg_id` - 1. Any node may reply to a request. */
   readonly requests: ((reply: Body) => void)[]
 }
 

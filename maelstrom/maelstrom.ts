@@ -88,7 +88,7 @@ export interface MaelstromResult {
   readonly shrunk: { readonly from: number; readonly to: number; readonly runs: number; readonly isMinimal: boolean } | null
   readonly interrupted: boolean
   readonly seconds: number
-  /** For a pass: the faults of all schedules that affected a message. */
+  /** The counts of the faults that affected a message, summed over all schedules. They are present only if the check passed. */
   readonly faults?: Faults
   /** Warnings about options that had no effect, messages that no fault could reach, and work that escaped the virtual clock. */
   readonly warnings: readonly string[]

@@ -21,13 +21,17 @@ export interface NodeProgram {
   readonly python?: string
   /** The user's directory and its temporary copy, used to translate paths in error messages. */
   readonly copy?: { readonly of: string; readonly at: string }
-  /** `virtual` means that time advances only on request and random numbers are seeded. It works only for Node.js programs. */
+  /**
+   * The clock on which the node runs. `virtual` means that time advances only on request and random numbers are seeded. It works only for
+   * Node.js programs.
+   */
   readonly clock: 'virtual' | 'real'
   /**
-   * With the virtual clock: `by-time` (the default) reseeds the random numbers whenever time advances, and `in-order` uses one sequence.
+   * The seeding of random numbers under the virtual clock: `by-time` (the default) reseeds them whenever time advances, and `in-order` uses
+   * one sequence.
    */
   readonly chance?: 'in-order' | 'by-time'
-  /** With the virtual clock: the time of the run at which the process starts, so that `Date` does not go back in a restart. */
+  /** The virtual time at which the process starts, so that `Date` does not go back in a restart. */
   readonly startMs?: number
   /** Receives sentences about work of the program that escapes the virtual clock. */
   readonly warnings?: Set<string>

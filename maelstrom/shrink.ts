@@ -81,7 +81,10 @@ const messages: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? null
 const timing: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? at : null), without: postponeAdvances }
 const single: Pass = { unitOf: (_, at) => at, without: removeSteps }
 
-/** The operations pass is repeated, because other removals make operations unnecessary and each one takes many steps with it. */
+/**
+ * The shrinking passes, in order. The operations pass is repeated, because other removals make operations unnecessary and each one takes
+ * many steps with it.
+ */
 const passes: readonly Pass[] = [operations, reactions, timing, operations, messages, operations, timing, single]
 
 function removeSteps(steps: readonly TakenStep[], removed: ReadonlySet<number>): readonly TakenStep[] {

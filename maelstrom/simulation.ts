@@ -55,17 +55,17 @@ export interface SimulationRecord {
 
 /** The timeout for a setup message, in milliseconds. It is longer with real clocks, because many nodes start concurrently. */
 const setupTimeoutMs = { virtual: 15_000, real: 30_000 } as const
-/** A schedule ends after this many milliseconds without a finished operation, so that a leaderless cluster cannot run forever. */
+/** The time without a finished operation after which a schedule ends, so that a leaderless cluster cannot run forever. */
 const idleTimeoutMs = { virtual: Number.POSITIVE_INFINITY, real: 12_000 } as const
 /** The length of recovery in milliseconds, as in Maelstrom. Many programs gossip only every 5 s. */
 const recoveryTimeoutMs = 10_000
 /** The minimum time advance during recovery, in milliseconds. */
 const recoveryStepMs = { virtual: 500, real: 50 } as const
-/** Recovery may end early after this many rounds that deliver only messages seen before. */
+/** The number of rounds that deliver only messages seen before, after which recovery may end early. */
 const maxRepetitions = 8
 /** The maximum number of deliveries without advancing time, in case the nodes never stop sending. */
 const maxDeliveries = 3000
-/** Final readers that make no progress retry this often, in case a node fetches data only after it has been asked for it. */
+/** The retry policy of final readers that make no progress. A node may fetch data only after it has been asked for it. */
 const finalRetries = { count: 5, pauseMs: 1000 } as const
 
 /** Returns a key for a message that ignores its message IDs. */

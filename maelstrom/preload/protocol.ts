@@ -26,7 +26,7 @@ export interface PreloadCommand {
 export interface PreloadReply {
   /** The ID of the command. */
   readonly id: number
-  /** False if the program did not read its input in time. */
+  /** Whether the node's program read its input in time. */
   readonly hasRead: boolean
   /** The milliseconds until the next timer, if there is one. */
   readonly next: number | null
