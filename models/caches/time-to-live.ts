@@ -6,7 +6,7 @@ import { cell, cells, defineModel, type Id, ids, type Model } from '../../checke
 import { rowsOf } from '../parts/tables.ts'
 
 interface TtlEntry {
-  /** `null` is a negative entry: the name does not exist. */
+  /** The cached value, or `null` for a negative entry, which says that the name does not exist. */
   readonly value: number | null
   readonly left: number
 }

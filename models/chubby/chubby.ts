@@ -260,7 +260,7 @@ export const chubby: Model = defineModel({
             .exhaustive()
         },
       }),
-      /** If the session holds the lock, the lock is freed and the lock-delay begins. */
+      /** Ends a session. If the session holds the lock, the lock is freed and the lock-delay begins. */
       endSession: on.action(
         rules.endSession((s, i) => {
           if (s.lock.holder !== i) return

@@ -36,7 +36,7 @@ export const partitioning: Model = defineModel({
   valueSemantics: true,
   state: () => ({
     nodes: set<number>(),
-    /** For the last membership change: the number of keys moved, and (`shares`) the larger of the cluster sizes before and after. */
+    /** The number of keys that the last membership change moved. `shares` is the larger of the cluster sizes before and after it. */
     moved: cell(0),
     shares: cell(1),
     /** Number of distinct nodes that own the last `burst` keys. */

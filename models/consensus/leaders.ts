@@ -69,7 +69,7 @@ export const leaders: Model = defineModel({
     replica: cells(3, follower(0, [])),
     leader: cell<Id | null>(null),
     term: cell(0),
-    /** For each slot, every value that a follower has copied from a leader. A follower and its leader form a majority. */
+    /** The values that a follower has copied from a leader, for each log slot. A follower and its leader form a majority. */
     chosen: cell(Array.from({ length: c.slots }, (): number[] => [])),
     losses: cell(c.losses),
   }),

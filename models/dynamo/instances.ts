@@ -198,7 +198,7 @@ const withoutBugs: readonly Instance[] = [
 
 export const instances: readonly Instance[] = [...atomic, ...sessions, ...durability, ...progress, ...withBugs, ...withoutBugs]
 
-/** Also sets the faults that a bug leaves at zero, because without the bug the model would derive them. */
+/** Returns the constants for a bug, with explicit zeros for its unused faults, which the model would derive without the bug. */
 function constantsOfBug(bug: keyof typeof bugs): NonNullable<Instance['constants']> {
   return { losses: 0, drops: 0, ...bugs[bug].constants }
 }

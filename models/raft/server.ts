@@ -11,7 +11,7 @@ export interface Server {
   currentTerm: number
   /** Persistent: the candidate that got this server's vote in the current term, if any. */
   votedFor: Id | null
-  /** Only with the bug `vote-decided-in-two-steps`: the sorted candidates whose vote has been decided but not yet recorded. */
+  /** The sorted candidates whose vote has been decided but not yet recorded. Only the bug `vote-decided-in-two-steps` uses it. */
   deciding?: Id[]
   /** Persistent: the log entries. */
   log: RaftEntry[]

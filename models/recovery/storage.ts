@@ -1,7 +1,7 @@
 /** The storage engine of the `recovery` model: a buffer pool over the file `data`, and a log buffer over the file `log`. */
 import type { Disk, Id } from '../../checker/index.ts'
 
-/** `rows` has one counter per transaction. `version` counts the changes to the page, and serves as its log sequence number. */
+/** A page of data. `rows` has one counter per transaction. `version` counts the page's changes, and is its log sequence number. */
 export type DataPage = { readonly version: number; readonly rows: readonly number[] }
 
 /** An update adds 1 to a row and its compensation subtracts 1, so applying either twice is visible. */
@@ -26,7 +26,7 @@ export interface ServerMemory {
   /** The dirty pages, by page number. A clean page is read from the file. */
   pool: (DataPage | null)[]
   logBuffer: WalRecord[]
-  /** By transaction, the number of updates that are neither committed nor compensated. Pages are updated in order. */
+  /** The number of each transaction's updates that are neither committed nor compensated. Pages are updated in order. */
   uncommitted: number[]
   /** The positions of the log records that remain to be redone. */
   redoQueue: number[]

@@ -22,7 +22,7 @@ interface Version {
   readonly value: Content
 }
 
-/** `phase` is the sequence number of the client's phase, which identifies stale replies. */
+/** A request or reply. `phase` is the sequence number of the client's phase, which identifies stale replies. */
 type Message =
   | { kind: 'query'; phase: number }
   | { kind: 'newest'; phase: number; version: Version }
@@ -33,7 +33,7 @@ type Message =
 interface Phase {
   readonly is: 'query' | 'record'
   readonly operation: RegisterOperation
-  /** In a query, the newest version received so far. In a record phase, the version being stored. */
+  /** The newest version received so far in a query phase, or the version being stored in a record phase. */
   version: Version
   /** The replicas that have answered, excluding the client's own. */
   answers: readonly Id[]

@@ -12,7 +12,7 @@ import { sessions } from '../../properties/in-models/sessions.ts'
 import { register } from '../../properties/specs/register.ts'
 import { type Client, type Content, idle, next, reads, requests, write } from '../parts/clients.ts'
 
-/** `at` is the replica that the client waits at. */
+/** A message that carries a write between replicas. `at` is the replica that the client waits at. */
 type Message =
   | { readonly kind: 'forward'; readonly client: Id; readonly at: Id; readonly value: Content }
   | { readonly kind: 'apply'; readonly client: Id; readonly at: Id; readonly value: Content }

@@ -23,9 +23,9 @@ export interface ReplicationClient {
   answers: number
   /** The server at which its write waits to be acknowledged. */
   waitsAt: Id | null
-  /** With sticky sessions: the server that the client is pinned to. */
+  /** The server that the client is pinned to, if sessions are sticky. */
   home: Id | null
-  /** With session tokens: the transaction that a server must have executed to serve this client. */
+  /** The transaction that a server must have executed to serve this client, if session tokens are used. */
   token: SessionToken | null
 }
 

@@ -6,7 +6,7 @@ import type { ReplicationConstants } from './state.ts'
 
 const clientsMax = 6
 const operationsMax = 24
-/** `executedBy` needs written values below 10. */
+/** The most writes in a workload. `executedBy` needs written values below 10. */
 const writesMax = 9
 
 /** @throws UserError `bad-constant` if the programs are malformed or too large */

@@ -52,7 +52,7 @@ export const loadBalancer: Model = defineModel({
   state: (c) => ({
     server: cells(c.servers, { isUp: true as boolean, sessions: [] as number[] }),
     turn: cell(0),
-    /** For each client: the server that last answered it, and (`asked`) the server that has its current request. */
+    /** The server that last answered each client. `asked` is the server that has the client's current request. */
     home: cells<Id | null>(c.clients, null),
     asked: cells<Id | null>(c.clients, null),
     answered: cells(c.clients, 0),

@@ -33,7 +33,7 @@ export const rateLimit: Model = defineModel({
     /** Times of the counted requests, and the remaining tokens: one shared counter, or one per node. */
     counted: cells<readonly number[]>(c.counts === 'own' ? c.nodes : 1, []),
     tokens: cells(c.counts === 'own' ? c.nodes : 1, c.limit),
-    /** With `read-then-write`: the counter value that each node has read and not yet written back. */
+    /** The counter value that each node has read and not yet written back. Only `read-then-write` uses it. */
     read: cells<readonly number[] | null>(c.nodes, null),
   }),
   actions: (on, c, bug) => {

@@ -33,7 +33,7 @@ interface Client {
   readonly isDone: boolean
   /** The server at which the client has an unacknowledged operation. */
   readonly at: Id | null
-  /** For an update: the writer of the version that it read, or 0 for the initial value. */
+  /** The writer of the version that the client's update read, or 0 for the initial value. */
   readonly read: number | null
   /** Number of changes made so far. */
   readonly parts: number
@@ -43,7 +43,7 @@ type Draft = { readonly server: FamilyDraft<StoreServer>; readonly client: Famil
 const idle: Client = { isDone: false, at: null, read: null, parts: 0 }
 
 /** Data stores as surveys classify them, and the guarantees that each gives its clients. */
-/** By workload, the operation of each client: w writes x, r reads it, u updates it, t changes x and y, and s reads both. */
+/** The operation of each client in each workload: w writes x, r reads it, u updates it, t changes x and y, and s reads both. */
 const clientsOf: Readonly<Record<'write' | 'write-read' | 'write-two-reads' | 'two-updates' | 'two-records', readonly string[]>> = {
   write: ['w'],
   'write-read': ['w', 'r'],

@@ -46,7 +46,7 @@ export const threads: Model = defineModel({
     thread: cells<Thread>(c.threads, { at: 0, sleepsFor: null, own: programOf(c).own ?? {} }),
     /** Each thread's store buffer. */
     stores: cells<Stores>(c.threads, []),
-    /** For each pending signal, the threads that were waiting when it was sent. It wakes one of them. */
+    /** The pending signals, each as the threads that were waiting when it was sent. It wakes one of them. */
     signals: cell<readonly (readonly Id[])[]>([]),
   }),
   actions: (on, c, bug) => {

@@ -61,7 +61,7 @@ export interface TransactionRead {
   readonly way: 'item' | 'cursor' | 'predicate'
   readonly key: Key
   readonly version: Version
-  /** Set if the version is intermediate: its writer was still going to overwrite it. */
+  /** Whether the version is intermediate: its writer was still going to overwrite it. */
   readonly isDraft?: true
 }
 

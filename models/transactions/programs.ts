@@ -51,7 +51,7 @@ export function splitUpdates(program: TransactionProgram): TransactionProgram {
 }
 
 const transactionsMax = 6
-/** Per transaction, excluding its commit or abort. */
+/** The most statements in a transaction, excluding its commit or abort. */
 const statementsMax = 12
 const keyLengthMax = 40
 

@@ -18,7 +18,7 @@ function control(name: string, deadlocks = 'detection'): Variant {
   return { constants: { control: name, deadlocks } }
 }
 
-/** With a predicate read, a phantom can cause the same anomaly, also under repeatable read. */
+/** A caveat for the table. With a predicate read, a phantom can cause the same anomaly, also under repeatable read. */
 const itemReads = 'item reads only, no predicate reads'
 
 /** The columns of Table 4. A column with two workloads tries both with and without a cursor, or both forms of phantom. */

@@ -40,7 +40,7 @@ export type RaftClientMessage = CoreMessage | Heartbeat | HeartbeatResult
 export interface LeaderReadState {
   /** Number of heartbeat rounds started. The last one may be in progress. */
   round: number
-  /** With leases: local ticks since the last round began, or null once its replies can no longer yield a lease. */
+  /** The local ticks since the last round began, if leases are used. It is null once the round's replies can no longer yield a lease. */
   age: number | null
   /** The followers that have answered in this round, sorted. */
   answered: readonly Id[]
