@@ -14,7 +14,10 @@ import { DriverSession } from '../../traces/drivers/session.ts'
 import { type ExplorerOptions, type RunningExplorer, serveSession } from './server.ts'
 import { ExplorerSession } from './session.ts'
 
-/** `constants` override those of a trace. `maxStates` and `timeMs` also limit the search that a model's trace guides. */
+/**
+ * The options of `exploreDriver`. `constants` override those of a trace. `maxStates` and `timeMs` also limit the search that a model's
+ * trace guides.
+ */
 export interface DriverExplorerOptions
   extends DriverCommand,
     Omit<ExplorerOptions, 'trace'>,

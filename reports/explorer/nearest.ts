@@ -25,7 +25,7 @@ export interface NearestResult {
   readonly limit: Limit | null
 }
 
-/** The goal is tested once this many new states have accumulated. */
+/** The number of new states that accumulate before they are tested against the goal. */
 const batchSize = 64
 
 /** Runs the search, yielding periodically so that the caller stays responsive. */

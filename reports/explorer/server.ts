@@ -15,7 +15,7 @@ import { type ExplorerRouteName, ExplorerSession, type SessionOptions } from './
 
 /** The options of `startExplorer`. */
 export interface ExplorerOptions extends SessionOptions {
-  /** Defaults to a free port. */
+  /** The TCP port to listen on. The default is any free port. */
   readonly port?: number
 }
 
@@ -48,7 +48,10 @@ export async function startExplorer(program: Program, options: ExplorerOptions =
   return serveSession(new ExplorerSession(program, options), options.port)
 }
 
-/** @param requestedPort 0 selects a free port */
+/**
+ * Starts the HTTP server for an explorer session.
+ * @param requestedPort 0 selects a free port
+ */
 export async function serveSession(session: ExplorerSession, requestedPort = 0): Promise<RunningExplorer> {
   const { document, opened } = session
   const page = pageHtml(`Explore ${document.model} · Counterpoint`, 'explorer', document, "'self'")

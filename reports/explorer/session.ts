@@ -40,7 +40,7 @@ export interface SessionOptions {
    * the path of the model's file.
    */
   readonly save?: (trace: TraceDocument) => string
-  /** A trace of the model, at whose end the explorer's URL starts. The program must have the trace's constants and bugs. */
+  /** A trace of the model, at whose end the explorer's URL starts. The compiled model must have the trace's constants and bugs. */
   readonly trace?: TraceDocument
   /** The command that restarts the explorer. */
   readonly command?: string

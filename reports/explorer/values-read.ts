@@ -82,7 +82,7 @@ function readInherited(object: object, key: string | symbol, receiver: unknown):
 type PathAndValue = readonly [path: string, value: unknown]
 interface Member {
   readonly value: unknown
-  /** False if the member was only passed on the way to the objects inside it. */
+  /** Whether the member itself was read, and not only passed on the way to the objects inside it. */
   readonly isRead: boolean
 }
 

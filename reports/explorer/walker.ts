@@ -40,7 +40,7 @@ export interface ResolvedPath {
   readonly cut: string | null
 }
 
-/** The path cache is cleared when it exceeds this many nodes. */
+/** The number of nodes above which the path cache is cleared. */
 const maxCachedNodes = 20_000
 
 export class Walker {

@@ -72,13 +72,13 @@ export interface TraceView {
   /** Nodes and clients, from left to right. */
   readonly lanes: readonly Lane[]
   readonly steps: readonly DrawnStep[]
-  /** In the order of sending. */
+  /** The messages of the trace, in the order in which they were sent. */
   readonly messages: readonly TraceMessage[]
   readonly partitions: readonly Partition[]
   /** The initial value of each slot. */
   readonly initial: Readonly<Record<string, Json>>
   readonly properties: readonly PropertyStrip[]
-  /** For a lasso, the number of steps before the cycle (all steps if the last state stutters). Otherwise null. */
+  /** The number of steps before the cycle of a lasso (all steps if the last state stutters), or null if the trace is not a lasso. */
   readonly loop: number | null
   /** The trace in export formats, by file extension: `mmd` (Mermaid), `itf.json` (Apalache, Quint) and `json` (native). */
   readonly exports: Readonly<Record<string, string>>
@@ -89,7 +89,7 @@ export interface Lane {
   readonly name: string
   /** An abbreviation, such as `c0`. */
   readonly short: string
-  /** A `node` has a number but no role name. */
+  /** The kind of participant. A `node` has a number but no role name. */
   readonly kind: 'node' | 'party' | 'environment'
   /** The slots that belong to this process, most informative first. */
   readonly slots: readonly string[]
@@ -115,7 +115,7 @@ export interface DrawnStep {
 
 export interface TraceMessage {
   readonly name: string
-  /** True for a synchronous call or reply within one step. `text` may then be empty, if the step's text covers it. */
+  /** Whether this is a synchronous call or reply within one step. `text` may then be empty, if the step's text covers it. */
   readonly isCall: boolean
   /** The sender's lane, or null if there is no specific sender. */
   readonly from: number | null
@@ -127,7 +127,7 @@ export interface TraceMessage {
   /** The step that delivered or dropped the message, or null if it is still in flight. */
   readonly ended: number | null
   readonly isLost: boolean
-  /** For a duplicate, the name of the original message. */
+  /** The name of the message that this one duplicates, or null if it is an original. */
   readonly copyOf: string | null
 }
 
@@ -158,7 +158,7 @@ export interface HistoryView {
   readonly kind: 'history'
   readonly level: string
   readonly tone: Tone
-  /** For example, `not linearizable`. */
+  /** The verdict in words, such as `not linearizable`. */
   readonly verdict: string
   /** A short description of the violation, or null to use `sentence` alone. */
   readonly happened: string | null
@@ -173,7 +173,7 @@ export interface HistoryView {
 export interface HistoryObject {
   /** The key as text, or null if the history has a single object. */
   readonly name: string | null
-  /** In the order of their calls. */
+  /** The operations on this object, in the order of their calls. */
   readonly operations: readonly DrawnOperation[]
   /** What performs the operations, if it is not called a `process`. */
   readonly actor?: string
@@ -202,7 +202,7 @@ export interface OperationOrder {
 export interface OrderEntry {
   /** The operation's ID. */
   readonly id: number
-  /** 1-based. */
+  /** The operation's position in the order, counted from 1. */
   readonly position: number
   /** The specification's state before and after the operation, or null if unavailable. */
   readonly before: string | null
@@ -210,24 +210,24 @@ export interface OrderEntry {
 }
 
 export interface DrawnOperation {
-  /** Unique in the history. */
+  /** The operation's ID, which is unique in the history. */
   readonly id: number
   readonly process: string
-  /** `write 1`, `read → 2`. */
+  /** The operation's label, such as `write 1` or `read → 2`. */
   readonly text: string
   /**
    * The event indices of the call and return. `return` is null if the operation never returned. At equal indices, a call precedes a return.
    */
   readonly call: number
   readonly return: number | null
-  /** In nanoseconds, or null if the history has no timestamps. */
+  /** The time of the call in nanoseconds, or null if the history has no timestamps. */
   readonly callTime: number | null
   readonly returnTime: number | null
   /** True if the operation belongs to the conflict that proves the violation. */
   readonly isCore: boolean
   /** The source location, such as `src/stock.ts:12`. */
   readonly location?: string
-  /** If the history comes from a trace, the steps of the call and the return. */
+  /** The steps at which the operation was called and returned, if the history comes from a trace. */
   readonly steps?: { readonly call: number; readonly return: number | null }
 }
 
@@ -236,7 +236,7 @@ export interface TransactionsView {
   readonly kind: 'transactions'
   readonly level: string
   readonly tone: Tone
-  /** For example, `not serializable`. */
+  /** The verdict in words, such as `not serializable`. */
   readonly verdict: string
   /** A short description of the violation, or null to use `sentence` alone. */
   readonly happened: string | null
@@ -258,7 +258,7 @@ export interface TransactionBar {
   /** The label in the proof, such as `T1`, or null if the proof does not mention the transaction. */
   readonly name: string | null
   readonly process: string
-  /** For example, `append x 4`. An ellipsis stands for omitted operations. */
+  /** The transaction's operations as text, such as `append x 4`. An ellipsis stands for omitted operations. */
   readonly operations: readonly string[]
   /** The operations with unabbreviated keys and values. Set only for transactions in the proof. */
   readonly whole?: readonly string[]
@@ -273,7 +273,7 @@ export interface DependencyEdge {
   /** Transaction IDs. */
   readonly from: number
   readonly to: number
-  /** `ww`, `wr`, `rw`, `session` or `real-time`. */
+  /** The kind of dependency: `ww`, `wr`, `rw`, `session` or `real-time`. */
   readonly kind: string
   /** The key of a ww, wr or rw dependency. */
   readonly key: string | null

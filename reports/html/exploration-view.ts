@@ -8,12 +8,15 @@ import { listVisibleSlots, withoutInternalArguments } from '../../traces/drawing
 import { literal } from '../../traces/drawing/literal.ts'
 import type { DrawnGraph, ExplorationView, StateNode } from './document.ts'
 
-/** Above this many states, only the neighbourhood of the trace is drawn. */
+/** The most states for which the whole graph is drawn. With more, only the neighbourhood of the trace is. */
 const maxFullGraphStates = 2000
 /** The maximum number of states drawn in addition to the trace. */
 const maxNeighbourStates = 400
 
-/** @param replayed the counterexample or witness to highlight, if any */
+/**
+ * Builds the report tab that shows a search's statistics and state graph.
+ * @param replayed the counterexample or witness to highlight, if any
+ */
 export function explorationView(result: CheckResult, instance: Program, replayed: Replay | null): ExplorationView {
   const { levels, actions, properties } = result
   const whole = statesSeen(result) <= maxFullGraphStates ? wholeGraph(simulation(instance), replayed) : null

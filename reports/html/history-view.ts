@@ -29,7 +29,10 @@ export const tones: Readonly<Record<ConsistencyResult['verdict'], Tone>> = {
   inapplicable: 'unsure',
 }
 
-/** @param operationsMax the maximum number of operations to include, preferring those near the failing one */
+/**
+ * Builds the report view of a history and its verdict.
+ * @param operationsMax the maximum number of operations to include, preferring those near the failing one
+ */
 export function historyView(found: FileVerdict, result: ConsistencyResult, operationsMax: number): HistoryView {
   const parts = splitByObject(assignObjects(found.operations ?? evidenceOperations(result), found.spec))
   const about = result.key === undefined ? null : keyOf(result.key)
@@ -150,7 +153,10 @@ function gapOf(failing: Operation, core: readonly Operation[]): HistoryObject['g
   return after === undefined ? null : { before: failing.id, after: after.id }
 }
 
-/** Selects up to `limit` operations in their original order, preferring the conflict and then those nearest to the failing one. */
+/**
+ * Selects up to `limit` operations in their original order, preferring the conflicting operations and then those nearest to the failing
+ * one.
+ */
 function selectOperations(
   operations: readonly Operation[],
   failing: Operation | null,

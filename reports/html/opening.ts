@@ -6,7 +6,10 @@ import { explainEnding } from '../../traces/drawing/ending.ts'
 import { buildHeadline } from '../../traces/drawing/headline.ts'
 import type { NextCommand, ReportSummary } from './document.ts'
 
-/** @param fallbackHeadline the headline for a trace that has no finding */
+/**
+ * Builds the summary with which a trace report opens.
+ * @param fallbackHeadline the headline for a trace that has no finding
+ */
 export function buildSummary(
   replayed: Replay | Drawable,
   drawn: Drawable,

@@ -42,7 +42,8 @@ export function raceReport(report: RaceReport): ReportDocument {
 }
 
 /**
- * An operation lasts from its own line of the log until its wait for a lock has ended and its reply has arrived.
+ * Converts a run's log to the operations of a timeline. An operation lasts from its own line of the log until its wait for a lock has ended
+ * and its reply has arrived.
  * @param cause the steps to highlight and number
  */
 function listOperations(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[]): DrawnOperation[] {

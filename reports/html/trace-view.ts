@@ -32,7 +32,7 @@ export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawabl
   }
 }
 
-/** Builds the view of an execution, without properties or exports. */
+/** Builds the view of an executed trace, without properties or exports. */
 export function pathView(execution: Execution): Omit<TraceView, 'properties' | 'loop' | 'exports'> {
   const timeline = buildTimeline(execution)
   const lanes = new Map(timeline.nodes.map((node, i) => [node, i]))

@@ -40,7 +40,7 @@ export function transactionsView({ result }: TransactionsVerdict, level: LevelRe
   }
 }
 
-/** Longer cycles are summarized by their length. */
+/** The most edges of a cycle that is spelled out. Longer cycles are summarized by their length. */
 const maxListedCycle = 4
 
 /** Returns the anomaly's title and the ordering constraints that contradict each other. */
@@ -83,7 +83,10 @@ function selectTransactions(table: TransactionTable, mentioned: readonly number[
   return nearest.sort((a, b) => a - b).map((i) => all[i] as number)
 }
 
-/** @param wrong the steps that demonstrate the anomaly */
+/**
+ * Returns the timeline bars of the shown transactions.
+ * @param wrong the steps that demonstrate the anomaly
+ */
 function barsOf(table: TransactionTable, labels: TransactionLabels, shown: readonly number[], wrong: readonly number[]): TransactionBar[] {
   const orders = new Map<number, number>()
   return shown.map((transaction) => {
@@ -95,7 +98,10 @@ function barsOf(table: TransactionTable, labels: TransactionLabels, shown: reado
   })
 }
 
-/** @param order the transaction's index within its session */
+/**
+ * Returns the timeline bar of one transaction.
+ * @param order the transaction's index within its session
+ */
 function barOf(table: TransactionTable, labels: TransactionLabels, transaction: number, order: number): TransactionBar {
   const session = table.session[transaction] as number
   const status = table.status[transaction]

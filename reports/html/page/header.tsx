@@ -19,7 +19,7 @@ export function Header({ header }: { readonly header: ReportHeader }): JSX.Eleme
   )
 }
 
-/** Longer headlines use a smaller font. */
+/** The most characters of a headline in the large font. */
 const largeMax = 90
 
 function OpeningLines({ header, opening }: { readonly header: ReportHeader; readonly opening: ReportSummary }): JSX.Element {

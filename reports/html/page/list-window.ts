@@ -1,6 +1,6 @@
 export interface ListWindow {
   readonly from: number
-  /** Inclusive. */
+  /** The index of the last item in the window, inclusive. */
   readonly to: number
 }
 

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 
 export interface VisibleRows {
   readonly from: number
-  /** Inclusive. */
+  /** The index of the last row to render, inclusive. */
   readonly to: number
 }
 

@@ -16,9 +16,9 @@ const stateMin = 3
 export const namesWidth = 104
 /** The right margin, in pixels. */
 export const rightMargin = 24
-/** With more visible bars than this, labels and order points are omitted. */
+/** The most visible bars that are drawn with labels and order points. */
 const labelledMax = 1200
-/** Below this zoom, order points are drawn without numbers. */
+/** The lowest zoom at which order points are drawn with their numbers. */
 const numberedMin = 0.8
 
 /** Returns the height of the fixed header above the rows. */

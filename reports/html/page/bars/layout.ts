@@ -13,7 +13,7 @@ export interface BarItem {
   /** Event indices in the history. `return` is null if the operation never returned. At equal indices, a call precedes a return. */
   readonly call: number
   readonly return: number | null
-  /** In nanoseconds, or null if the history has no timestamps. */
+  /** The time of the call in nanoseconds, or null if the history has no timestamps. */
   readonly callTime: number | null
   readonly returnTime: number | null
 }
@@ -44,7 +44,7 @@ export interface StateSpan {
 
 export interface Tick {
   readonly x: number
-  /** Nanoseconds. */
+  /** The time at this tick of the axis, in nanoseconds. */
   readonly time: number
 }
 
@@ -53,12 +53,12 @@ export interface BarLayout {
   readonly rows: readonly string[]
   /** The heading of the rows, such as `process`. */
   readonly actor: string
-  /** In call order. */
+  /** The bars with their positions, in call order. */
   readonly bars: readonly PlacedBar[]
   readonly points: readonly BarPoint[]
   /** True if the order respects real time, so that the points run left to right inside their bars. */
   readonly isInTime: boolean
-  /** From left to right. Empty unless `isInTime`. */
+  /** The spans that show the object's successive states, from left to right. The list is empty unless `isInTime`. */
   readonly states: readonly StateSpan[]
   readonly ticks: readonly Tick[]
   readonly width: number
@@ -116,7 +116,7 @@ function minBarWidth({ label, return: end }: BarItem): number {
 }
 
 interface PointSlots {
-  /** For each operation in the order, the event after which it takes effect. Null if the order contradicts real time. */
+  /** The event after which each operation in the order takes effect, or null if the order contradicts real time. */
   readonly of: readonly number[] | null
   /** The number of points between each event and the next. */
   readonly counts: ReadonlyMap<number, number>

@@ -48,7 +48,7 @@ function lengthWithin(text: string, pixels: number): number {
   return length
 }
 
-/** Roughly detects East Asian characters and emoji. */
+/** Estimates whether a character is wide, as East Asian characters and emoji are. */
 function isWide(character: string): boolean {
   return (character.codePointAt(0) ?? 0) >= 0x1100
 }

@@ -18,7 +18,7 @@ export interface BarSelection {
 }
 
 interface Options {
-  /** In call order. */
+  /** The bars that can be selected, in call order. */
   readonly bars: readonly { readonly id: number }[]
   readonly layout: BarLayout
   /** The ID from the URL, which may not exist. */

@@ -46,7 +46,7 @@ export function barDrawings({ layout, marks, what }: Whole): readonly [Drawing, 
 }
 
 interface PrintedProperties {
-  /** In call order. */
+  /** The items to draw as bars, in call order. */
   readonly items: readonly BarItem[]
   readonly evidence: BarEvidence
   readonly marks: BarHighlights

@@ -21,7 +21,10 @@ const maxZoom = 4
 /** The widest scrollable area that browsers handle, in pixels. */
 const pixelsMax = 15_000_000
 
-/** @param width the timeline's width at zoom 1 */
+/**
+ * Holds the zoom state of a timeline.
+ * @param width the timeline's width at zoom 1
+ */
 export function useZoom(width: number): Zoom {
   // Null selects the default zoom.
   const [chosen, choose] = useState<number | null>(null)

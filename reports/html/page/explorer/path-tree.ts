@@ -16,7 +16,7 @@ export type Line =
   | {
       readonly kind: 'place'
       readonly place: PathPrefix
-      /** True for the selected state. */
+      /** Whether this line shows the selected state. */
       readonly isHere: boolean
       /** The branch that ends here, unless it is the current path. */
       readonly end: Path | null

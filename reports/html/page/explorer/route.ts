@@ -30,7 +30,10 @@ export function readRoute(hash: string): Route {
   return { path, at: Number.isInteger(at) && at >= 0 && at < path.length ? at : path.length - 1, branches: maximalBranches(branches, path) }
 }
 
-/** @param digest the digest of the selected state, used to detect that a link is stale */
+/**
+ * Encodes the explorer's path, position and branches for its URL.
+ * @param digest the digest of the selected state, used to detect that a link is stale
+ */
 export function writeRoute({ path, at, branches }: Route, digest = ''): string {
   const others = branches.map((branch) => {
     const shared = sharedLength(branch, path)

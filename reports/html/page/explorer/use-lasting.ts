@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 
-/** Longer than most responses take, but too short for a user to read stale content. */
+/** The time for which a condition must last. It is longer than most responses take, but too short for a user to read stale content. */
 const delayMs = 150
 
 /** Returns true once `condition` has held for `delayMs`, which avoids flicker. */

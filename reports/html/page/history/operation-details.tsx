@@ -6,7 +6,7 @@ import { timeText } from '../bars/text.ts'
 interface Properties {
   readonly operation: DrawnOperation
   readonly object: HistoryObject
-  /** Null if the operation is not in the order. */
+  /** The operation's entry in the order, or null if it is not in the order. */
   readonly place: OrderEntry | null
   /** Opens the report's trace after a step. */
   readonly onStep: (step: number) => void
@@ -66,7 +66,7 @@ export function OperationDetails({ operation, object, place, onStep }: Propertie
   )
 }
 
-/** Some consistency levels have no order to place an operation in. */
+/** Returns the phrase for the operation at which the check failed. Some consistency levels have no order to place an operation in. */
 function failingWords(order: HistoryObject['order']): string {
   return order === null ? 'cannot be explained' : 'cannot be placed'
 }

@@ -119,7 +119,7 @@ function SlotList({
   )
 }
 
-/** The previous value is shown only up to this length. */
+/** The most characters of a previous value that is shown beside the new one. */
 const beforeMax = 24
 
 function Value({ before, after }: { readonly before: Json | undefined; readonly after: Json | undefined }): JSX.Element {

@@ -12,6 +12,7 @@ export type Row =
 const runMin = 4
 
 /**
+ * Returns the rows of the diagram, with long runs of local steps collapsed.
  * @param opened the first steps of the runs that the user has expanded
  * @param shown a step whose run is always expanded
  */

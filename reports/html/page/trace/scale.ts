@@ -35,7 +35,7 @@ export const letterWidth = 7
 /** The approximate width of a character of a lane name. */
 const nameLetterWidth = 7.4
 const [textMin, narrowTextMin] = [330, 180]
-/** Below this width, step descriptions take two lines. */
+/** The width in pixels below which step descriptions take two lines. */
 const narrowMax = 480
 
 /** Chooses the geometry for an available width, which the result may exceed. */
@@ -75,7 +75,10 @@ export function laneX(lane: number, { left, gap }: Scale): number {
   return left + lane * gap + gap / 2
 }
 
-/** Longer messages are replaced by a short one, since the header shows them in full. */
+/**
+ * The most characters of a violation message in the diagram. Longer messages are replaced by a short one, since the header shows them in
+ * full.
+ */
 const verdictMax = 90
 
 /** Returns the lines below the last row, which describe the loop and the violation. */

@@ -11,9 +11,9 @@ interface Properties {
   readonly onStep: (step: number) => void
 }
 
-/** Up to this many states, each gets a numbered cell. */
+/** The most states for which each gets a numbered cell. */
 const numberedMax = 60
-/** With more states than this, the numbers do not fit on a phone. */
+/** The most states whose numbers fit on a phone. */
 const narrowMax = 12
 
 export function Scrubber({ view, step, name, onStep }: Properties): JSX.Element {

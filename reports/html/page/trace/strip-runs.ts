@@ -2,7 +2,7 @@
 
 export interface StripRun {
   readonly from: number
-  /** Inclusive. */
+  /** The index of the run's last state, inclusive. */
   readonly to: number
   readonly holds: boolean | null
 }

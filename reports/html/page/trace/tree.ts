@@ -12,7 +12,7 @@ export interface TreeNode {
   readonly before: Json | undefined
   readonly after: Json | undefined
   readonly isChanged: boolean
-  /** Empty if either value is a primitive, in which case the node is shown whole. */
+  /** The nodes for the value's members. The list is empty if either value is a primitive, in which case the node is shown whole. */
   readonly children: readonly TreeNode[]
 }
 

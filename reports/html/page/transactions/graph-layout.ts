@@ -25,7 +25,7 @@ export interface Point {
 /** Boxes must be `gapX` apart horizontally or `gapY` vertically, to leave room for labels. */
 const gapX = 110
 const gapY = 80
-/** With more boxes than this, the circle is compressed to an ellipse. */
+/** The most boxes that are laid out on a circle. With more, the circle is compressed to an ellipse. */
 const circleMax = 3
 /** The distance between parallel edges. */
 const edgeSpacing = 46
