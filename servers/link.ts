@@ -5,7 +5,7 @@
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
-/** `there` is from the connecting node to the target, and `back` is the reverse. */
+/** A direction of traffic on a link. `there` is from the connecting node to the target, and `back` is the reverse. */
 export type LinkDirection = 'there' | 'back'
 export type LinkMode = 'pass' | 'hold' | 'drop'
 

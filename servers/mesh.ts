@@ -2,7 +2,7 @@
 import { Link, type LinkDirection, type LinkMode } from './link.ts'
 
 export class LinkProxies {
-  /** Indexed by connecting node, target node and the target's port index. */
+  /** The proxies, indexed by connecting node, target node and the target's port index. */
   readonly #links: readonly (readonly (readonly Link[])[])[]
   /** The proxies' listening ports, indexed like `#links`. */
   readonly #ports: readonly (readonly (readonly number[])[])[]
@@ -13,7 +13,10 @@ export class LinkProxies {
     this.#ports = ports
   }
 
-  /** @param targets The peer ports of each node. */
+  /**
+   * Starts a proxy from each node to every peer port.
+   * @param targets The peer ports of each node.
+   */
   static async between(targets: readonly (readonly number[])[]): Promise<LinkProxies> {
     const links = targets.map(() => targets.map((ports) => ports.map((port) => new Link(port))))
     const ports = await Promise.all(links.map((row) => Promise.all(row.map((pair) => Promise.all(pair.map((link) => link.listen()))))))

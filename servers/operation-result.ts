@@ -17,11 +17,11 @@ export interface OperationError {
   readonly kind: 'error'
   readonly code: string
   readonly message: string
-  /** Where the user's code threw the error, as `file:line:column`. */
+  /** The place at which the user's code threw the error, as `file:line:column`. */
   readonly location?: string
   /** True if the system guarantees that the operation had no effect. */
   readonly definite: boolean
-  /** Set for a server problem unrelated to the trace, such as exhausted memory or missing privileges. */
+  /** Whether the error is a server problem unrelated to the trace, such as exhausted memory or missing privileges. */
   readonly isUnrelated?: true
 }
 

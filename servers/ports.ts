@@ -11,7 +11,9 @@ export interface ReservedPort {
 
 const host = '127.0.0.1'
 
-/** This range is below the ephemeral ports, which the OS could assign to another socket before the server starts. */
+/**
+ * The range of ports to pick from. It is below the ephemeral ports, which the OS could assign to another socket before the server starts.
+ */
 const [portsFrom, portsTo] = [20_000, 32_000] as const
 
 /**

@@ -22,7 +22,7 @@ export interface ServerOptions {
   readonly owner?: RunAsUser | null
   /** A file that identifies a shared memory segment to remove after the server is killed, such as PostgreSQL's `postmaster.pid`. */
   readonly segmentNote?: string
-  /** Polled until it returns true. A rejection counts as false. */
+  /** Returns whether the server is ready, and is polled until it is. A rejection counts as false. */
   readonly isReady: () => Promise<boolean>
   /** The startup timeout. Defaults to two minutes. */
   readonly readyWithinMs?: number

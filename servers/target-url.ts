@@ -6,15 +6,15 @@ import { readFileSync } from 'node:fs'
 import { UserError } from '../core/errors.ts'
 import { hasUnescapedPassword, redactUrl } from '../core/redact.ts'
 
-/** All parts are percent-decoded. A missing part is an empty string. */
+/** The parts of a server's URL. All parts are percent-decoded. A missing part is an empty string. */
 export interface TargetUrl {
-  /** Lower case, without the colon. */
+  /** The scheme in lower case, without the colon. */
   readonly scheme: string
   readonly user: string
   readonly password: string
   readonly host: string
   readonly port: string
-  /** With its leading slash. */
+  /** The path, with its leading slash. */
   readonly path: string
   /** The query parameters, except those consumed by the fields above. */
   readonly parameters: ReadonlyMap<string, string>
@@ -23,14 +23,14 @@ export interface TargetUrl {
 export interface UrlSyntax {
   /** Matches the accepted schemes. */
   readonly schemes: RegExp
-  /** Assumed if the URL has no scheme. Without it, the scheme is required. */
+  /** The scheme to assume if the URL has none. Without it, the scheme is required. */
   readonly defaultScheme?: string
-  /** Shown in errors. */
+  /** A valid URL to show in error messages. */
   readonly example: string
 }
 
 /**
- * As in libpq, `user`, `password`, `host` and `port` may also be query parameters, which take precedence.
+ * Parses the URL of --target. As in libpq, `user`, `password`, `host` and `port` may also be query parameters, which take precedence.
  * @throws UserError `bad-option`
  */
 export function parseTargetUrl(text: string, { schemes, defaultScheme, example }: UrlSyntax): TargetUrl {

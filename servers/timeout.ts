@@ -1,9 +1,9 @@
 /** Bounds on how long a server may take to respond. A suspended server, or a full connection pool, accepts connections but never answers. */
 
-/** For a server given with --target. */
+/** The response timeout for a server given with --target. */
 export const targetTimeoutMs = 15_000
 
-/** For a private server, which competes with this process for the processor. */
+/** The response timeout for a private server, which competes with this process for the processor. */
 export const privateTimeoutMs = 120_000
 
 export class ResponseTimeoutError extends Error {
@@ -15,7 +15,7 @@ export class ResponseTimeoutError extends Error {
 }
 
 /**
- * The request is not cancelled on a timeout; the caller must close the connection.
+ * Waits for a request for at most `timeoutMs`. The request is not cancelled on a timeout; the caller must close the connection.
  * @throws ResponseTimeoutError
  */
 export function withTimeout<T>(request: Promise<T>, timeoutMs: number, hint?: string): Promise<T> {

@@ -1,6 +1,6 @@
 /** The values of Garage's setting `consistency_mode`, which determines its quorums. */
 
-/** From the strongest to the weakest. */
+/** The consistency modes, from the strongest to the weakest. */
 export const consistencyModes = ['consistent', 'degraded', 'dangerous'] as const
 
 export type ConsistencyMode = (typeof consistencyModes)[number]

@@ -20,12 +20,12 @@ interface Worker {
 }
 
 /**
- * Garage also reconnects by itself, and a handshake that finishes second replaces the connection and fails its calls. Such a handshake
- * began before the first one ended, so it is over after this many round trips.
+ * The number of probes that a new connection must survive. Garage also reconnects by itself, and a handshake that finishes second replaces
+ * the connection and fails its calls. Such a handshake began before the first one ended, so it is over after this many round trips.
  */
 const handshakeRoundTrips = 4
 
-/** A call on a connection that is being reset may get no response, so a probe is repeated after this long. */
+/** The time after which a probe is repeated. A call on a connection that is being reset may get no response. */
 const probeTimeoutMs = 5000
 
 export class GarageCluster {
@@ -57,7 +57,7 @@ export class GarageCluster {
     return cluster
   }
 
-  /** Empty if the build reports a commit instead, as that of conda-forge does. */
+  /** The version number of Garage. It is empty if the build reports a commit instead, as that of conda-forge does. */
   get version(): string {
     return /\d+\.\d+\.\d+/.exec(this.#member(0).garageVersion)?.[0] ?? ''
   }
@@ -124,7 +124,10 @@ export class GarageCluster {
     await this.#waitForEach('serve the bucket', async (node) => (await node.request('s3', 'absent')).body.includes('NoSuchKey'))
   }
 
-  /** Anti-entropy cannot be switched off. A new layout starts a round, and the next one follows ten minutes later. */
+  /**
+   * Waits until every node has finished its round of anti-entropy. Anti-entropy cannot be switched off. A new layout starts a round, and
+   * the next one follows ten minutes later.
+   */
   async #waitForAntiEntropy(): Promise<void> {
     await this.#waitForEach('finish anti-entropy', async (node) => {
       const { success } = await node.callAdmin<NodeResponses<readonly Worker[]>>('ListWorkers?node=self', {})

@@ -21,7 +21,7 @@ export interface GarageSettings {
   readonly program: string
   readonly replicas: number
   readonly mode: ConsistencyMode
-  /** 32 bytes in hexadecimal. The RPC secret, the admin token and the secret of `accessKeyId`. */
+  /** The RPC secret, as 32 bytes in hexadecimal. It is also the admin token and the secret of `accessKeyId`. */
   readonly secret: string
 }
 
@@ -95,7 +95,10 @@ export class GarageNode {
     return `${host}:${this.#ports.link}`
   }
 
-  /** @throws Error if the request fails */
+  /**
+   * Calls an endpoint of the admin API, and returns the parsed response.
+   * @throws Error if the request fails
+   */
   async callAdmin<Body>(endpoint: string, body?: Json, timeoutMs?: number): Promise<Body> {
     return JSON.parse(await this.#fetchAdmin(`v2/${endpoint}`, body, timeoutMs)) as Body
   }

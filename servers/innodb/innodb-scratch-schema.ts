@@ -83,7 +83,7 @@ export function innodbScratchSchema(connect: () => Promise<SqlSessions>, name: s
   })
 }
 
-/** Longer than any run. InnoDB has no value for "no limit" that both products accept. */
+/** A lock timeout that is longer than any run. InnoDB has no value for "no limit" that both products accept. */
 const longLockTimeoutSeconds = 3600
 
 function isolationOf(level: string): string {

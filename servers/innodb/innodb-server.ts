@@ -85,7 +85,7 @@ export async function startInnodb(
   return { port, server }
 }
 
-/** MySQL has no default account for TCP connections. */
+/** The statements that create a root account on loopback. MySQL has no default account for TCP connections. */
 const createRootUserSql = 'create user if not exists root@127.0.0.1;\ngrant all on *.* to root@127.0.0.1 with grant option;\n'
 
 /**

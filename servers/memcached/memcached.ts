@@ -9,7 +9,10 @@ export function memcachedProgram(): string | null {
   return findProgram('memcached')
 }
 
-/** @throws ServerError if the server does not start */
+/**
+ * Starts a private memcached server on a free loopback port.
+ * @throws ServerError if the server does not start
+ */
 export async function startMemcached(sandbox: ServerSandbox, program: string): Promise<DatabaseServer> {
   const port = await sandbox.freePort()
   const server = await sandbox.start({
@@ -48,7 +51,10 @@ export class MemcachedConnection {
     socket.on('close', () => this.#waiting?.reject(new Error('memcached: connection lost')))
   }
 
-  /** @throws Error if the connection fails */
+  /**
+   * Connects to a server on a loopback port.
+   * @throws Error if the connection fails
+   */
   static open(port: number): Promise<MemcachedConnection> {
     return new Promise((resolve, reject) => {
       const socket = connect(port, '127.0.0.1', () => resolve(new MemcachedConnection(socket)))
@@ -56,7 +62,10 @@ export class MemcachedConnection {
     })
   }
 
-  /** @throws Error if the connection is lost or the server returns a protocol error */
+  /**
+   * Sends a command with an optional data block, and returns its reply.
+   * @throws Error if the connection is lost or the server returns a protocol error
+   */
   async command(line: string, value?: string): Promise<MetaReply> {
     const reply = await new Promise<MetaReply>((resolve, reject) => {
       this.#waiting = { resolve, reject }

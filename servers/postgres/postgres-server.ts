@@ -166,8 +166,8 @@ function loadClient(): Promise<typeof import('pg')> {
 }
 
 /**
- * Data must survive a process crash but not a machine crash, so fsync is off. Dynamic shared memory is stored in the data directory so that
- * it is removed with it. Deadlocks are detected quickly.
+ * The settings of a private server. Data must survive a process crash but not a machine crash, so fsync is off. Dynamic shared memory is
+ * stored in the data directory so that it is removed with it. Deadlocks are detected quickly.
  */
 const defaults: readonly string[] = [
   'listen_addresses=127.0.0.1',

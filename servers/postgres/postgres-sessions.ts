@@ -19,7 +19,10 @@ export class PostgresSessions extends SqlSessions {
     this.#server = server
   }
 
-  /** @param open Opens a new connection. */
+  /**
+   * Creates the sessions for a PostgreSQL server.
+   * @param open Opens a new connection.
+   */
   static async start(open: () => Promise<Client>, options: SessionOptions = {}): Promise<PostgresSessions> {
     const { timeoutMs = privateTimeoutMs, reportsStandbyWaits = false } = options
     return new PostgresSessions(new PostgresBackends(open, await open(), reportsStandbyWaits), timeoutMs)
@@ -101,7 +104,7 @@ class PostgresBackends implements SqlServer {
   }
 }
 
-/** `end` waits for the server to close its side, which a suspended server never does. */
+/** Closes a connection, by force after one second. `end` waits for the server to close its side, which a suspended server never does. */
 async function closeClient(client: Client): Promise<void> {
   await withTimeout(client.end(), 1000).catch(() => client.connection.stream.destroy())
 }

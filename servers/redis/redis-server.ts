@@ -107,7 +107,10 @@ export class RedisConnection {
     this.#isExternal = isExternal
   }
 
-  /** @throws UserError `bad-option` if the client is not installed or the URL is invalid; Error if the server is unreachable or refuses */
+  /**
+   * Connects to a Redis server.
+   * @throws UserError `bad-option` if the client is not installed or the URL is invalid; Error if the server is unreachable or refuses
+   */
   static async open(address: RedisAddress): Promise<RedisConnection> {
     const Client = await loadClient()
     const isExternal = 'url' in address

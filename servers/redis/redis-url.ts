@@ -8,7 +8,7 @@ export interface RedisEndpoint {
     RedisOptions,
     'host' | 'port' | 'path' | 'username' | 'password' | 'tls' | 'family' | 'keyPrefix' | 'connectionName'
   >
-  /** Not among the options, because ioredis stays in database 0 if its SELECT fails. */
+  /** The number of the database to select. It is not among the options, because ioredis stays in database 0 if its SELECT fails. */
   readonly database: number
   readonly warnings: readonly string[]
 }

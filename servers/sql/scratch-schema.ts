@@ -14,7 +14,7 @@ export interface SqlTables {
 
 export interface TransactionSettings {
   readonly level: string
-  /** 0 for no limit. */
+  /** The longest wait for a lock, or 0 for no limit. */
   readonly lockTimeoutMs: number
 }
 

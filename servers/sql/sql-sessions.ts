@@ -5,16 +5,16 @@ import type { Json } from '../../core/json.ts'
 import type { CompletedOperation, OperationResult, StepResult } from '../operation-result.ts'
 import { ResponseTimeoutError, withTimeout } from '../timeout.ts'
 
-/** Each row is a list of its columns. */
+/** The rows of a query's result. Each row is a list of its columns. */
 export type SqlRows = readonly (readonly Json[])[]
 
 /** A client connection, which runs one statement at a time. */
 export interface SqlConnection {
   /** The process or thread ID from the handshake. A pooler may report a fake one. */
   readonly id: number
-  /** Never rejects. The value of a successful statement is its rows. */
+  /** Runs a statement, and never rejects. The value of a successful statement is its rows. */
   run(statement: string): Promise<OperationResult>
-  /** Also works while a statement is running, and if the server does not respond. */
+  /** Closes the connection, even if a statement is running or the server does not respond. */
   close(): Promise<void>
 }
 

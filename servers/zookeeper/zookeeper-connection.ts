@@ -165,7 +165,7 @@ export class ZookeeperConnection {
   }
 }
 
-/** Longer than any run, so that sessions end only through an explicit step. */
+/** The session timeout. It is longer than any run, so that sessions end only through an explicit step. */
 const sessionMs = 600_000
 
 const operations = { create: 1, remove: 2, exists: 3, get: 4, set: 5, sync: 9, closeSession: -11 } as const

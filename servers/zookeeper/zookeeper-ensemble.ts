@@ -116,7 +116,7 @@ export class ZookeeperEnsemble {
 }
 
 export interface ZookeeperServerState {
-  /** Null while the server is not serving requests. */
+  /** The server's role in the ensemble, or null while it is not serving requests. */
   readonly mode: 'leader' | 'follower' | 'standalone' | null
   /** The zxid of the last applied transaction. */
   readonly applied: number
