@@ -52,7 +52,7 @@ function readEpilogue(command: Command): string {
   return text.trim()
 }
 
-/** A paragraph of the help is prose, optionally followed by an indented list. */
+/** Converts a paragraph of the help to Markdown. It consists of prose, optionally followed by an indented list. */
 function renderParagraph(paragraph: string): string {
   const [, prose = '', list] = /^(.*?)(?::\n( {2}.*))?$/s.exec(paragraph) ?? []
   const text = escapeMarkdown(prose.replace(/\n */g, ' '))

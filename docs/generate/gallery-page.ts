@@ -23,7 +23,7 @@ export interface Picture {
   readonly sentence: string
   /** The required replay target, as named by `replay --on`, or null. */
   readonly target: string | null
-  /** In pixels. */
+  /** The height of the screenshot, in pixels. */
   readonly height: number
 }
 

@@ -66,7 +66,7 @@ export const replays: readonly KnownBugReplay[] = [
     ),
 ]
 
-/** From the strongest evidence to the weakest. */
+/** The kinds of code in which a bug can be reproduced, from the strongest evidence to the weakest. */
 const origins: readonly DriverCase['origin'][] = ['unmodified', 'planted', 'example']
 
 interface BugRow {
