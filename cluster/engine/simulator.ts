@@ -389,6 +389,11 @@ export class ClusterSimulator {
     if (kind === 'result') step.isLandmark = true
   }
 
+  /** Makes reports draw the current step even if it has no visible effect. */
+  markStepNotable(): void {
+    Object.assign(this.log?.at(-1) ?? {}, { isNotable: true })
+  }
+
   logStderr(text: string): void {
     for (const line of text.split('\n')) if (line.trim() !== '') this.logOutput('console', line.trimEnd())
   }

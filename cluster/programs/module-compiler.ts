@@ -27,11 +27,11 @@ const scopeNames = [
 export type ModuleScope = Readonly<Record<(typeof scopeNames)[number], unknown>>
 
 export interface CompiledModule extends Pick<TransformedModule, 'hasModuleSyntax' | 'importsAsNode'> {
-  /** `undefined` for a file of the project. */
+  /** The package that contains the module, or `undefined` for a file of the project. */
   readonly packageName: string | undefined
   /** Whether the module, or one that it imports statically, has a top-level `await`. Its body then returns a promise. */
   readonly isAsync: boolean
-  readonly bind: (scope: ModuleScope) => () => unknown
+  readonly bind: (scope: ModuleScope, boundVariables: object) => () => unknown
 }
 
 interface ProjectSettings {
@@ -91,8 +91,11 @@ export class ModuleCompiler {
     // The body has a function of its own, so that it may declare names such as `__dirname`. It starts on the first line.
     const body = isAsync ? `async function () {${awaitImports(code)}\n}` : `function () {${code}\n}`
     const mapUrl = map && `data:application/json;base64,${Buffer.from(JSON.stringify(map)).toString('base64')}`
-    const script = `(({${scopeNames.join()}}) => ${body})${mapUrl ? `\n//# sourceMappingURL=${mapUrl}` : ''}`
-    return { hasModuleSyntax, importsAsNode, isAsync, packageName: findPackageName(file), bind: evaluateScript(script, file) }
+    const packageName = findPackageName(file)
+    // `with` slows down every use of a global variable, so only the project's modules get the variables of their `NodeBinding`.
+    const statement = `${packageName === undefined ? 'with (__bound) ' : ''}return ${body}`
+    const script = `(({${scopeNames.join()}}, __bound) => { ${statement} })${mapUrl ? `\n//# sourceMappingURL=${mapUrl}` : ''}`
+    return { hasModuleSyntax, importsAsNode, isAsync, packageName, bind: evaluateScript(script, file) }
   }
 
   #reachesAwait(file: string, visited: Set<string>): boolean {

@@ -10,8 +10,10 @@ import type { Untyped } from '../disk.ts'
 import { currentNode, runAsNode } from '../sandbox/context.ts'
 import { countResources } from '../sandbox/node-resources.ts'
 import { realProcess } from '../sandbox/process.ts'
+import { findProcess } from '../sandbox/program-process.ts'
 import { ConsoleTransport } from './console-transport.ts'
 import type { CompiledModule, ModuleCompiler, ModuleScope } from './module-compiler.ts'
+import { boundModules, NodeBinding } from './node-binding.ts'
 import { findPackageName } from './package-name.ts'
 import { type RequestKind, realModule } from './resolve.ts'
 
@@ -39,6 +41,12 @@ export interface RegistrySettings {
   readonly divideGlobal: (name: PropertyKey) => void
 }
 
+/**
+ * The package with which many others remove their temporary files and locks. It counts its listeners in a global variable that cannot be
+ * deleted, so each start evaluates it with a global object of its own.
+ */
+const signalExit = 'signal-exit'
+
 export class ModuleRegistry {
   /** The global variables that the modules have assigned. Each is discarded with the module that assigned it last. */
   readonly globals: Record<PropertyKey, unknown> = {}
@@ -47,6 +55,7 @@ export class ModuleRegistry {
   /** Each package's stand-in for `globalThis`. */
   readonly #globalObjects: Map<string | undefined, object> = new Map()
   readonly #settings: RegistrySettings
+  readonly #binding: NodeBinding = new NodeBinding()
   /** The evaluated modules, keyed by path. Programs know this object as `require.cache`. */
   readonly #instances: Record<string, ModuleInstance> = Object.create(null)
   /** The packages that import each loaded package. */
@@ -59,6 +68,7 @@ export class ModuleRegistry {
     const ownPackage = findPackageName(settings.entry)
     this.#settings = settings
     this.#discarded = new Set(settings.isolated === 'all' ? [] : settings.isolated)
+    this.#discarded.add(signalExit)
     if (ownPackage !== undefined) this.#discarded.add(ownPackage)
   }
 
@@ -96,6 +106,8 @@ export class ModuleRegistry {
       if (owner === undefined || this.#discarded.has(owner)) delete this.globals[name]
     }
     this.#awaited.clear()
+    this.#binding.node = currentNode()
+    this.#globalObjects.set(signalExit, { process })
     const instance = this.#evaluate(entry, null)
     return instance.evaluation ?? instance.exports
   }
@@ -129,6 +141,7 @@ export class ModuleRegistry {
   #loadBuiltin(specifier: string): unknown {
     const name = specifier.replace(/^node:/, '')
     if (name === 'process') return process
+    if (boundModules.includes(name)) return this.#binding.bind(realProcess.getBuiltinModule(specifier) as object)
     if (name !== 'module') return realProcess.getBuiltinModule(specifier)
     const createRequire = (location: string | URL): unknown =>
       this.#createRequire(String(location).startsWith('file:') ? fileURLToPath(location) : String(location))
@@ -149,7 +162,7 @@ export class ModuleRegistry {
     }
     this.#instances[file] = instance
     try {
-      const result = compiled.bind(this.#createScope(instance, compiled)).call(instance.exports)
+      const result = compiled.bind(this.#createScope(instance, compiled), this.#binding.variables).call(instance.exports)
       if (compiled.isAsync) instance.evaluation = (result as Promise<void>).then(finish)
       else finish()
     } catch (error) {
@@ -245,15 +258,20 @@ function createAddonError(file: string): UserError {
   return new UserError('impure', `checkCluster: ${problem}; use a JavaScript package in this test, or test the code with checkRaces`)
 }
 
-/** Returns text that changes when the current node sets a variable, starts a timer or I/O, acquires a resource, or draws a random number. */
+/**
+ * Returns text that changes when the current node sets a variable, starts a timer or I/O, acquires a resource, listens to its process, or
+ * draws a random number.
+ */
 function fingerprintEffects(): string {
   const node = currentNode()
+  const listeners = node && findProcess(node)?.listeners
   return JSON.stringify([
     process.env,
     node?.simulator.scheduledCount,
     node?.random.position,
     node?.entropy.position,
     node && countResources(node),
+    listeners?.eventNames().map((name) => listeners.listenerCount(name)),
   ])
 }
 

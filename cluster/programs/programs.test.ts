@@ -124,6 +124,26 @@ describe('a program', () => {
     expect(untested).toEqual(['named'])
   })
 
+  it('sees its own files, environment and clock in a nested method that a property calls', async () => {
+    const main = `import { promises, readFileSync, writeFileSync } from 'node:fs'
+      writeFileSync('name', process.env.HOSTNAME)
+      export const readTime = () => Date.now()
+      export const stores = [{
+        readTimes: () => [Date.now(), new Date().getTime()],
+        readNames: async () => [await promises.readFile('name', 'utf8'), readFileSync('name', 'utf8'), process.env.HOSTNAME],
+      }]`
+    const { faults } = await check({
+      programs: { b: { entry: createProject({ 'main.mjs': main })('main.mjs'), count: 2 } },
+      faults: [],
+      clockSkewMs: 100,
+      always: { timed: ({ b }) => b.every(({ stores, readTime }) => stores[0].readTimes().every((ms: number) => ms === readTime())) },
+      eventually: {
+        named: async ({ b }) => (await Promise.all(b.map(({ stores }) => stores[0].readNames()))).join() === 'b-0,b-0,b-0,b-1,b-1,b-1',
+      },
+    })
+    expect(faults.skew).toBeGreaterThan(0)
+  })
+
   it('hashes and compresses asynchronously', async () => {
     const main = `import { pbkdf2 } from 'node:crypto'; import zlib from 'node:zlib'; import { promisify } from 'node:util'
       export const run = async () => [

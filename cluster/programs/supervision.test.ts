@@ -174,6 +174,20 @@ describe('the fault stop', () => {
     await check(`${source}; fs.writeFileSync('a', '')`, { always: { empty: ({ app = [] }) => app.every(({ store }) => store.size === 0) } })
   })
 
+  it.each([
+    ['listens when it is loaded', 'cleanup', `process.on('SIGTERM', () => process.exit())`],
+    [
+      'counts its copies in a permanent global variable',
+      'signal-exit',
+      `const key = Symbol.for('copies')
+      if (globalThis[key]) throw new Error('loaded twice')
+      Object.defineProperty(globalThis, key, { value: 1, configurable: false })`,
+    ],
+  ])('evaluates a package at each start if it %s', async (_, name, source) => {
+    const entry = createProject({ 'main.cjs': `require('${name}')`, [`node_modules/${name}/index.js`]: source })('main.cjs')
+    expect((await check('', { faults: ['stop'] }, { entry })).summary).not.toContain('keeps state')
+  })
+
   it('is refused for other nodes than programs', async () => {
     await expect(checkCluster({ start: () => ({}), faults: ['stop'] })).rejects.toThrow('only programs can receive')
   })

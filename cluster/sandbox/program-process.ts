@@ -102,7 +102,11 @@ export class ProgramProcess {
     const hasListener = name !== 'SIGKILL' && this.listeners.listenerCount(name) > 0
     if (!hasListener && harmlessSignals.includes(name)) return
     this.#noteSignal(name)
-    if (hasListener) this.#node.schedule(0, `receives ${name}`, () => this.listeners.emit(name, name, number))
+    if (hasListener)
+      this.#node.schedule(0, `receives ${name}`, () => {
+        this.#node.simulator.markStepNotable()
+        this.listeners.emit(name, name, number)
+      })
     else this.terminate(name)
   }
 

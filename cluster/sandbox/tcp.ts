@@ -326,7 +326,7 @@ class ConnectionEnd {
     this.#isClosed = true
     const cause: NodeJS.ErrnoException = error ?? createSocketError('read', 'ECONNRESET')
     this.#schedule(1, `socket fails with ${cause.code}`, () => {
-      Object.assign(this.#node.simulator.log?.at(-1) ?? {}, { isNotable: true })
+      this.#node.simulator.markStepNotable()
       this.#socket.destroy(cause)
     })
   }
