@@ -22,7 +22,7 @@ export class FrozenReads {
   /** Whether an invariant is being evaluated, and may get frozen values. */
   isEnabled = false
   isUsed = false
-  /** By stored value, its frozen copy, or `null` if it cannot be frozen. */
+  /** The frozen copy of each stored value, or `null` if the value cannot be frozen. */
   readonly #copies: WeakMap<object, unknown> = new WeakMap()
 
   read(stored: unknown): unknown {

@@ -8,9 +8,9 @@ import { snapshotValue } from './engine/values.ts'
 import { interceptReads } from './intercept-reads.ts'
 
 export class PropertyProbe {
-  /** By property that is not known to be exercised, the first value of each expression that it has read. */
+  /** Maps each property that is not known to be exercised to the first value of each expression that it has read. */
   readonly #unexercised: Map<string, Map<string, string>>
-  /** By object and property, its view. A property that walks a cyclic structure relies on their identity. */
+  /** The view of each object for each property. A property that walks a cyclic structure relies on their identity. */
   readonly #views: WeakMap<object, Map<string, unknown>> = new WeakMap()
 
   constructor(properties: readonly string[]) {

@@ -59,7 +59,7 @@ export interface RaceExecution {
   readonly checkFailure: { readonly message: string; readonly cause: unknown } | null
   /** The names of the calls whose results `check` has read. */
   readonly inspected: ReadonlySet<string>
-  /** The names of the calls that were refused as a retryable conflict. */
+  /** The names of the calls that got a busy reply, which means "try again". */
   readonly conflicts: readonly string[]
   /** Whether a call that a fault has broken has failed in every retry. */
   readonly hasExhaustedRetries: boolean

@@ -7,7 +7,7 @@ import type { AnyFunction, Patches } from './patches.ts'
 /** The streams that have not processed all of their input. */
 const unfinishedStreams = new Set<Transform>()
 
-/** By the resource of a stream, the function that creates its gate. */
+/** Maps the resource of each compression stream to the function that creates its gate. */
 const gateFactories = new WeakMap<object, () => ResultGate | undefined>()
 const gates = new WeakMap<Transform, ResultGate | undefined>()
 

@@ -82,7 +82,7 @@ export interface RealIoObserver {
 /** Returns the observer of the running code, or `undefined` if that code is not under test. */
 type ObserverFinder = () => RealIoObserver | undefined
 
-/** By resource, the function to call after its next callback. */
+/** The function to call after the next callback of each watched resource. */
 const callbackListeners = new WeakMap<object, () => void>()
 /** Runs after every promise too, so it is enabled only once a resource needs it. */
 const afterHook = createHook({ after: () => callbackListeners.get(executionAsyncResource())?.() })

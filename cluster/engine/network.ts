@@ -30,7 +30,7 @@ export class LinkFaults {
   readonly #plan: ClusterPlan
   readonly #isSpared: SparedTest
   readonly #onEffect: (fault: PlannedFault) => void
-  /** By link, the time of the last message, and the stream for the messages of that instant. */
+  /** The time of the last message on each link, and the random stream for the messages of that instant. */
   readonly #links: { readonly sentMs: number; readonly random: RandomStream }[] = []
 
   /** @param onEffect called whenever a fault affects a message */

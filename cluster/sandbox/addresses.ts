@@ -85,7 +85,7 @@ export function createLookupError(hostname: string, syscall = 'getaddrinfo', cod
 
 /** The bound ports of one transport protocol. */
 export class PortTable<Socket> {
-  /** By run, port and node, the latest binding and those that were open when it was made. */
+  /** The bindings, keyed by run, port and node. Each list has the latest binding and those that were open when it was made. */
   readonly #runs: WeakMap<ClusterSimulator, Map<number, Map<number, PortBinding<Socket>[]>>> = new WeakMap()
 
   /** Binds a port, or an unused one for 0. Returns `null` if the node has already bound the address. */

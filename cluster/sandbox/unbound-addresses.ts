@@ -20,7 +20,7 @@ const servicesByPort: Readonly<Record<number, string>> = {
 
 /** The record of one check. An address that a node has bound in any run is never reported. */
 export class UnboundAddresses {
-  /** By address, the sentence that reports it, or `null` if it is known to be bound. */
+  /** The warning about each address that a node has tried to reach, or `null` if the address is known to be bound. */
   readonly #findings: Map<string, string | null> = new Map()
   readonly #warnings: Set<string>
 

@@ -4,7 +4,7 @@ import type { Untyped } from '../disk.ts'
 import type { ClusterNodeContext, ClusterOptions } from '../options.ts'
 
 export interface TestProtocol {
-  /** By bug, the property that it violates. */
+  /** The property that each planted bug violates. */
   readonly bugs: Readonly<Record<string, string>>
   readonly create: (bug?: string) => ClusterOptions<Untyped>
 }

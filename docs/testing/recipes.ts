@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { applyDiffs, readCodeBlocks, saveFiles } from './code-blocks.ts'
 
-/** By its heading, the other sections that a recipe uses, and the file that its fix changes. */
+/** Maps each recipe's heading to the other sections that it uses, and the file that its fix changes. */
 const recipes = {
   Jest: { uses: ['Test runners'], faultyFile: 'seat.cjs' },
   Vitest: { uses: ['Test runners'], faultyFile: 'seat.cjs' },

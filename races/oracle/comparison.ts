@@ -20,7 +20,7 @@ export interface ComparisonRules {
 
 /** The outcomes of one serial order with the same expiries. */
 export interface SerialReference {
-  /** The names of the calls in order, without those that a retryable conflict has aborted or a fault has left undone. */
+  /** The names of the calls in order, without those that a busy reply has aborted or a fault has left undone. */
   readonly order: readonly string[]
   /** Whether a key expires between the calls. */
   readonly hasExpiry: boolean

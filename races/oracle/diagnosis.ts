@@ -23,7 +23,7 @@ export interface DiagnosisContext {
   readonly patterns: readonly RaceOutcomePattern[]
   /** Returns whether the run would pass with `results: { ignore: true }`. */
   readonly passesIgnoringResults: () => boolean
-  /** Returns whether the run would pass if these calls had been refused as a retryable conflict. It may run further serial orders. */
+  /** Returns whether the run would pass if these calls had been refused with a busy reply. It may run further serial orders. */
   readonly passesWithConflicts: (names: readonly string[]) => Promise<boolean>
 }
 

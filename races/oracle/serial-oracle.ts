@@ -7,7 +7,7 @@
  *
  * A background poller may also run between two calls. Those serial runs are tried only to explain a schedule in which it polls early.
  *
- * A call that is refused as a retryable conflict is like an aborted transaction: the orders without it count too. They run only when
+ * A call that is refused with a busy reply is like an aborted transaction: the orders without it count too. They run only when
  * needed.
  */
 import { sortBy } from '../../core/collections.ts'
