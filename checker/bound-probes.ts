@@ -7,6 +7,8 @@
  * walks raise all of them at once. After a finding, they take back each raise that it does not need.
  *
  * The budgets count evaluations, states and steps, so the findings do not depend on the machine.
+ *
+ * Each such search is called a probe, and a raise is a bound with its higher value.
  */
 import { LimitReached } from '../core/budget.ts'
 import { pick, sortBy, uniqBy } from '../core/collections.ts'
@@ -32,7 +34,10 @@ export interface PreparedSearch {
 
 type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
 
-/** One unit of budget: work, for breadth-first searches also states, and the total length of long values. */
+/**
+ * The base budget, in multiples of which probes are limited. It bounds the work of evaluating the model, the states of a breadth-first
+ * search, and the total length of long values.
+ */
 const baseBudget = { work: 20_000, states: 6000, length: 100_000 }
 
 /**
@@ -52,12 +57,12 @@ const shareMin = 0.25
  */
 const freeLengthMax = 1000
 
-/** Ends the probes of a check without a time limit, if single steps beyond the bounds cost far more than the budget assumes. */
+/** The time limit for the probes of a check that has none. It matters if steps beyond the bounds cost far more than the budget assumes. */
 const defaultTimeMs = 60_000
 
 /**
- * The number of generated states for which a check earns one base budget. They take about ten times as long, even if all steps are
- * cached.
+ * The number of states that a check must generate to earn one base budget for its probes. Generating them takes about ten times as long as
+ * spending that budget, even if all steps are cached.
  */
 const generatedPerBudget = 3_000_000
 
@@ -67,7 +72,7 @@ type Raise = NonNullable<Bound>
 
 /** The limits of one search. */
 interface Allowance {
-  /** The number of base budgets. */
+  /** The size of the allowance, as a multiple of `baseBudget`. */
   readonly share: number
   readonly maxStates: number
 }
@@ -87,11 +92,11 @@ interface ProbeOutcome {
   readonly end: ProbeFinding | 'complete' | 'exhausted' | 'unusable' | Limit
   /** The number of base budgets that a breadth-first search has used. */
   readonly spent: number
-  /** The sizes of the levels that it has found completely. Empty if they would depend on timing. */
+  /** The sizes of the levels that the search has found completely. Empty if they would depend on timing. */
   readonly levels: readonly number[]
 }
 
-/** Returns the fields to add to the result of the check. */
+/** Runs the searches beyond the bounds of a check, and returns the fields to add to its result. */
 export function* probeBounds(
   instance: Program,
   given: CheckOptions,

@@ -90,7 +90,10 @@ function rulesOfPlan({ plan, result }: CheckUse): readonly Rule[] {
   })
 }
 
-/** A breadth-first search adds a worker for every 50,000 states. Well above that, a single thread means that none could be added. */
+/**
+ * The number of states from which a search with one thread must have been unable to start more. It is well above the 50,000 states for
+ * which a breadth-first search adds a worker.
+ */
 const parallelFromStates = 200_000
 
 /** Returns the `workerShortage` of a completed search: `false` if it used several threads, or finished before it needed them. */

@@ -45,7 +45,7 @@ export type ReductionPlan =
   | { readonly kind: 'view'; readonly view: StateEquivalence }
   | {
       readonly kind: 'symmetry'
-      /** True if the model requested it and the user did not. If the search then fails, it restarts without symmetry. */
+      /** True if the model requested symmetry reduction and the user did not. If the search then fails, it restarts without symmetry. */
       readonly isOptional: boolean
       /**
        * The view that is combined with the symmetry. If present, states are equal if a permutation maps the view of one to the view of the
@@ -355,7 +355,7 @@ function explainUnusedFairness(program: Program, declaresFairness: () => boolean
   return !declaresFairness() && 'the model declares no fairness'
 }
 
-/** The deadlock check counts as a safety property. */
+/** Returns whether the model has liveness properties and no others. The deadlock check counts as a safety property. */
 function hasOnlyLiveness({ properties, done }: Program): boolean {
   return properties.size > 0 && !done && [...properties.values()].every(isLiveness)
 }

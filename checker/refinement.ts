@@ -77,7 +77,10 @@ class AbstractModel {
     return `${this.#model.name} has no initial state with ${this.#format(start)}`
   }
 
-  /** Compares plain fields by value, because a mapping builds new objects and cannot be expected to reproduce key order or sharing. */
+  /**
+   * Returns the key by which abstract states are compared. It ignores key order and sharing in plain fields, because a mapping builds new
+   * objects and cannot be expected to reproduce those.
+   */
   #keyOf(state: State): string {
     const { view, program } = this.#interpreter
     return canonicalKey(

@@ -1,6 +1,8 @@
 /**
  * The audit: after a search, replays its traces and a sample of other paths on ordinary objects that are never copied, and reports where the
  * model then behaves differently. The sample is seeded and its size is counted, so it is the same on every machine.
+ *
+ * A member is an action with one element of its `each`.
  */
 
 import type { Caveats } from '../../core/caveats.ts'
@@ -26,7 +28,7 @@ export interface AuditResult extends Caveats {
 
 /** The size of the sample, in the units of `Replayer.work`. It doubles whenever the number of generated states grows sixteenfold. */
 const sampleBudget = { min: 2000, max: 20_000 }
-/** A costly search earns a larger sample: this share of its own work, up to `max` units. */
+/** The sample size for a costly search: `share` of the search's own work, up to `max` units of `Replayer.work`. */
 const earnedBudget = { share: 1 / 8, max: 150_000 }
 /**
  * The share of the budget for a model without cells or collections. Plain fields are exact, so only its codecs and outer variables need
@@ -67,7 +69,7 @@ class Auditor {
   readonly #replayer: Replayer
   readonly #random: Random = seeded(1)
   readonly #found: AuditFinding[] = []
-  /** The members that walks have taken. */
+  /** The members that the audit's random walks have taken so far. */
   readonly #taken: Set<CheckedMember> = new Set()
   /** The members whose only step is a stuttering step. Walks take each once. */
   readonly #stuttering: Set<CheckedMember> = new Set()
@@ -164,7 +166,10 @@ class Auditor {
   }
 }
 
-/** Gives the model real objects from now on if the difference on a path then disappears, and returns whether it did. */
+/**
+ * Tests whether the difference on a path disappears if the model gets real objects instead of proxies. If so, keeps that setting and
+ * returns true.
+ */
 function tryRealObjects({ given, settings }: Machine, path: Path): boolean {
   let isCured = false
   setRealObjects(given, true)

@@ -18,7 +18,7 @@ export interface Mismatch {
 /** A deep comparison of the values in a replay with those in the check. */
 export class Comparison {
   readonly #classes: Classifier
-  /** The pairs that have been entered. They are assumed to be equal, which ends cycles. */
+  /** The pairs of objects whose comparison has begun. A pair that is met again is assumed to be equal, which ends cycles. */
   readonly #pairs: Map<object, Set<object>> = new Map()
 
   constructor(classes: Classifier) {

@@ -19,7 +19,7 @@ export interface Definition {
 export interface AuditFinding {
   /** The steps up to the difference. */
   readonly path: Path
-  /** A clause with both results. */
+  /** A clause that states the result of the replay and the result of the check. */
   readonly text: string
   readonly definition: Definition | null
   /** The error that the model threw in the replay, or `null`. */

@@ -26,7 +26,7 @@ interface Binding {
   read(): unknown
   /** Converts a stored value to the form of `read`. */
   decode(stored: Json): unknown
-  /** Takes over the check's value, once the two have been compared. Present if the slot holds only copies. */
+  /** Replaces the replay's value with the check's, once the two have been compared. Present if the slot holds only copies. */
   adopt?(stored: Json): void
   /** Replaces the value. Present for a cell of the model. */
   write?(value: unknown): void
@@ -46,9 +46,9 @@ export class OrdinaryState {
   readonly #bindings: Binding[] = []
   readonly #snapshots: Snapshots
   readonly #shouldCopy: (constant: object) => boolean
-  /** Each object in a copy of a constant, with that constant. */
+  /** Maps each object in a copy of a constant to the original constant. */
   readonly #originals: Map<object, object> = new Map()
-  /** The family of each initial value. */
+  /** Maps each initial value to the name of its slot family, to detect an object that several slots of the family start with. */
   readonly #families: Map<object, string> = new Map()
   /** Maps each frozen constant to the copy that replaces it in the state after a step. */
   readonly #thawed: Map<object, unknown> = new Map()
@@ -100,7 +100,7 @@ export class OrdinaryState {
     for (const { read, write } of this.#bindings) write?.(visit(read()))
   }
 
-  /** Prepares for the calls in the next state. */
+  /** Finishes a step: takes over the check's values for the slots that hold only copies, and saves snapshots of the other objects. */
   settle(values: SlotRecord): void {
     for (const { flat, adopt } of this.#bindings) adopt?.(values[flat.name] as Json)
     const objects = this.#snapshots.save(this.#bindings.map(({ read, adopt }) => (adopt ? null : read())))

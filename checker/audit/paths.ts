@@ -1,4 +1,8 @@
-/** The paths that the audit replays, with the results that the engine computes along them. */
+/**
+ * The paths that the audit replays, with the results that the engine computes along them.
+ *
+ * A member is an action with one element of its `each`. An action instance is an action with values for its arguments; see `ActionTable`.
+ */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { throwIfHalted } from '../../core/halt.ts'
 import { type Json, sameJson } from '../../core/json.ts'
@@ -15,7 +19,7 @@ export type SlotRecord = Readonly<Record<string, Json>>
 /** A state predicate of the model. `subject` names it in messages. */
 export interface Predicate {
   readonly subject: string
-  /** The property that it is a part of. */
+  /** The name of the property that the predicate belongs to. */
   readonly property?: string
   readonly test: (s: StateObject) => unknown
 }
@@ -23,7 +27,7 @@ export interface Predicate {
 /** An action with one element of `each`, in one state. */
 export interface CheckedMember {
   readonly action: number
-  /** The index in `each`. */
+  /** The index of the member's element in the action's `each`. */
   readonly position: number
   /** The instances whose guards hold. */
   readonly enabled: readonly number[]

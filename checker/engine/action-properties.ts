@@ -1,3 +1,8 @@
+/**
+ * Checks the step properties that read the whole state.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ */
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'

@@ -1,3 +1,8 @@
+/**
+ * Applies a model's `boundary` during a search.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ */
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Machine } from './machine.ts'
 import { StatePropertyChecker } from './state-properties.ts'

@@ -1,4 +1,9 @@
-/** Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state. */
+/**
+ * Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state.
+ *
+ * A member is an action with one element of its `each`. An action instance is an action with values for its arguments; see `ActionTable`. A
+ * front end, such as that for TLA+, compiles another language into a model.
+ */
 import { throwIfHalted } from '../../core/halt.ts'
 import type { DirectMember, SuccessorSink } from '../language/direct-evaluator.ts'
 import type { RecordedEffect, SlotChanges } from '../memo/recorded-effect.ts'
@@ -8,7 +13,7 @@ import { admittedEntry, prunedEntry, type SuccessorLists } from './lists.ts'
 import { leavesBoundary, type PlainEvaluator } from './plain-evaluator.ts'
 import type { StepFailure } from './step-checks.ts'
 
-/** Stands for a list without entries, which is not stored. */
+/** The offset that stands for an empty successor list, which is not stored. */
 export const noList = -1
 
 const noFailures: readonly StepFailure[] = []
@@ -139,7 +144,7 @@ export class DirectSuccessors {
     return true
   }
 
-  /** Returns the writes to store for a step, which are none if it is skipped. */
+  /** Returns the writes to store for a step. There are none if the option `reduce` skips the step; see `IdleSteps`. */
   #omitIfIdle(action: number, changes: SlotChanges): RecordedEffect['writes'] {
     return this.#runtime.idleSteps?.skipIfIdle(action, changes, this.#state) ? noWrites : changes
   }

@@ -1,3 +1,4 @@
+/** Skips the cache lookups of disabled actions. A transition group is a run of actions that share a cache entry; see successors.ts. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'
 

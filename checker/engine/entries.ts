@@ -1,3 +1,9 @@
+/**
+ * Builds the entries of successor lists. Such a list holds the steps that some actions can take from a state, with one entry per step.
+ *
+ * An action instance is an action with values for its arguments; see `ActionTable`. A probe is a read of a slot or of a part of one, and a
+ * read set lists the probes that a result depends on; see `Probes`.
+ */
 import { PairMap } from '../../core/pair-map.ts'
 import type { RecordedEffect } from '../memo/recorded-effect.ts'
 import { ActionPropertyChecker } from './action-properties.ts'
@@ -12,7 +18,7 @@ export interface EnabledOutcome {
   readonly done: RecordedEffect
   /** The outcome ID assigned by `Independence`. */
   readonly number: number
-  /** Whether the step is idle, so that its entry changes nothing. */
+  /** Whether the option `reduce` skips the step, so that its entry changes nothing. See `IdleSteps`. */
   readonly isSkipped: boolean
 }
 

@@ -17,7 +17,7 @@ import { ActionSet } from './action-set.ts'
 import type { SlotValues } from './slot-values.ts'
 
 export class IdleSteps {
-  /** The actions that have changed a state, or would have if their steps had not been skipped. `Space` adds the former. */
+  /** The actions that have changed a state, which `Space` adds, and those that would have if their steps had not been skipped. */
   readonly effective: ActionSet
   readonly #values: SlotValues
   readonly #drops: ActionSet

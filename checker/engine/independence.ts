@@ -3,6 +3,9 @@
  * orders give the same state. The test uses the steps' observed reads and effects, and is conservative: it may report independent steps as
  * dependent.
  *
+ * An action instance is an action with values for its arguments; see `ActionTable`. A state's sleep set lists the steps that the search may
+ * skip there, because other paths reach their targets.
+ *
  * Source: Godefroid, Partial-Order Methods for the Verification of Concurrent Systems, 1996, ch. 3 and 5.
  */
 import type { Json } from '../../core/json.ts'
@@ -37,7 +40,10 @@ interface ObservedStep {
   effect: InstanceEffect | null
 }
 
-/** Limits the independence matrix, which has one byte per pair. Later outcomes all get this ID, and never sleep. */
+/**
+ * The maximum number of outcomes with an ID of their own, which bounds a matrix with one byte per pair. Later outcomes all get this ID, and
+ * never enter a sleep set.
+ */
 export const outcomesMax: number = 2 ** 11
 
 /** Assigns IDs to outcomes, and decides whether two of them commute. */

@@ -1,3 +1,8 @@
+/**
+ * The storage of successor lists. Such a list holds the steps that some actions can take from a state, with one entry per step.
+ *
+ * An action instance is an action with values for its arguments; see `ActionTable`.
+ */
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { extended } from '../../core/growing-array.ts'
 import { Interner } from '../../core/interner.ts'
@@ -5,9 +10,9 @@ import { Interner } from '../../core/interner.ts'
 /** Offset of the write count within an entry. */
 export const entryHead = 3
 
-/** The `failed` of an entry without writes, whose successor is known to be outside the boundary. */
+/** The value of `SuccessorEntry.failed` that marks a successor as outside the boundary. Such an entry has no writes. */
 export const prunedEntry = -2
-/** The `failed` of an entry whose successor is known to be inside the boundary. */
+/** The value of `SuccessorEntry.failed` that marks a successor as inside the boundary. */
 export const admittedEntry = -3
 
 type Pairs = readonly (readonly [slot: number, id: number])[]

@@ -1,6 +1,8 @@
 /**
  * A compiled model, prepared for exploration. Values are interned as small integers, a state is a vector of value IDs with one entry per
  * slot, and the results of model functions are cached by their read sets.
+ *
+ * A front end, such as that for TLA+, compiles another language into a model.
  */
 
 import type { Json } from '../../core/json.ts'
@@ -42,7 +44,7 @@ export interface MachineOptions {
   readonly ignoresSymmetry?: boolean
   /** Enables `IdleSteps`. The caller must discard its results if the model reads the messages of an unordered network. */
   readonly skipsIdleSteps?: boolean
-  /** Changes how states are stored. The caller must then read them through `record`, too. */
+  /** Changes how states are stored. The caller must then read states through `record`, not slot by slot. */
   readonly adaptShape?: ((shape: ExpandedShape) => ExpandedShape) | undefined
 }
 
@@ -69,7 +71,7 @@ export class Machine {
   readonly idleSteps: IdleSteps | null
   /** Whether results may be cached. */
   readonly memoizes: boolean
-  /** See `MachineOptions`. */
+  /** Whether the caller uses neither the model's symmetry nor its view; see `MachineOptions`. */
   readonly ignoresSymmetry: boolean
   readonly #lookups: Lookup[] = []
   readonly #shape: ExpandedShape

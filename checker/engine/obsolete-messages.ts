@@ -32,7 +32,7 @@ export class ObsoleteMessages {
   readonly #inboxes: readonly {
     readonly inbox: FilteredInbox
     readonly byElement: Map<number, InboxMessage>
-    /** The distinct messages of each value ID. */
+    /** Maps each value ID of the inbox to the distinct messages in that value. */
     readonly byValue: Map<number, readonly InboxMessage[]>
   }[]
 
@@ -41,7 +41,7 @@ export class ObsoleteMessages {
     this.#inboxes = machine.program.filteredInboxes.map((inbox) => ({ inbox, byElement: new Map(), byValue: new Map() }))
   }
 
-  /** Returns `null` if the slot is not a filtered inbox. */
+  /** Returns the message with the argument ID `element` in an inbox, or `null` if the slot is not an inbox with an `obsolete` predicate. */
   findMessage(slot: number, element: number): InboxMessage | null {
     const machine = this.#machine
     const found = this.#inboxes.find(({ inbox }) => inbox.slot === slot)

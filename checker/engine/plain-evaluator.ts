@@ -4,6 +4,9 @@
  *
  * If anything fails, the engine calls the model's labelled functions instead, which report the error or name the new class or constant. It
  * also repeats a sample of the steps with those, because they check purity and inspect every property.
+ *
+ * A member is an action with one element of its `each`. A term is the integer ID of an interned value; see `TermTable`. A label is the JSON
+ * value that identifies an argument in a step.
  */
 import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { hashPair } from '../../core/pair-table.ts'
@@ -69,7 +72,7 @@ export class PlainEvaluator {
   #prunes = false
   /** The state that is loaded. */
   #state: Int32Array
-  /** Receives the writes of `#terms`. */
+  /** The slots that the current effect has written through `#terms`, with their new value IDs. */
   #changes: SlotChanges = []
   #choices: ChoiceOdometer = new ChoiceOdometer()
   /** The number of steps, by a hash of the action and the fields that it changed. */
@@ -288,7 +291,10 @@ export class PlainEvaluator {
     return s
   }
 
-  /** Counts steps, and returns whether to repeat them. Each branch has its own count, because a uniform sample misses rare ones. */
+  /**
+   * Counts a member's steps, and returns whether to verify them with its labelled functions. Each branch of an effect has its own count,
+   * because a uniform sample misses rare ones.
+   */
   #isSampled(member: number, successors: readonly SlotChanges[]): boolean {
     const { familyOf } = this.#runtime.values
     let isSampled = false

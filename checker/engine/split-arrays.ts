@@ -4,6 +4,9 @@
  *
  * Invariant: a value is split exactly if it is an ordinary array of the initial length that holds no shared object. The field's own slot then
  * holds `splitMarker`. Otherwise it holds the whole value, and the slots of the elements hold `null`.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`. An anchor marks the first occurrence of a shared object, and later
+ * occurrences are references to it.
  */
 import { extended } from '../../core/growing-array.ts'
 import { type Json, sameJson } from '../../core/json.ts'

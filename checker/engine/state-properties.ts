@@ -1,3 +1,9 @@
+/**
+ * Checks the properties of single states. A finding is a violated `always` property or a satisfied `sometimes` property.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`. A `Tier` chooses
+ * between using a cache and evaluating the model directly.
+ */
 import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import type { Program } from '../language/program.ts'
@@ -161,7 +167,9 @@ export class StatePropertyChecker {
     }
   }
 
-  /** Returns the state under which verdicts are cached: its representative, unless no group uses its cache. */
+  /**
+   * Returns the state under which verdicts are cached: the result of `Representatives.of`, or `state` itself if no group uses its cache.
+   */
   #keyOf(groups: readonly PropertyGroup[], state: Int32Array): Int32Array {
     for (const { tier } of groups) if (!tier.isDirect) return this.#representatives.of(state)
     return state

@@ -1,3 +1,8 @@
+/**
+ * Checks the step properties that watch one cell or family.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ */
 import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'

@@ -47,7 +47,7 @@ interface Pick {
 export interface CallHost<T> {
   /** Whether the first attempt already uses native sets. */
   readonly isNative: boolean
-  /** Whether it already uses real objects for everything. Requires `isNative`. */
+  /** Whether the first attempt already uses real objects instead of proxies for the whole state. Requires `isNative`. */
   readonly isCloning?: boolean
   run(): T
   /** Discards the writes of the previous attempt. Its reads still count. */

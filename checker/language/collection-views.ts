@@ -83,7 +83,7 @@ abstract class ListHandle extends View {
     this.#queries = queries
   }
 
-  /** Members besides those of arrays. */
+  /** The names of the collection's methods and properties that arrays do not have. */
   protected abstract readonly members: readonly string[]
   /** Describes how the collection can be changed. */
   protected abstract readonly remedy: string
@@ -185,7 +185,7 @@ class FifoHandle extends ListHandle {
     return this.#front
   }
 
-  /** Visits elements that are pushed meanwhile, as the iterator of an array does. */
+  /** Iterates over the fifo. Like the iterator of an array, it also visits elements that are pushed meanwhile. */
   protected override *iterate(): Iterator<Json> {
     const shifts = this.#shifts
     for (let index = 0; index < this.elements.length + this.#shifts - shifts; index++) {
@@ -228,7 +228,7 @@ class FrontHandle extends ListHandle {
 }
 
 const setMembers = ['size', 'has', 'where', 'add', 'delete', 'clear', 'forEach', 'keys', 'values', 'entries']
-/** A loop over a set that adds an element in each round never ends. */
+/** The most elements that may be added to a set during a loop over it. A loop that adds one in each round would never end. */
 const addedWhileIteratingMax = 1000
 
 /**
@@ -358,7 +358,7 @@ class SetHandle implements ProxyHandler<object> {
     for (const one of this.#elements()) Set.prototype.add.call(this.#native, one)
   }
 
-  /** Skips elements that are deleted meanwhile and visits those that are added, as the iterator of a `Set` does. */
+  /** Iterates over the set. Like the iterator of a `Set`, it skips elements that are deleted meanwhile and visits those that are added. */
   *#iterate(): Generator<Json, void, void> {
     const queue = [...this.#elements()]
     const { length } = queue

@@ -71,7 +71,7 @@ export class DecodedCells {
     return this.#paths.get(value)
   }
 
-  /** Returns a copy of a part, which the caller may freeze, or `undefined` for any other object. */
+  /** Returns a copy of an object from a decoded cell, which the caller may freeze, or `undefined` for any other object. */
   reveal(value: object, reveal: Reveal): unknown {
     if (!this.#paths.has(value) || !isPlainContainer(value)) return undefined
     return revealed(Array.isArray(value) ? [...value] : { ...value }, 'value', reveal)

@@ -2,6 +2,8 @@
  * Lets a front end evaluate actions and predicates on vectors of value IDs, without state objects. The engine uses these functions when it
  * does not cache the results. Each must agree with the model function that it stands for. If one throws, the engine calls that model
  * function instead, so that errors are reported in one way.
+ *
+ * A front end, such as that for TLA+, compiles another language into a model.
  */
 import type { Json } from '../../core/json.ts'
 import type { PredicateResult } from './properties.ts'
@@ -11,7 +13,7 @@ export interface ValueIds {
   /** The decoded values, indexed by slot and then by value ID. The inner arrays grow as values are interned. */
   readonly decodedValues: readonly (readonly unknown[])[]
   internDecoded(slot: number, value: unknown): number
-  /** See `SlotAccess.firstElementSlot`. */
+  /** Returns the first of the consecutive boolean slots that store a set's declared elements. */
   firstElementSlot(slot: number): number
 }
 
@@ -50,8 +52,8 @@ export interface DirectEvaluator {
    * @param check a function of the compiled model that takes two whole states
    */
   stepPredicate(check: object): DirectStepPredicate | null
-  /** Stands for `boundary` of the model. */
+  /** The direct version of the model's `boundary`. */
   readonly boundary: DirectPredicate | null
-  /** Stands for `initially` of the model, on a combination of initial values. Appends the slots that it reads to `read`. */
+  /** Evaluates the model's `initially` on a combination of initial values. Appends the slots that it reads to `read`. */
   initially(state: Int32Array, read: number[]): boolean
 }

@@ -29,7 +29,10 @@ export type DirectoryChange = {
   readonly unlinked?: StoredFile
 }
 
-/** Each unsynced write triples the outcomes of a crash, and each change to a directory doubles them. */
+/**
+ * The most unsynced changes to a file and to the directories. Each unsynced write triples the outcomes of a crash, and each change to a
+ * directory doubles them.
+ */
 const [maxFileChanges, maxDirectoryChanges] = [10, 16]
 
 export const endOfFile: unique symbol = Symbol('end of file')
@@ -48,7 +51,7 @@ export class FileSystem {
     return this.files.get(path) ?? fail('bad-operation', `the disk has no file "${path}"; create it, or test for it with exists(...)`)
   }
 
-  /** Creates the file if it is missing. */
+  /** Writes records to a file at a position, creating the file if it is missing. */
   write(path: string, position: number | typeof endOfFile, records: readonly Json[]): void {
     if (!this.files.has(path)) this.#link({ kind: 'create', path }, { synced: [], unsynced: [] })
     const file = this.find(path)
@@ -108,7 +111,7 @@ export class FileSystem {
     this.unsynced = excludeDurable(this.unsynced, ({ path }) => posix.dirname(path) === directory)
   }
 
-  /** Chooses the fate of each unsynced change. */
+  /** Simulates a crash, by choosing nondeterministically what becomes of each unsynced change. */
   crash(canTear: boolean): void {
     const isKept = ({ kind, from, path }: DirectoryChange): boolean =>
       chooseOutcome(`${kind} ${from === undefined ? '' : `${from} to `}${path}`, ['kept', 'lost']) === 'kept'
@@ -176,7 +179,10 @@ function chooseContents(path: string, { synced, unsynced }: StoredFile, canTear:
   return applyChanges(synced, survivors)
 }
 
-/** Changes to one path reach the disk in order, so `isDurable` is not called for a change that a durable one depends on. */
+/**
+ * Returns the directory changes that are not durable. Changes to one path reach the disk in order, so `isDurable` is not called for a
+ * change that a durable one depends on.
+ */
 function excludeDurable(changes: readonly DirectoryChange[], isDurable: (change: DirectoryChange) => boolean): DirectoryChange[] {
   const durablePaths = new Set<string>()
   const remaining: DirectoryChange[] = []

@@ -136,9 +136,9 @@ export interface TlcFormat {
 
 /** A variable of a TLA+ specification, or a part of one. */
 export interface SelectedValue {
-  /** The slots that determine it. */
+  /** The names of the slots that determine the value. */
   readonly slots: readonly string[]
-  /** Returns it in ITF and in TLA+ notation, or `null` if the path leaves a domain. `s` needs only `slots`. */
+  /** Returns the value in ITF and in TLA+ notation, or `null` if the path leaves a domain. `s` needs only `slots`. */
   readonly read: (s: StateObject) => { readonly itf: unknown; readonly text: string } | null
 }
 
@@ -160,9 +160,9 @@ export interface StateEquivalence {
    * @hidden
    */
   readonly recorded?: {
-    /** Returns true if that search skipped an initial state, which is then not an initial state of the model. */
+    /** Returns true if the recorded search skipped an initial state, which is then not an initial state of the model. */
     readonly hasMergedInitial: () => boolean
-    /** Returns true if that search skipped this state. Its steps are then those of an equivalent state, and may not be real. */
+    /** Returns true if the recorded search skipped this state. Its steps are then those of an equivalent state, and may not be real. */
     readonly isMerged: (s: StateObject) => boolean
   }
 }

@@ -41,7 +41,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
   const each = action.each && new LabelledArguments(action.each, classes)
   const hasObjects = each?.labels.some(isReference) === true
   const withEach = (f: ActionFunction): ActionFunction => (hasObjects ? (s, label, ...rest) => f(s, each.find(label), ...rest) : f)
-  /** A network lists its own messages. */
+  /** Whether the model wrote `over` itself. It is false for a delivery, whose messages the network lists. */
   const hasOwnList = over !== null && generatedInfoOf(over) === undefined
 
   const receiveElement = (s: StateObject, element: unknown): unknown => {

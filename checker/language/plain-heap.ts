@@ -1,6 +1,8 @@
 /**
  * The real objects of plain fields during one call of a model function. A field is decoded when it is first used, so a call depends only on
  * the fields that it uses and on those that share objects with them.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`.
  */
 
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -31,7 +33,7 @@ interface TableCaches {
   readonly forms: FormTable
   /** The copy of each plain field that guards and properties share, indexed by slot. */
   readonly copies: (SharedCopy | undefined)[]
-  /** The two sides of the last step, once they have been found unchanged. */
+  /** The decoded states before and after the last step, kept for reuse once it is known that no property has changed them. */
   stepGraphs?: readonly [before: StepGraph, after: StepGraph] | undefined
 }
 
@@ -288,7 +290,7 @@ export class PlainHeap implements FieldOwner {
   }
 }
 
-/** Aborts the decoding of a shared copy. It is not an `Error`, because capturing a stack is slow. */
+/** The value that is thrown to abort the decoding of a shared copy. It is not an `Error`, because capturing a stack is slow. */
 const needsState: unique symbol = Symbol('needs the state')
 
 const noOwner: FieldOwner = {
@@ -326,7 +328,7 @@ function createWriteCheck(objects: readonly object[], name: string, { classes }:
   }
 }
 
-/** Skips an object with a codec, which always seems to have changed. */
+/** Fails if a step property has changed the object of a node. Skips an object with a codec, which always seems to have changed. */
 function requireUnchanged({ forms, objects, values, starts, counts }: StepGraph, node: number): void {
   const { shape } = forms[node] as ObjectForm
   if (shape.type.codec === null && !shape.matches(objects[node] as object, values, starts[node] as number, counts[node] as number))

@@ -4,7 +4,7 @@ import type { Layout, StateShape } from './state.ts'
 
 export interface ProgramNetwork extends NetworkInfo {
   readonly name: string
-  /** The slots that hold its messages, in the order of `recipients`. They form one family. */
+  /** The slots that hold the network's messages, in the order of `recipients`. They form one family. */
   readonly slots: readonly number[]
 }
 

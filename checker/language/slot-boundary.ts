@@ -1,5 +1,7 @@
 /**
  * The access to the slots of a model that also has plain fields. Slots hold values, so an object that passes between the two is copied.
+ *
+ * A label is the JSON value that identifies an argument in a step.
  */
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import type { Json } from '../../core/json.ts'

@@ -17,7 +17,7 @@ export interface SlotNode {
   readonly slot: Slot<unknown, unknown>
   /** The node's ID, which is unique within the layout. */
   readonly id: number
-  /** The flat slots that it covers are `from` to `to - 1`. */
+  /** The index of the first flattened slot that the node covers. The last is `to - 1`. */
   readonly from: number
   readonly to: number
   readonly members: readonly SlotNode[]
@@ -140,7 +140,7 @@ export class StateObjects implements SlotAccess {
     return record
   }
 
-  /** See `renewState`. */
+  /** Prepares these objects for another call of a model function; see `renewState`. */
   renew(): void {
     if (!this.#isReused) this.#parts.length = 0
     this.#isReused = true
@@ -226,7 +226,7 @@ function findSetter(prototype: object | null, key: string): ((value: unknown) =>
 type Visitor = (member: unknown, index: number, family: unknown) => unknown
 type Reducer = (result: unknown, member: unknown, index: number, family: unknown) => unknown
 
-/** The originals, which a check replaces with slower wrappers. */
+/** The original `every` and `some` of arrays, saved because a check replaces them with slower wrappers. */
 const quantifiers = { every: Array.prototype.every, some: Array.prototype.some }
 const resizers = new Set(['pop', 'push', 'shift', 'unshift'])
 

@@ -33,7 +33,7 @@ export interface FlatSlot {
   readonly family: string
   readonly index: number | null
   readonly slot: CellSlot<unknown> | AccumulatorSlot<unknown, unknown>
-  /** See `SlotAccess.firstElementSlot`. */
+  /** The first of the consecutive boolean slots that store a set's declared elements, if the set is stored that way. */
   readonly firstElementSlot?: number
 }
 

@@ -1,9 +1,13 @@
-/** Symmetries that are defined on values instead of slots, as TLC's SYMMETRY is. Values are interned, so equal ones are identical. */
+/**
+ * Symmetries that are defined on values instead of slots, as TLC's SYMMETRY is. Values are interned, so equal ones are identical.
+ *
+ * The image of a value or state is the result of applying a permutation to it.
+ */
 import type { SuccessorSink, ValueIds } from './direct-evaluator.ts'
 import type { StateObject } from './state.ts'
 
 export interface ValuePermutation {
-  /** Completes "when ..." in a message, as in "a and b are swapped". */
+  /** Describes the permutation as a clause that can follow "when" in a message, such as "a and b are swapped". */
   readonly description: string
   apply(value: unknown): unknown
   /** Returns a function that emits the image of a state as its only successor. The permutation need not map slots to slots. */

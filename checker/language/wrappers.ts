@@ -29,7 +29,7 @@ export class Wrappers {
     }
   }
 
-  /** Keeps a function that other code has assigned in the meantime. */
+  /** Undoes one `acquire`. The last release restores the original functions, except those that other code has replaced meanwhile. */
   release(): void {
     if (--this.#users > 0) return
     for (const [owner, name, original] of this.#installed)

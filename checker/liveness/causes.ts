@@ -17,7 +17,7 @@ export interface UntakenAction {
   readonly kind: 'ordinary' | 'fault' | 'heal'
   /** The strongest fairness condition that covers one of its steps, or `null` if none does. */
   readonly fairness: 'weak' | 'strong' | null
-  /** Whether it could change every state of the loop. */
+  /** Whether the action could change every state of the loop. */
   readonly isAlwaysEnabled: boolean
 }
 

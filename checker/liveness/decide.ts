@@ -17,6 +17,8 @@
  * `eventually`, that is a prefix that has reached the goal. For `leadsTo`, `alwaysEventually` and `stabilizes`, every exit counts, since an
  * unanswered request or the last goal state may lie outside. Fairness makes no difference, because every prefix has a fair continuation
  * (machine closure; Lamport, section 8.9.2). The outside is therefore modelled as one extra state that may stutter and satisfies nothing.
+ *
+ * A claim is a liveness property that has been prepared for this check.
  */
 import { recoverLimit } from '../../core/halt.ts'
 import type { Machine } from '../engine/machine.ts'

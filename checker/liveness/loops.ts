@@ -1,3 +1,8 @@
+/**
+ * Builds the loop of a lasso inside a fair strongly connected component of the state graph.
+ *
+ * A fairness unit is a set of steps to which one fairness condition applies.
+ */
 import { poll } from '../../core/halt.ts'
 import { invariant } from '../../core/invariant.ts'
 import { type StateGraph, unitsOf } from './graph.ts'
@@ -17,7 +22,7 @@ type Walk = readonly number[]
 /** The requirements that a partial loop has not met yet. `take` holds the strongly fair units that it must take. */
 interface Obligations {
   readonly take: ReadonlySet<number>
-  /** Weakly fair units that it must either take or visit a state that disables. */
+  /** The weakly fair units that the loop still starves. For each, it must take a step of the unit or visit a state that disables it. */
   readonly disable: ReadonlySet<number>
   readonly seeWanted: boolean
 }

@@ -3,6 +3,8 @@
  *
  * A tableau can be exponential in the size of its formula. Conjuncts made of `[]<>` and `<>[]`, such as fairness conditions, constrain only
  * the loop of a lasso, so each case lists them separately as acceptance conditions, whose cost is linear.
+ *
+ * A case is one disjunct of the normalized formula.
  */
 import { memoize } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
@@ -31,7 +33,7 @@ export interface AcceptanceCondition {
   readonly unless: NormalFormula | null
 }
 
-/** A conjunction. */
+/** One disjunct of a normalized formula. An execution satisfies it by meeting the requirements of all three fields. */
 export interface FormulaCase {
   readonly conditions: readonly AcceptanceCondition[]
   /** The steps that the loop must not take, as indexes into `NormalForm.steps`. */

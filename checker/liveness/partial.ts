@@ -10,7 +10,7 @@ import { findSampledLassos } from './sampled.ts'
 export interface ExploredPart extends Pick<Exploration, 'generated' | 'depth'> {
   readonly strategy: Strategy
   readonly parents: StateIntArray
-  /** The states with lower IDs belong to the part. */
+  /** The number of states in the part, which consists of those with IDs below this number. */
   readonly size: number
 }
 

@@ -1,3 +1,7 @@
+/**
+ * Finds the steps of a lasso before its loop. A monitor here is an automaton with two phases that follows a path. It is in phase 1 while
+ * the path still owes something to the property, such as the response of a `leadsTo`.
+ */
 import { poll } from '../../core/halt.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { StateGraph } from './graph.ts'

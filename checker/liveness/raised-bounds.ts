@@ -60,7 +60,10 @@ export function repeatRun(run: InterpretedRun, bounds: Readonly<Record<string, n
   })
 }
 
-/** Returns `null` if the model fails in `compute`. It need not work beyond its bounds, and that must not hide a counterexample. */
+/**
+ * Returns the result of `compute`, or `null` if the model fails in it. A model need not work beyond its bounds, and such a failure must not
+ * hide a counterexample.
+ */
 export function ignoreRejection<T>(compute: () => T): T | null {
   try {
     return compute()

@@ -1,6 +1,8 @@
 /**
  * Paths into the values of slots. Each path is interned as one object that caches its probe IDs, so recording a read needs no lookup by
  * key.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
  */
 
 /** The slot number of data outside the state. Reads of such data are not recorded. */

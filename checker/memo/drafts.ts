@@ -187,7 +187,7 @@ class DraftNode extends View {
   readonly place: AccessPath
   readonly value: object
   readonly copy: Members
-  /** The node that originally contained it, under `name`. */
+  /** The draft that originally contained this object, under the key `name`. */
   readonly parent: DraftNode | null
   readonly name: string
   /** The members that were assigned or deleted. Reading them does not read the state. */

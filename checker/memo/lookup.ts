@@ -7,6 +7,8 @@
  * more.
  *
  * A hit at one level fills the levels above it. Levels 1 and 2, or level 3, are switched off if they almost always miss.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
  */
 
 import { isUserError } from '../../core/errors.ts'

@@ -10,6 +10,9 @@
  *
  * To detect impure functions, the first inputs and a sample of later ones are run twice. If the caller needs no read set, the function's
  * `Tier` may choose to run it directly instead.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`. A `Tier` chooses
+ * between using a cache and evaluating the model directly.
  */
 
 import { isUserError, UserError } from '../../core/errors.ts'
@@ -65,7 +68,7 @@ export class MemoPolicy {
     return this.#inputs++ < sampledFirst || this.#inputs % sampleInterval === 0
   }
 
-  /** Whether the current input is among the first, which are all sampled. */
+  /** Whether the current input is one of the first few, all of which get a purity check. */
   get isEarly(): boolean {
     return this.#inputs <= sampledFirst
   }

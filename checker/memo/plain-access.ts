@@ -4,6 +4,8 @@
  * - An effect gets new copies of the cells that it reads. Each is compared with its term afterwards, and only changed nodes are hashed.
  * - Other functions share one copy of a cell for as long as they run on the same state. The copy is checked for writes after each call.
  * - This class reports no errors. It gives up instead, and the engine repeats the call with the tracker, which names the line.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`.
  */
 
 import { isPlainContainer } from '../../core/canonical-key.ts'
@@ -236,7 +238,10 @@ class PlainAccess implements DirectAccess {
     return { writes, operations, altered: emptyEffect.altered }
   }
 
-  /** Misses changes in place. That can only cause an error, and the tracker then decides. */
+  /**
+   * Whether the effect has assigned a cell or applied an operation. Changes in place are missed, which can only cause an error, after which
+   * the tracker repeats the call.
+   */
   get isTouched(): boolean {
     return this.#hasAssigned || this.#operations.length > 0
   }

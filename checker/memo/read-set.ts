@@ -2,6 +2,8 @@
  * The read set of one run of a model function.
  *
  * Invariant: probes are recorded once, in order of first read. Once a slot is read whole, no parts of it are added.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { Occurrences } from '../../core/occurrences.ts'

@@ -4,6 +4,8 @@
  *
  * A sample of the lookups is also evaluated directly and compared, which checks the cache. After every few samples, a tier reviews its miss
  * rate, and leaves the cache if that is too high. It tries the cache again at intervals that bound the work lost in such trials.
+ *
+ * A tier makes this choice for one model function, or for one group of actions or properties.
  */
 
 import { UserError } from '../../core/errors.ts'
@@ -24,18 +26,21 @@ export interface TierHost {
   readonly plainEvaluator?: object | null
 }
 
-/** The weights of a lookup and a miss in the sampling interval. Lookups of groups are much cheaper than those of functions. */
+/** The amounts by which a lookup of a group and a lookup of a function count towards the next sample. The first is much cheaper. */
 const [groupWeight, functionWeight] = [1, 16]
 const missWeight = 1024
 
 interface TierCosts {
-  /** A miss runs the model through proxies and records its reads. This is its cost in direct evaluations. */
+  /** The cost of a cache miss, in direct evaluations. A miss runs the model through proxies and records its reads. */
   readonly missCost: number
   /** The highest miss rate at which a cache is kept. It is well above `1 / missCost`, because a cache that reaches it is usually still warming up. */
   readonly missRateMax: number
   /** Replaces `missRateMax` for a group while the WebAssembly loop, which needs the caches of all groups, is an option. */
   readonly investmentRateMax: number
-  /** The number of model runs for which the caches of groups are kept while that loop is an option. They miss often at first. */
+  /**
+   * The number of model runs for which the caches of groups are kept while the WebAssembly search may still take over. These caches miss
+   * often at first.
+   */
   readonly investedRuns: number
 }
 
@@ -48,7 +53,7 @@ const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRa
 const plainCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.03, investedRuns: 1000 }
 /** The cost of adding an entry to a cache, without running the model. */
 const entryCost = 3
-/** The worth of a hit that finds no step, and so saves only guards, as a share of a hit that saves effects too. */
+/** The fraction of a cache hit that a hit counts for if it finds no enabled step. Such a hit saves only guards, and no effects. */
 const emptyHitShare = 1 / 32
 const samplesPerReview = 16
 /**
@@ -59,7 +64,9 @@ const earlyReview = { samples: 4, total: 64 }
 const [checkedFirst, checkIntervalMax] = [64, 8192]
 /** The cache miss rate above which the entries are freed, because they are mostly a waste of memory. */
 const wastefulMissRate = 0.75
-/** Samples become up to this many times rarer while a cache is cheaper than direct evaluation, so that they add little to its cost. */
+/**
+ * The largest factor by which samples become rarer while a cache is cheaper than direct evaluation, so that they add little to its cost.
+ */
 const backoffMax = 64
 /** The work in direct evaluation before a trial of the cache, as a multiple of the expected cost of the trial. */
 const [patienceMin, patienceMax] = [16, 64]
@@ -144,10 +151,10 @@ export class Tier {
   #untilTrial = Number.POSITIVE_INFINITY
   #patience = patienceMin
   #calls = 0
-  /** The counts at the last review. */
+  /** The number of calls at the last review of the miss rate. */
   #callsBefore = 0
   #lookupsBefore: number
-  /** The counts since then. */
+  /** The number of cache misses since the last review of the miss rate. */
   #misses = 0
   #emptyHits = 0
   #samples = 0

@@ -4,12 +4,14 @@
  *
  * Invariant: a deterministic function that has read the same values so far reads the same probe next, or stops. One probe per node
  * therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and are freed together.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
  */
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { UserError } from '../../core/errors.ts'
 import { extended } from '../../core/growing-array.ts'
 
-/** Estimates, with spare capacity. A leaf includes the result object that it usually stands for. */
+/** The estimated bytes of a node and of a leaf, with spare capacity. A leaf includes the result object that it usually stands for. */
 const [nodeBytes, leafBytes] = [32, 160]
 
 /** Evaluates probes in a state. */

@@ -32,7 +32,7 @@ interface MessageGroup {
   readonly slots: number[]
   /** The root of the trie of verified states, keyed by `slots`. */
   root: number
-  /** The digits in the state that was last passed to `checkState`. */
+  /** The result of `classify` in the state that was last passed to `checkState`. */
   digits: string
 }
 
@@ -120,7 +120,7 @@ export class ObsoleteCheck {
     }
   }
 
-  /** Returns `null` if an effect only consumes its message and sends obsolete ones. */
+  /** Describes what the delivery of an obsolete message changes. Returns `null` if it only consumes the message and sends obsolete ones. */
   #describeChange(instance: number, effect: RecordedEffect, state: Int32Array, reads: number[]): string | null {
     const { actions, program, values } = this.#machine
     const operations = effect.operations.filter(([slot]) => program.filteredInboxes.every((inbox) => inbox.slot !== slot))

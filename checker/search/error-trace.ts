@@ -139,7 +139,7 @@ function* findPath(search: Search, target: Int32Array, level?: UnfinishedLevel):
 interface CandidateQueue {
   /** The IDs of the candidate states. The iteration includes those that are added during it. */
   readonly states: Iterable<number>
-  /** Returns -1 for an initial state. */
+  /** Returns the ID of a state's parent, or -1 for an initial state. */
   readonly parentOf: (state: number) => number
   readonly add: (state: ArrayLike<number>, parent: number) => void
 }

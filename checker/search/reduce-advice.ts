@@ -1,4 +1,8 @@
-/** Estimates whether a search would gain from the option `reduce`, by counting the idle steps of a few states. */
+/**
+ * Estimates whether a search would gain from the option `reduce`, by counting the idle steps of a few states.
+ *
+ * A step is idle if its only effect is to remove a message from a network; see `IdleSteps`.
+ */
 import { isUserError } from '../../core/errors.ts'
 import { recoverLimit, runHaltable } from '../../core/halt.ts'
 import { IdleSteps } from '../engine/idle-steps.ts'

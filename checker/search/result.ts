@@ -72,7 +72,7 @@ export interface Guarantee {
 export interface BoundProbe {
   /** The constant that was raised, with its new value, or `null` if the `boundary` was ignored. */
   readonly raised: { readonly constant: string; readonly value: number } | null
-  /** The other constants that had to be raised with it. Absent if there are none. */
+  /** The other constants that had to be raised together with `raised`. Absent if there are none. */
   readonly alsoRaised?: readonly { readonly constant: string; readonly value: number }[]
   /** The violated property, or `null` if the model failed with an error. Absent if the search found neither. */
   readonly property?: string | null
@@ -143,7 +143,7 @@ export interface CheckResult extends SharedCheckResult {
   readonly depth: number
   /** New states per level; breadth-first search only. */
   readonly levels: readonly number[]
-  /** States without any successor. */
+  /** The number of states without any successor. */
   readonly terminal: number
   /** The number of states that the boundary pruned, duplicates included. */
   readonly outside: number
@@ -164,15 +164,15 @@ export interface CheckResult extends SharedCheckResult {
   readonly seconds: number
   /** The speed of the search alone. */
   readonly statesPerSecond: number
-  /** Tables, indexes and parent pointers, as allocated. */
+  /** The mean memory per state in bytes, counting the allocated tables, indexes and parent pointers. */
   readonly bytesPerState: number
   /** The memory of all stored states. `bytesPerState` is its mean. */
   readonly stateBytes: number
   /** The peak resident memory of the process during the check, sampled several times a second. It includes Node and the model. */
   readonly memoryBytes: number
-  /** Memo tables, as allocated. */
+  /** The bytes allocated for cached results of the model's functions. */
   readonly memoBytes: number
-  /** The graph on which liveness properties were decided, as allocated. */
+  /** The bytes allocated for the graph on which liveness properties were decided. */
   readonly graphBytes: number
   /** The number of calls to functions of the model. */
   readonly modelRuns: number
@@ -198,7 +198,10 @@ export interface CheckResult extends SharedCheckResult {
    * large. Sets with `among` are omitted. If memory runs out while counting, the number for a plain array is a lower bound.
    */
   readonly slots: Readonly<Record<string, number>>
-  /** The plain fields whose values order or sharing multiplies. Absent if there are none. */
+  /**
+   * The plain fields that enlarge the state space, because many of their values differ only in the order of elements or keys, or in which
+   * objects are shared. Absent if there are none.
+   */
   readonly redundant?: readonly RedundantField[]
   /** What a pass of the strategy `pct` guarantees; otherwise `null`. */
   readonly guarantee: Guarantee | null
@@ -228,6 +231,6 @@ export interface RedundantField {
   /** The number of values that were compared, and the number that remain if order and sharing are ignored. */
   readonly values: number
   readonly distinct: number
-  /** The kind of slot that ignores them. */
+  /** The kind of slot to use for the field, so that differences in order and sharing are ignored. */
   readonly slot: 'bag' | 'cell' | 'set'
 }

@@ -1,6 +1,8 @@
 /**
  * The messages between a breadth-first search and the threads that expand its states. A thread has its own copy of the model and its own
  * machine, so values travel through a `ValueChannel`.
+ *
+ * An order asks a thread to expand some states. Its reply, the receipt, has a record of each state's successors.
  */
 import type { TermBatch } from '../engine/value-channel.ts'
 import type { RegisteringStep } from '../values/registry.ts'
@@ -34,7 +36,9 @@ export interface ExpansionReceipt {
    * It lists only the successors that the thread has not seen before. The search has added the others while it expanded earlier states.
    */
   readonly records: Int32Array
-  /** The message for a broken rule that only a sample of steps is tested for, so that the search may not notice it in that state. */
+  /**
+   * The error message if the thread found the model to be impure. Only a sample of steps is tested, so the search may not notice it itself.
+   */
   readonly impurity?: string
 }
 

@@ -29,7 +29,7 @@ export class CanonicalSet implements IndexedVisitedSet {
   #form: Int32Array
   /** The state whose canonical form is in `#form`. */
   #lastState: Int32Array = new Int32Array(0)
-  /** The class size of that state. It is saved because a lookup on disk may canonicalize other states. */
+  /** The size of the equivalence class of `#lastState`. It is saved because a lookup on disk may canonicalize other states. */
   #classSize = 0
 
   protected constructor(canonicalizer: Canonicalizer, states: StateList, formSet: StateList & Pick<IndexedVisitedSet, 'find'>) {

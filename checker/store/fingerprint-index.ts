@@ -11,7 +11,8 @@ import { type Paging, type ReadStates, StatePageCache } from './page-cache.ts'
 export const statesMax: number = 2 ** 31 - 1
 
 /**
- * A 32-bit word with ID + 1 in its low bits and fingerprint bits above, then one more fingerprint byte. A zero word marks an empty entry.
+ * The bytes of an index entry: a 32-bit word with ID + 1 in its low bits and fingerprint bits above, then one more fingerprint byte. A zero
+ * word marks an empty entry.
  */
 const entryBytes = 5
 /**

@@ -5,7 +5,10 @@ import { sortBy } from '../../core/collections.ts'
 /** The maximum spare bits per slot, for families with at most `few` values and for larger ones. */
 const spare = { few: 2, many: 8 }
 const few = 16
-/** Each widening copies all states, and a state with many families needs many. After this many, it gets a quarter more words. */
+/**
+ * The number of times that a layout may be widened before it gets a quarter more words than it needs. Each widening copies all states, and
+ * a model with many families needs many.
+ */
 const wideningsMax = 32
 
 /** Determines the width of each slot. All slots of a family share their value IDs and their width. */

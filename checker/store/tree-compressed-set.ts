@@ -99,7 +99,10 @@ export class TreeCompressedSet implements IndexedVisitedSet {
     return this.#tables[1] as PairTable
   }
 
-  /** The tree has heap order: nodes 1 to words - 1 are pair tables, and the next `words` nodes are the leaves. */
+  /**
+   * Creates the empty tables of the tree. The tree has heap order: nodes 1 to words - 1 are pair tables, and the next `words` nodes are the
+   * leaves.
+   */
   #emptyTables(capacity: number): PairTable[] {
     return Array.from({ length: this.layout.words }, (_, node) => new PairTable(node === 1 ? capacity : initialCapacity, this.#reserve))
   }

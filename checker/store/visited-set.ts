@@ -28,7 +28,7 @@ export interface VisitedSet {
   readonly represented?: number
   /** Adds a state unless it is present. The state was new if and only if `size` has grown, and then the result is its ID. */
   put(words: Int32Array): number
-  /** Returns -1 if the state is absent. Never adds it. */
+  /** Looks up a state without adding it. Returns -1 if it is absent. */
   find(words: Int32Array): number
   /** Writes the state with this ID to `words`. */
   get(id: number, words: Int32Array): void

@@ -1,7 +1,7 @@
 /** Counts the calls of model functions in a breadth-first search, in a way that does not depend on its number of threads. */
 import type { Space } from '../engine/space.ts'
 
-/** See `SearchPosition.counted`. */
+/** Counts the calls of model functions and the new states, as a measure of a search's work; see `SearchPosition.counted`. */
 export class CallCounter {
   calls = 0
   states = 0

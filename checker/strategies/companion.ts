@@ -1,4 +1,8 @@
-/** The contracts between a breadth-first search, the walks that accompany it, and the thread that may take them. */
+/**
+ * The contracts between a breadth-first search, the walks that accompany it, and the thread that may take them.
+ *
+ * An order asks a thread to take some walks, and a receipt is its reply.
+ */
 import type { Trace } from '../language/trace.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration } from '../search/search.ts'
@@ -25,7 +29,7 @@ export interface TurnOutcome {
 
 /** A second search that alternates with a breadth-first one. It adds its violations to the findings of the first. */
 export interface Companion {
-  /** The number of states at which its next turn is due. */
+  /** The number of states of the breadth-first search at which the companion's next turn is due. */
   readonly dueAt: number
   /** Whether many walks have all come to an end, which suggests that no value grows without bound. */
   readonly seemsFinite: boolean

@@ -4,7 +4,10 @@ import type { Expander } from '../engine/expander.ts'
 import { checkDeadlock, recordStepViolations, type Search, type StateIntArray } from '../search/search.ts'
 import type { StoragePolicy } from './storage-policy.ts'
 
-/** Handles any state, running model code on cache misses. That can be slow, so each batch is one state, and limits are checked in between. */
+/**
+ * Expands any state in JavaScript, running model code on cache misses. That can be slow, so each batch is one state, and limits are checked
+ * in between.
+ */
 export class JavaScriptExpander implements Expander {
   generated = 0
   terminal = 0

@@ -4,7 +4,7 @@ import type { Json } from '../../core/json.ts'
 import type { Space } from '../engine/space.ts'
 import { isSearchSlot } from '../language/search-hooks.ts'
 
-/** Families with fewer values are never reported. */
+/** The fewest distinct values that a slot family must have to be reported as growing. */
 const valuesMin = 8
 const samplesMax = 4000
 

@@ -35,5 +35,8 @@ export class LassoWatch {
 
 /** The number of states from which a search whose values keep growing looks for lassos. */
 const firstCheckStates = 1 << 16
-/** A smaller finite search ends soon, and the whole graph then gives the shortest counterexample. */
+/**
+ * The number of states from which a search looks for lassos even if no slot keeps growing. A smaller finite search ends soon, and the whole
+ * graph then gives the shortest counterexample.
+ */
 const largeSearchStates = 1 << 19

@@ -16,7 +16,7 @@ interface LevelProgress {
 
 /** The conditions for extrapolating: the fewest levels, and the greatest factor by which the last level may have grown. */
 const [levelsMin, growthMax] = [7, 1.6]
-/** Caps the extrapolation, which for a long chain of states would take as long as the search. */
+/** The most levels to extrapolate. Without a limit, extrapolating a long chain of states would take as long as the search. */
 const levelsMax = 10_000
 /** Window sizes for the fit. Short windows react early and long ones are stable; the smallest estimate is used. */
 const fitWindows = [5, 8, 50]

@@ -22,17 +22,23 @@ import { type CursorPath, WalkCursor } from './walk-cursor.ts'
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
-  /** The offset of its entry in the machine's transition lists. */
+  /** The offset of the transition's entry in the machine's successor lists. */
   readonly position: number
   /** The action instance or, if that was left undetermined, the complement of the action. */
   readonly instance: number
-  /** Keys for the messages that it receives and sends. A key names the slot and the content, or only the slot for a receive from a FIFO. */
+  /**
+   * Keys for the messages that the transition receives (`takes`) and sends (`sends`). A key names the slot and the content, or only the
+   * slot for a receive from a FIFO.
+   */
   readonly takes: readonly string[]
   readonly sends: readonly string[]
 }
 
 export interface Scheduler {
-  /** Whether it reads the fields of its candidates. Otherwise `takes` and `sends` are empty, and instances may be left undetermined. */
+  /**
+   * Whether the scheduler reads the fields of its candidates. Otherwise `takes` and `sends` are empty, and instances may be left
+   * undetermined.
+   */
   readonly inspectsChoices: boolean
   /** Called at the start of each walk. */
   start(): void

@@ -4,6 +4,8 @@
  * Both sides count their work in calls of model functions, never in time, so the same side wins on every machine. Each turn completes the
  * walks that the previous turn has ordered, and orders the next ones. Another thread can take them in the meantime, without changing
  * the result.
+ *
+ * An order asks a thread to take some walks, and a receipt is its reply.
  */
 import { Space } from '../engine/space.ts'
 import { isLiveness } from '../language/properties.ts'

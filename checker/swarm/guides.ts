@@ -1,4 +1,8 @@
-/** The two ways in which a swarm walk runs on a machine: by a policy, or along the steps of a walk on ordinary objects. */
+/**
+ * The two ways in which a swarm walk runs on a machine: by a policy, or along the steps of a walk on ordinary objects.
+ *
+ * A member is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
+ */
 import { sameJson } from '../../core/json.ts'
 import type { Random } from '../../core/random.ts'
 import type { ActionCall } from '../engine/action-table.ts'
@@ -66,7 +70,10 @@ export class PolicyGuide implements StepSource<StepOption> {
     return this.#taken !== null
   }
 
-  /** Skips the steps that change nothing. In a specification whose messages stay in a set, those are nearly all. */
+  /**
+   * Returns whether the walk may take a step. It rejects steps that change nothing, which are nearly all in a specification whose messages
+   * stay in a set.
+   */
   #admit(member: number, step: SimulatedStep): boolean {
     if (isSameState(step.after, this.#state)) {
       this.#canStutter = true

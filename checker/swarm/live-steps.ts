@@ -1,4 +1,8 @@
-/** Takes the steps of a compiled model on ordinary objects, and records them by position, so that they can be repeated on another state. */
+/**
+ * Takes the steps of a compiled model on ordinary objects, and records them by position, so that they can be repeated on another state.
+ *
+ * A member is an action with one element of its `each`.
+ */
 import type { Json } from '../../core/json.ts'
 import { labelCandidates } from '../audit/ordinary-slots.ts'
 import type { ActionCall } from '../engine/action-table.ts'
@@ -12,7 +16,7 @@ import { listMembers, type Member } from './members.ts'
 
 export interface LiveStep {
   readonly member: number
-  /** The index of its argument in the result of `over`, or 0 if the action has none. */
+  /** The index of the step's argument in the result of `over`, or 0 if the action has none. */
   readonly position: number
   /** The index of the value that each call of `choose` returned, in call order. */
   readonly choices: number[]
@@ -20,7 +24,7 @@ export interface LiveStep {
 
 /** The functions of an action, with one element of its `each` filled in. */
 interface BoundMember {
-  /** The label of that element, if there is one. */
+  /** The JSON value that names the element of `each` in a step. The list is empty if the action has no `each`. */
   readonly args: readonly Json[]
   readonly over: ((s: StateObject) => unknown) | null
   readonly when: ((s: StateObject, argument: unknown) => unknown) | null

@@ -1,4 +1,8 @@
-/** Takes whole walks on ordinary objects. A step costs the guards that the policy asks for, one effect and the properties. */
+/**
+ * Takes whole walks on ordinary objects. A step costs the guards that the policy asks for, one effect and the properties.
+ *
+ * A member is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
+ */
 import { groupsOf } from '../../core/groups.ts'
 import { poll } from '../../core/halt.ts'
 import type { ActionCall } from '../engine/action-table.ts'
@@ -18,7 +22,7 @@ export interface LiveWalk {
   readonly initial: StoredState
   readonly steps: LiveStep[]
   /**
-   * Why it ended.
+   * Why the walk ended.
    * - `suspect`: the last state or step seems to violate a property, or a model function has thrown.
    * - `stuck`: it has found no further step, which would violate `done` or a liveness property.
    * - `terminal`: no step is enabled, and none is needed.
@@ -30,7 +34,7 @@ export interface LiveWalk {
   witnessedAt: number
   /** The members of the steps that left the boundary, and were undone. */
   readonly exits: number[]
-  /** The number of effects that it ran, those of undoing included. */
+  /** The number of effects that the walk ran, including those that it repeated to undo a step. */
   effects: number
 }
 
@@ -51,14 +55,14 @@ export class LiveWalker implements StepSource<unknown> {
   readonly #constants: ConstantWatch
   readonly #random: Fractions
   readonly #picker: StepPicker<unknown>
-  /** The group of each member: all that list the same messages. The first lists them for all, so each message is weighed once. */
+  /** For each member, all members that handle the same messages. The first of them lists the messages for all, so each is weighed once. */
   readonly #alternatives: readonly (readonly number[])[]
   /** The last result of each member's `over`. */
   readonly #listed: (readonly unknown[])[] = []
   #state!: LiveState
   /** The step that `tryOption` took last, or `null` if its effect chose from an empty list. */
   #taken: LiveStep | null = null
-  /** The member that listed the option of that step. */
+  /** The member that listed the argument of the step `#taken`. */
   #takenMember = 0
   /** The members whose steps from the current state had to be undone. */
   readonly #undone: number[] = []

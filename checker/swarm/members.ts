@@ -5,9 +5,9 @@ export interface Member {
   readonly action: number
   /** The acting process, or `null` for the environment. */
   readonly process: number | null
-  /** Whether its arguments are the messages that a network can deliver. */
+  /** Whether the action's arguments are the messages that a network can deliver. */
   readonly isDelivery: boolean
-  /** Whether those messages stay in flight after their delivery. */
+  /** Whether the messages that the action delivers stay in flight afterwards. */
   readonly redelivers: boolean
 }
 

@@ -7,6 +7,8 @@
  *
  * A policy sees nothing but actions, processes, senders and the identity of arguments. It uses only arithmetic that IEEE 754 defines
  * exactly, so a seed gives the same walk on every machine.
+ *
+ * A member is an action with one element of its `each`.
  */
 import type { Member } from './members.ts'
 
@@ -16,7 +18,7 @@ export type Fractions = () => number
 /** The weight of a step that is held back. That of an ordinary delivery is 1. */
 const heldWeight = 2 ** -14
 
-/** An action at this rate runs only if nothing else can, not even a step that is held back. No rate falls any further. */
+/** The lowest rate of an action. At this rate, it runs only if nothing else can, not even a step that is held back. */
 const omittedRate = 2 ** -18
 
 /**

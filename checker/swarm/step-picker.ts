@@ -4,6 +4,8 @@
  * Most members are rare, so their guards are evaluated only when one is drawn. A member enters the draw with its whole weight. Its enabled
  * arguments then divide that weight, and if their shares do not reach the drawn point, the draw is repeated with them in its place. This
  * is rejection sampling, so the distribution is the same as if every guard had been evaluated first.
+ *
+ * A member is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
  */
 import type { Member } from './members.ts'
 import { type Fractions, Policy } from './policy.ts'
@@ -28,7 +30,7 @@ export class StepPicker<Option> {
   readonly policy: Policy
   readonly #source: StepSource<Option>
   readonly #random: Fractions
-  /** The candidates of the current step are the first `#count` entries of these three arrays. */
+  /** The weight of each candidate for the current step. As in `#members` and `#options`, only the first `#count` entries are valid. */
   readonly #weights: number[] = []
   readonly #members: number[] = []
   readonly #options: (Option | typeof unlisted)[] = []

@@ -31,16 +31,19 @@ export function* swarm(search: Search, options: WalkSearchOptions): Generator<Pr
   return walks.simulator.close()
 }
 
-/** The length of most walks. Each doubling of it has half as many walks, and so as many steps. */
+/** The maximum number of steps in most walks. Half as many walks get twice this length, and so on, so each length gets as many steps. */
 const usualLength = 100
 
-/** The number of walks of the trial. The engine repeats the first of them, and the suspect ones. */
+/**
+ * The number of walks that test whether a model can run on ordinary objects. The engine repeats the first of them, and those that seem to
+ * find a violation.
+ */
 const trialWalks = 8
 
 /** The cost of creating the state of a walk, as an equivalent number of effects. */
 const setupEffects = 8
 
-/** The cost of repeating a step on a new machine, in the same unit. */
+/** The cost of repeating a step on a new machine, as an equivalent number of effects. */
 const confirmationCost = 20
 
 /**
@@ -81,7 +84,7 @@ export class Swarm {
     this.simulator = new Simulator(search, options)
   }
 
-  /** See `Simulator.run`. */
+  /** Runs walks until they have found enough, or a limit is reached; see `Simulator.run`. */
   run(shouldContinue?: () => boolean): Generator<Progress, void, void> {
     return this.simulator.run((number) => this.#takeWalk(number), shouldContinue)
   }
@@ -160,7 +163,10 @@ export class Swarm {
   }
 }
 
-/** Returns `null` if the walk cannot be repeated, or has an argument that the engine cannot name. */
+/**
+ * Returns the first `length` steps of a walk as action calls for the engine. Returns `null` if the walk cannot be repeated, or has an
+ * argument that the engine cannot name.
+ */
 function tryLabel(live: LiveWalker, walk: LiveWalk, length: number): ActionCall[] | null {
   try {
     return live.label(walk, length)

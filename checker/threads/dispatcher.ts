@@ -3,6 +3,8 @@
  *
  * The search never waits. It expands every state that has no record when its turn comes. Each chunk starts at least a fixed distance ahead,
  * so if the threads fall behind, gaps open between the chunks, and those are the main thread's share of the work.
+ *
+ * An order asks a thread to expand some states. Its reply, the receipt, has a record of each state's successors.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'
@@ -13,7 +15,7 @@ import type { ExpansionThread, ThreadSetup, ThreadStarter } from '../search/thre
 const leadMax = 8192
 /** The number of chunks into which the threads' lead over the search is divided, so that a thread answers before the search arrives. */
 const chunksPerLead = 32
-/** Chunks end within this distance, which bounds the memory of their records. */
+/** The greatest distance, in states, by which a chunk may end ahead of the search. It bounds the memory of the records. */
 const windowStates = 8 * leadMax
 /** The most unanswered requests per thread. Having several keeps it from idling while the search is busy. */
 const ordersMax = 4

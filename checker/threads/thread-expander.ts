@@ -1,6 +1,8 @@
 /**
  * The main thread's side of a parallel search whose steps are not cached. It applies the records of other threads in the order of the
  * states, so IDs, parents and counts are those of a search with one thread.
+ *
+ * An order asks a thread to expand some states. Its reply, the receipt, has a record of each state's successors.
  */
 import type { Expander } from '../engine/expander.ts'
 import { outside } from '../engine/space.ts'
@@ -12,7 +14,7 @@ import { type Chunk, Dispatcher } from './dispatcher.ts'
 /** Ends a search whose threads have computed other successors than the main thread. The check then starts again with one thread. */
 export class ThreadMismatchError extends Error {}
 
-/** The `fewerWorkers` of that check. */
+/** The explanation in `CheckResult.fewerWorkers` for a check that restarted after a `ThreadMismatchError`. */
 export const threadMismatchReason = 'the model behaved differently when another thread loaded it'
 
 /** The number of states between two exchanges with the threads, unless a record is missing. */

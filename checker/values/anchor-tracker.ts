@@ -3,6 +3,9 @@
  *
  * An anchor depends on later occurrences, which are unknown when its object is encoded. The encoder therefore keeps the anchors that the
  * objects had. If the references then call for others, `correct` rewrites the terms of those objects and of their holders.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`. An anchor marks the first occurrence of a shared object, and later
+ * occurrences are references to it. A node is the number of an object in a decoded state.
  */
 import { type CopyNodes, rootNode } from './copy-nodes.ts'
 import type { FormTable, ObjectForm } from './forms.ts'
@@ -17,7 +20,7 @@ export class AnchorTracker {
   /** The anchor that each node needs, given the references so far. `#kept` has the anchor of the term that the encoder gave the node. */
   readonly #needed: (Anchor | undefined)[] = []
   readonly #kept: (Anchor | undefined)[] = []
-  /** The nodes that have an entry in either array. A node may be listed more than once. */
+  /** The nodes that have an entry in `#needed` or `#kept`. A node may be listed more than once. */
   readonly #anchored: number[] = []
 
   constructor(table: FormTable, nodes: CopyNodes, names: readonly string[]) {

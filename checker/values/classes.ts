@@ -124,7 +124,7 @@ export interface ObjectMembers {
   readonly values: readonly unknown[]
 }
 
-/** Calls no getter. */
+/** Lists the contents and own properties of an object, without calling any getter. */
 export function listMembers(object: object, type: ObjectClass): ObjectMembers {
   const values = [...listContents(object, type)]
   const keys: PropertyKey[] = values.map((_, index) => index)

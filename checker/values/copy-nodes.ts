@@ -1,7 +1,12 @@
-/** The objects of a `WorkingCopy`. Generated code reads and writes these fields directly, because calls would cost more than its work. */
+/**
+ * The objects of a `WorkingCopy`. Generated code reads and writes these fields directly, because calls would cost more than its work.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`. An object is foreign if it was not decoded from the state, so it is
+ * either new or a module constant.
+ */
 import { extended } from '../../core/growing-array.ts'
 
-/** The node of the record of the fields. */
+/** The number of the root node, which is the record that holds all plain fields. */
 export const rootNode = 0
 
 /**
@@ -26,9 +31,9 @@ export class CopyNodes {
   reachedIn: Float64Array = new Float64Array(64)
   /** The parent of each node that this pass has reached, which is the node that holds its first occurrence. */
   holders: Int32Array = new Int32Array(64)
-  /** The position of that occurrence in its holder; see `ObjectShape.findPosition`. */
+  /** The position of each node's first occurrence within its parent; see `ObjectShape.findPosition`. */
   positions: Int32Array = new Int32Array(64)
-  /** The ID of the `Site` of that occurrence. */
+  /** The ID of the `Site` at which each node first occurs. */
   siteIds: Int32Array = new Int32Array(64)
 
   /** Adds a node, and returns its number. */

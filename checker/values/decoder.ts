@@ -1,4 +1,8 @@
-/** Builds the real objects that a model function receives from the terms of plain fields. */
+/**
+ * Builds the real objects that a model function receives from the terms of plain fields.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`.
+ */
 
 import { stateRoot } from '../../core/value-tags.ts'
 import type { FormTable, ObjectForm } from './forms.ts'
@@ -15,7 +19,7 @@ export interface FieldOwner {
 export class GraphDecoder {
   /** The objects created so far. */
   readonly objects: object[] = []
-  /** The fields that refer to these objects from outside their own field. May have duplicates. */
+  /** The fields that refer to decoded objects of another field. May have duplicates. */
   readonly referrers: string[] = []
   readonly #forms: FormTable
   readonly #owner: FieldOwner

@@ -1,4 +1,8 @@
-/** Finds the form of a value by reflection. */
+/**
+ * Finds the form of a value by reflection.
+ *
+ * A form describes the class and keys of an object, and how such objects are encoded; see `FormTable`.
+ */
 import { types } from 'node:util'
 import { hasOnlyElements, isArrayIndex, listKeys, viewKey } from './classes.ts'
 import type { FormTable, ObjectForm } from './forms.ts'

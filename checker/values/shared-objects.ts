@@ -2,6 +2,8 @@
  * Rearranges encoded fields that contain shared objects. The encoding keeps such an object at its first occurrence and names it by that
  * path, so moving a member can change both. Detaching the shared objects leaves trees that can be edited freely, and attaching them again
  * gives the encoding that `GraphEncoder` would produce for the edited objects.
+ *
+ * An anchor marks the first occurrence of a shared object, and later occurrences are references to it.
  */
 import type { Json } from '../../core/json.ts'
 import { findTag, tags } from '../../core/value-tags.ts'

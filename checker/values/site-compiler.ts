@@ -1,6 +1,9 @@
 /**
  * Generates the functions of a `Site`, and those of the record of the fields. They handle arrays, maps, sets and ordinary records, and
  * leave everything else to reflection. Keys enter the code only as JSON string literals.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`. A form describes the class and keys of an object, and how such objects
+ * are encoded; see `FormTable`. A site is a place in the state where values occur, such as one property.
  */
 import { tryCompile } from '../../core/compile.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -51,7 +54,7 @@ export function isCompilable({ shape }: ObjectForm, { registry }: FormTable): bo
   return type.kind === 'record' ? shape.isOrdinaryRecord() : type.name === '' && type.kind !== 'date' && keys.length === 0
 }
 
-/** Returns `null` if the process forbids code generation. */
+/** Generates the functions that decode and encode all plain fields. Returns `null` if the process forbids code generation. */
 export function compileFields(context: SiteContext, shape: ObjectShape): FieldFunctions | null {
   const source = new Source(context)
   const sites = context.sites.listProperties(shape)
@@ -72,8 +75,9 @@ export function compileFields(context: SiteContext, shape: ObjectShape): FieldFu
 }
 
 /**
- * Returns `null` if the process forbids code generation. The encoder tests an object for the form of its similar term, then for all forms of
- * the site, and then for the one that an inspection finds. Only inspection can tell forms apart while `checksShapes` is off.
+ * Generates the functions that decode and encode the values at a site. Returns `null` if the process forbids code generation. The encoder
+ * tests an object for the form of its similar term, then for all forms of the site, and then for the one that an inspection finds. Only
+ * inspection can tell forms apart while `checksShapes` is off.
  */
 export function compileSite(context: SiteContext, site: Site): SiteFunctions | null {
   const source = new Source(context)
@@ -143,12 +147,12 @@ function formatCandidateTest({ id, shape, anchor }: ObjectForm, { registry }: Fo
 
 /** The code for one form. */
 interface FormSource {
-  /** Declares an empty `object` for `term`, and then gives it its members. */
+  /** The code that declares an empty `object` for `term`, and then gives it its members. */
   readonly creation: string
   readonly filling: string
-  /** Leaves the block `form` unless `object` has the form's class and keys. */
+  /** The code that leaves the block `form` unless `object` has the form's class and keys. */
   readonly test: string
-  /** Sets `term` to the term of `object`. Members that equal those of the term `similar` need no lookup. */
+  /** The code that sets `term` to the term of `object`. Members that equal those of the term `similar` need no lookup. */
   readonly encoding: string
 }
 

@@ -2,6 +2,9 @@
  * A site is a place where values occur in the states of a model: a property of one shape, or the contents of the containers at another site.
  * It starts with reflection, notes the forms that it meets, and then gets generated functions for them. V8 therefore sees few hidden classes
  * at each access, and few functions at each call.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`. A form describes the class and keys of an object, and how such objects
+ * are encoded; see `FormTable`.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { ObjectForm } from './forms.ts'
@@ -9,7 +12,7 @@ import type { ObjectShape } from './shapes.ts'
 
 /** The most object forms for which a site generates code. A record that serves as a dictionary can have thousands. */
 const formsMax = 16
-/** Containers that are nested more deeply share the sites of their contents. */
+/** The nesting depth from which containers of the same shape share one site for their contents. */
 const nestingMax = 4
 
 export interface SiteFunctions {
@@ -25,11 +28,11 @@ export interface SiteFunctions {
 
 /** Converts values without generated code, and generates it. */
 export interface SiteHost {
-  /** See `EngineSettings`. */
+  /** The number of objects that a site converts by reflection before code is generated for it. */
   readonly usesBeforeCompiling: number
   decodeByReflection(site: Site, term: number): unknown
   encodeByReflection(site: Site, value: object, old: number, holder: number, position: number): number
-  /** Returns `null` if the process forbids code generation. */
+  /** Generates the functions of a site. Returns `null` if the process forbids code generation. */
   compile(site: Site): SiteFunctions | null
 }
 

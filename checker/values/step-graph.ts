@@ -4,6 +4,8 @@
  *
  * Each object is a node, and nodes are numbered in preorder, with the record of the fields as node 0. The objects of the previous state are
  * kept where nothing that they reach differs, because all steps from a state have the same first side.
+ *
+ * A term is the integer ID of an interned value; see `TermTable`.
  */
 import { stateRoot } from '../../core/value-tags.ts'
 import { rootNode } from './copy-nodes.ts'
@@ -16,9 +18,9 @@ export const noNode = -1
 
 // The marks of nodes.
 export const intact = 0
-/** The object must be built. */
+/** The status of a node whose object must be built. */
 export const stale = 1
-/** The members of the object are being rebuilt. It is `created` once one of them has referred back to it. */
+/** The status of a node whose members are being rebuilt. It becomes `created` once one of them has referred back to the node. */
 const open = 2
 const created = 3
 
@@ -39,9 +41,9 @@ export class StepGraph {
   readonly terms: number[] = []
   readonly marks: number[] = []
   readonly parents: number[] = []
-  /** The first node after those below it. */
+  /** For each node, the number of the first node after its descendants. */
   readonly ends: number[] = []
-  /** The index of its first member, and the number of its members. */
+  /** For each node, the index of its first member. `counts` holds the number of its members. */
   readonly starts: number[] = []
   readonly counts: number[] = []
 

@@ -61,7 +61,7 @@ export class TermTable {
     return this.#words
   }
 
-  /** The value of a primitive is at index `~term`. */
+  /** The interned primitives. The value of a primitive's term is at index `~term`. */
   get primitives(): readonly Json[] {
     return this.#primitives
   }
@@ -313,7 +313,7 @@ export class TermTable {
     }
   }
 
-  /** Returns `noTerm` unless the value is a JSON primitive. */
+  /** Returns the term of a JSON primitive, or `noTerm` for any other value. */
   ofPrimitive(value: unknown): number {
     const known = this.#ofPrimitives.get(value)
     if (known !== undefined) return known
@@ -401,7 +401,7 @@ function createDecodeCache(): DecodeCache {
   return { byTerm: new Map(), members: [] }
 }
 
-/** Members below this depth are not cached, but decoded with their parent. */
+/** The nesting depth up to which decoded members are cached. Deeper ones are decoded with their parent. */
 const cachedDepth = 2
 const loadMax = 0.6
 /** Bounds the decode cache, because objects take many times the memory of terms. */

@@ -1,4 +1,8 @@
-/** Decides which objects a step property sees as the same before and after the step: those that are unchanged, in place or moved. */
+/**
+ * Decides which objects a step property sees as the same before and after the step: those that are unchanged, in place or moved.
+ *
+ * A node is the number of an object in a decoded state.
+ */
 
 import { rootNode } from './copy-nodes.ts'
 import type { ObjectForm } from './forms.ts'

@@ -1,6 +1,11 @@
+/**
+ * Decides when a parallel search should pause its workers.
+ *
+ * In a parallel phase, all threads expand a range of states. The coordinator is the thread that runs the search.
+ */
 import type { EngineSettings } from '../settings.ts'
 
-/** The longest pause, in states. */
+/** The longest pause of the workers, as the number of states that one thread expands meanwhile. */
 const pauseMax = 2 ** 21
 
 /** Statistics of one parallel phase. */

@@ -1,3 +1,8 @@
+/**
+ * Copies cached successor lists to WebAssembly memory.
+ *
+ * An outcome is a step with its observed reads and effects; see `Independence`.
+ */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { entryHead, type SuccessorLists } from '../engine/lists.ts'

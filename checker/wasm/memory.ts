@@ -1,4 +1,9 @@
-/** Layout and allocation of the WebAssembly search's linear memory: states and their index, the transition cache, and sleep sets. */
+/**
+ * Layout and allocation of the WebAssembly search's linear memory: states and their index, the transition cache, and sleep sets.
+ *
+ * A state's sleep set lists the steps that the search may skip there, because other paths reach their targets. A round is a batch of states
+ * that one thread expands together.
+ */
 import type { EngineSettings } from '../settings.ts'
 import type { Memory, WebAssemblyApi } from './module.ts'
 
@@ -47,7 +52,7 @@ export const roundBytes: number = 2 ** 19
 export const candidatesMax: number = 2 ** 13
 /** Size of a parallel workspace. Must equal `PLACE` in `assembly/layout.ts`. */
 export const workspaceBytes: number = 2 ** 20
-/** The first 2 KB hold the control words of `assembly/parallel-bfs.ts`. */
+/** The address of the workspace for sequential rounds. The 2 KB before it hold the control words of `assembly/parallel-bfs.ts`. */
 const round = 2 ** 11
 
 /** Words of padding that prevent false sharing: 128 bytes, since a CPU may fetch cache lines in pairs. */

@@ -22,7 +22,7 @@ export class WasmOrbits {
     this.#tables = tables
   }
 
-  /** Returns `null` if the image tables would be too large. */
+  /** Creates the symmetry support for a state layout. Returns `null` if the image tables would be too large. */
   static of(symmetry: CompiledSymmetry, layout: StateLayout): WasmOrbits | null {
     const tables = ImageTables.of(symmetry.images, layout)
     return tables && new WasmOrbits(symmetry, layout, tables)

@@ -1,3 +1,8 @@
+/**
+ * A WebAssembly cache whose keys consist of one bit field per probe.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ */
 import type { Probes } from '../memo/projections.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { HashTable } from './hash-table.ts'

@@ -1,3 +1,8 @@
+/**
+ * Stores the sleep sets of the states that await expansion.
+ *
+ * A state's sleep set lists the steps that the search may skip there, because other paths reach their targets.
+ */
 import type { MemoryLayout } from './memory.ts'
 import type { IndexOperations } from './module.ts'
 import type { WasmVisitedSet } from './visited-set.ts'

@@ -1,3 +1,4 @@
+/** Lets the WebAssembly search skip the evaluation of properties in states that are known to violate and witness none. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { PropertyGroup, StateFinding, StatePropertyChecker } from '../engine/state-properties.ts'
 import type { WasmMemory } from './memory.ts'

@@ -1,4 +1,9 @@
-/** Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs. */
+/**
+ * Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs.
+ *
+ * A state's sleep set lists the steps that the search may skip there, because other paths reach their targets. A round is a batch of states
+ * that one thread expands together.
+ */
 
 import { clamp } from '../../core/collections.ts'
 import type { CompiledSymmetry } from '../reduction/symmetry/reduction.ts'
@@ -25,7 +30,7 @@ const parallelLoadMax = 0.95
 const bytesPerWord = 5.9
 /** A margin that is subtracted from the memory budget, because the index grows one round early and parents are allocated in chunks. */
 const reservedBytes = 2 ** 17
-/** The index grows as far as the budget allows, within these factors. */
+/** The smallest and largest factor by which the hash index grows. Between them, it grows as far as the memory budget allows. */
 const growth = { least: 1.25, most: 2 }
 /** The factor by which a resize leaves room for the sleep sets to grow. */
 const sleepHeadroom = 1.15
@@ -187,7 +192,7 @@ export class WasmMemorySet extends WasmVisitedSet<IndexedMemoryLayout> implement
     return 4 * (this.#entries + this.#stride * this.size) + this.sleepBytes
   }
 
-  /** The part of the budget that the index leaves, even after its smallest growth step. */
+  /** The bytes available for sleep sets: what remains of the memory budget after the index has grown by its smallest step. */
   get sleepBytesMax(): number {
     return this.#budgetBytes - 4 * Math.max(this.#entries, Math.ceil((growth.least * this.size) / loadMax))
   }

@@ -1,3 +1,9 @@
+/**
+ * The threads of the parallel WebAssembly search. A workspace is the memory for the results of one round.
+ *
+ * A round is a batch of states that is expanded by one thread. In a parallel phase, all threads expand a range of states. The coordinator
+ * is the thread that runs the search.
+ */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { clamp } from '../../core/collections.ts'
@@ -30,7 +36,7 @@ const spinPolls = 2000
  * then the others have run out of workspaces and sleep too, and the stall repeats.
  */
 const spinMs = 20
-/** An overlapping move that would need more parallel phases than this is done by one thread. */
+/** The most parallel phases for moving bytes between overlapping ranges. A move that would need more is done by one thread. */
 const movesMax = 16
 
 /** Limits the requested number of threads by the memory budget and the number of cores. */

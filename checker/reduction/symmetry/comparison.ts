@@ -1,3 +1,8 @@
+/**
+ * Verifies symmetry by evaluating parts of a model in permuted states, and comparing the results.
+ *
+ * The image of a value or state is the result of applying a permutation to it. A transposition swaps two processes.
+ */
 import { Trie, wholeSlots } from '../../memo/trie.ts'
 import { requireSmallOrbit, type Transposition, type Transpositions } from './transpositions.ts'
 

@@ -21,7 +21,7 @@ const [fixed, unhashed] = [-1, -2]
 export class ImageTerms implements TermBuilder {
   readonly #group: readonly Renaming[]
   #words: Int32Array = new Int32Array(1024)
-  /** Offset 0 is unused, since it marks an empty entry of the index. */
+  /** The next free offset in the storage of terms. Offset 0 is unused, since it marks an empty entry of the index. */
   #end = 1
   /** An open-addressing hash table of pairs of hash and term. */
   #index: Int32Array = new Int32Array(512)

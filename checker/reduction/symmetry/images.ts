@@ -1,3 +1,8 @@
+/**
+ * Tabulates the effect of a symmetry on the values of slots.
+ *
+ * The image of a value or state is the result of applying a permutation to it. A transposition swaps two processes.
+ */
 import type { SlotValues } from '../../engine/slot-values.ts'
 import type { Transposition, Transpositions } from './transpositions.ts'
 

@@ -1,3 +1,7 @@
+/**
+ * Computes the keys by which symmetry reduction sorts processes. A key is built from the classes of the slots' values. A class is a number
+ * that describes a value as one process sees it, and stays the same if both are permuted.
+ */
 import type { SlotValues } from '../../engine/slot-values.ts'
 import { transpose } from '../../language/symmetry.ts'
 import { type Transpositions, ValueIdMap } from './transpositions.ts'
@@ -7,7 +11,7 @@ import { type Transpositions, ValueIdMap } from './transpositions.ts'
  * more than trying the permutations.
  */
 const maxOrbitSize = 1000
-/** The class of an uninformative value. */
+/** The class of a value whose orbit exceeds `maxOrbitSize`, and which therefore does not help to tell processes apart. */
 const uninformative = 1
 
 interface Process {

@@ -21,7 +21,7 @@ import { blameSymmetry } from './symmetry-error.ts'
 import { Transpositions } from './transpositions.ts'
 import { ValueCanonicalizer } from './value-canonicalizer.ts'
 
-/** See `CheckResult.symmetry`. */
+/** The number of orbits explored and of the states in them; see `CheckResult.symmetry`. */
 interface OrbitCounts {
   readonly orbits: number
   readonly states: number
@@ -167,7 +167,10 @@ export class SymmetryReduction {
 const trustWarning =
   'SYMMETRY was trusted without verification (--trust-symmetry). If the specification is not symmetric, states and violations may have been missed.'
 
-/** Returns `null` for a symmetry of values that the slots cannot express: part of a product group, or slots that only some processes have. */
+/**
+ * Returns the swaps of two processes, as operations on slots. Returns `null` if the symmetry does not allow every swap, or if only some
+ * processes have a slot.
+ */
 function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositions | null {
   if (symmetry.ofValues?.isProduct === false) return null
   try {
@@ -178,11 +181,11 @@ function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositi
   }
 }
 
-/** The maximum number of permutations that are all tried on a state of values. From six processes on, sorting them is faster. */
+/** The largest symmetry group whose permutations are all tried on each state. From six processes on, sorting the processes is faster. */
 const hashedMax = 719
 
 /**
- * Returns `null` if sorting the processes is the better method, or the only one.
+ * Creates a canonicalizer that tries every permutation. Returns `null` if sorting the processes is the better method, or the only one.
  * @param isBySlots whether the slots identify a state, and every permutation maps slots to slots
  */
 function canonicalizeByValues({ machine, boundary }: Space, symmetry: Symmetry, isBySlots: boolean): ValueCanonicalizer | null {

@@ -1,3 +1,8 @@
+/**
+ * Applies the permutations of a symmetry to whole states.
+ *
+ * The image of a value or state is the result of applying a permutation to it.
+ */
 import type { Machine } from '../../engine/machine.ts'
 import type { DirectMember } from '../../language/direct-evaluator.ts'
 import type { ValuePermutation } from '../../language/value-symmetry.ts'
@@ -5,7 +10,7 @@ import { requireSmallOrbit, type Transpositions } from './transpositions.ts'
 
 /** A generator of the symmetry group, as a function on states. */
 export interface StatePermutation {
-  /** Completes "when ..." in a message. */
+  /** Describes the permutation as a clause that can follow "when" in a message. */
   readonly description: string
   /** Returns the image in a new array. */
   apply(state: Int32Array): Int32Array

@@ -1,3 +1,8 @@
+/**
+ * Verifies that the steps of a model are symmetric.
+ *
+ * A member is an action with one element of its `each`. A transposition swaps two processes.
+ */
 import { throwIfHalted } from '../../../core/halt.ts'
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'
@@ -17,7 +22,7 @@ interface Change {
   readonly writes: ReadonlyMap<number, number>
   /** Operations on collections, left unapplied so that the result does not depend on the collections' other elements. */
   readonly operations: readonly { readonly slot: number; readonly name: string; readonly argument: number }[]
-  /** The sorted, comma-separated names of the step properties that it violates. */
+  /** The sorted, comma-separated names of the step properties that the step violates. */
   readonly violated: string
 }
 

@@ -1,3 +1,8 @@
+/**
+ * Swaps pairs of processes in states.
+ *
+ * The image of a value or state is the result of applying a permutation to it.
+ */
 import { sortBy } from '../../../core/collections.ts'
 import { badModel, badOption } from '../../../core/errors.ts'
 import { extended } from '../../../core/growing-array.ts'
@@ -33,7 +38,7 @@ export class ValueIdMap {
     return familyOf.map((family) => all[family] as ValueIdMap)
   }
 
-  /** Returns -1 if the ID is absent. */
+  /** Returns the number stored for an ID, or -1 if there is none. */
   get(id: number): number {
     const table = this.#table
     return id < table.length ? (table[id] as number) - 1 : -1

@@ -3,6 +3,9 @@
  * verifying its symmetry in one state verifies it in the many states whose values are in the same classes.
  *
  * Invariant: if two values of a slot are in one class, their images under each permutation agree on every probe that was passed to `addReads`.
+ *
+ * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`. The image of a
+ * value or state is the result of applying a permutation to it.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Probes } from '../../memo/projections.ts'
