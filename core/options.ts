@@ -17,7 +17,10 @@ interface NestedRule {
   readonly members: Readonly<Record<string, AnyRule>>
 }
 
-/** A list allows only its strings, and any value that is not a string. `true` leaves the validation to the code that reads the option. */
+/**
+ * The rule for one option. A list of strings rejects all other strings, but no value of another type. `true` leaves the validation to the
+ * code that reads the option.
+ */
 type AnyRule = OptionRule | NestedRule | readonly string[] | true
 
 /** A table with a rule for every option of `T`, as checked by the compiler. */

@@ -22,5 +22,5 @@ export function withPrintedProgress<Options extends Pick<SharedCheckOptions, 'on
   return Object.assign({}, options, { onProgress })
 }
 
-/** The number of walks that only another limit ends. The number of their batches fits into 32 bits. */
+/** The walk count that stands for "unlimited", so that only another limit ends the walks. The number of their batches fits into 32 bits. */
 export const unlimitedWalks: number = 10 ** 12

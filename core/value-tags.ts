@@ -15,24 +15,24 @@ export const tags = {
   integrity: '~integrity',
   /** The elements of an array that has other tags or properties. */
   array: '~array',
-  /** A list of `[key, value]`. */
+  /** The entries of a `Map`, as a list of `[key, value]`. */
   map: '~map',
   set: '~set',
-  /** ISO 8601 text, or `null` for an invalid date. */
+  /** The time of a `Date` as ISO 8601 text, or `null` for an invalid date. */
   date: '~date',
   /** The data that a codec returned. */
   codec: '~data',
   /** Marks the first occurrence of an object that has several: its path, followed by the other fields that refer to it. */
   anchor: '~anchor',
-  /** A later occurrence: the path and the field of the first. In a summary, `null`. */
+  /** Marks a later occurrence of a shared object, by the path and the field of its first. In a summary, the value is `null`. */
   reference: '~ref',
   /** The summary of an object, function or symbol that exists outside the state. */
   constant: '~constant',
-  /** Numbers equal constants or arguments, from 2. */
+  /** A number, from 2 on, that tells apart distinct constants or arguments with equal values. */
   occurrence: '~occurrence',
   /** The summary of an argument that has an `occurrence`. */
   argument: '~argument',
-  /** The only member of the value of a cell that is not JSON. */
+  /** Wraps the value of a cell if that value is not JSON. The wrapper has no other member. */
   cell: '~js',
 } as const
 
@@ -62,7 +62,7 @@ export function containsTag(value: Json, wanted: readonly string[]): boolean {
   return Object.entries(value).some(([name, member]: [string, Json]) => wanted.includes(name) || containsTag(member, wanted))
 }
 
-/** Stand-ins for the literals that are not primitives. */
+/** The stand-in for a hole in an array. `stateRoot` likewise stands for the state object. */
 export const arrayHole: unique symbol = Symbol('empty')
 export const stateRoot: unique symbol = Symbol('state')
 
