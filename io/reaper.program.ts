@@ -37,7 +37,7 @@ function destroyAll(kind: string, destroy: (name: string) => void): void {
     }
 }
 
-/** The seventh line of PostgreSQL's `postmaster.pid` holds the key and ID of its shared memory segment. */
+/** Removes the shared memory segment of a PostgreSQL server. The seventh line of its `postmaster.pid` holds the segment's key and ID. */
 function removeSegment(pidFile: string): void {
   const id = readFileSync(pidFile, 'utf8').split('\n')[6]?.trim().split(/ +/)[1]
   if (id !== undefined) execFileSync('ipcrm', ['-m', id], { stdio: 'ignore' })
