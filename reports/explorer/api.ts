@@ -114,13 +114,13 @@ export interface DisabledAction {
   readonly process: number | null
   /** The cause: `when` returned false, `over` was empty, or `then` produced no transition. */
   readonly by: 'when' | 'over' | 'then'
-  /** The source text of that function, or null if the model did not define it. */
+  /** The source text of the function that `by` names, or null if the model did not define it. */
   readonly source: string | null
   /** Describes a further condition that the network adds. Empty if there is none. */
   readonly also: string
   /** Why a generated guard is false, if its model can say. It replaces `source` and `slots`. */
   readonly reason?: string
-  /** The values that the function read. A name is a slot, or a path such as `server[1].role`. */
+  /** The values that the function named in `by` has read. A name is a slot, or a path such as `server[1].role`. */
   readonly slots: readonly { readonly name: string; readonly value: string }[]
 }
 

@@ -7,7 +7,7 @@ import type { DrawnOperation, HistoryView } from './document.ts'
 /** The maximum length of an operation's text. The page shortens it further to fit its bar. */
 const textWidth = 1000
 
-/** Returns no view unless a consistency monitor decides the violation. */
+/** Returns the views of the clients' operations in a trace. There are none unless a consistency monitor decides the violation. */
 export function clientHistoryViews(drawn: Drawable): HistoryView[] {
   const history = buildClientHistory(drawn)
   if (history === null) return []

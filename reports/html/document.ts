@@ -270,7 +270,7 @@ export interface TransactionBar {
 }
 
 export interface DependencyEdge {
-  /** Transaction IDs. */
+  /** The ID of the transaction at which the edge starts. `to` is the one at which it ends. */
   readonly from: number
   readonly to: number
   /** The kind of dependency: `ww`, `wr`, `rw`, `session` or `real-time`. */

@@ -48,7 +48,7 @@ export function zoomKeys({ zoomIn: closer, zoomOut: further, reset: plain, fitAl
   return { '+': closer, '-': further, '1': plain, '0': whole }
 }
 
-/** Renders nothing if the whole timeline already fits. */
+/** Renders the zoom buttons, or nothing if the whole timeline already fits. */
 export function ZoomButtons({
   zoom: { fits, zoomIn: closer, zoomOut: further, reset: plain, fitAll: whole },
 }: {

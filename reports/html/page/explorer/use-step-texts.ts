@@ -7,7 +7,7 @@ import { type Route, sharedLength } from './route.ts'
 
 interface PathTexts {
   readonly path: Path
-  /** One per step. */
+  /** The description of each step of the path. */
   readonly texts: readonly string[]
 }
 

@@ -2,7 +2,7 @@
 
 const sideMax = 16_000
 const areaMax = 60_000_000
-/** Export at up to double resolution. */
+/** The largest factor by which an exported image is scaled up. */
 const scaleMax = 2
 
 /** The maximum height of an exported image's title. */

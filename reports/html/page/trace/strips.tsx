@@ -101,7 +101,7 @@ function Strip({ strip, step, onStep }: Omit<Properties, 'strips'> & { readonly 
 
 type StripTone = 'silent' | 'held' | 'violated' | 'witness'
 
-/** The tones differ in height, so that they can be distinguished without colour. */
+/** The shape of each tone in a strip. The shapes differ in height, so that they can be distinguished without colour. */
 const shapes: Readonly<Record<StripTone, { readonly y: number; readonly height: number }>> = {
   silent: { y: 4.5, height: 1 },
   held: { y: 3, height: 4 },
