@@ -79,7 +79,7 @@ function listDependenciesFirst(name: string, textsOf: (name: string) => ModuleTe
   return [...[...texts.extends, ...texts.instances].flatMap((other) => listDependenciesFirst(other, textsOf, visited)), name]
 }
 
-/** The texts of a submodule count as those of the enclosing module. */
+/** Collects the words, string literals and imports of a module. The texts of a submodule count as those of the enclosing module. */
 function readModuleTexts(source: SpecificationSource, name: string): ModuleTexts {
   const inRoot = name === source.module.name ? source.module : parseEmbeddedModule(source.text, source.file, name)
   const file = inRoot === null ? source.read(name) : source
@@ -117,7 +117,7 @@ function listUnitLiterals(unit: Unit): string[] {
   return 'body' in unit ? [...sets, unit.body].flatMap(listLiterals) : []
 }
 
-/** Like TLC, visits the bound sets of `{e : x \in S}` before `e`. */
+/** Lists the string literals in an expression. Like TLC, it visits the bound sets of `{e : x \in S}` before `e`. */
 function listLiterals(e: Expression): string[] {
   if (e.kind === 'literal') return typeof e.value === 'string' ? [e.value] : []
   return [...(e.kind === 'let' ? e.definitions.flatMap(listUnitLiterals) : []), ...childrenOf(e).flatMap(listLiterals)]

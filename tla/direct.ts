@@ -1,4 +1,8 @@
-/** Evaluates the subactions and predicates of a specification on the engine's vectors of value IDs, with generated code if possible. */
+/**
+ * Evaluates the subactions and predicates of a specification on the engine's vectors of value IDs, with generated code if possible.
+ *
+ * A subaction consists of the disjuncts of Next that share a name and arguments.
+ */
 
 import type { PredicateResult } from '../checker/index.ts'
 import type { DirectEvaluator, DirectMember, DirectPredicate, ValueIds } from '../checker/internal.ts'

@@ -68,7 +68,7 @@ function importedModules(file: string): readonly string[] {
   })
 }
 
-/** Returns no names for a malformed module. Its error is reported later, if the module is loaded. */
+/** Returns the names that `list` finds, or none if the module is malformed. Its error is reported later, if the module is loaded. */
 function ignoreUserError(list: () => readonly string[]): readonly string[] {
   try {
     return list()

@@ -1,4 +1,8 @@
-/** Compiles a module and its configuration into initial states, actions and properties. */
+/**
+ * Compiles a module and its configuration into initial states, actions and properties.
+ *
+ * A subaction consists of the disjuncts of Next that share a name and arguments. A claim is one conjunct of a temporal formula.
+ */
 import type { StateEquivalence, StatePredicate, StepPredicate, Symmetry, TemporalFormula } from '../checker/internal.ts'
 import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
@@ -45,7 +49,7 @@ export interface TlaSettings {
 /** A function of a state, or of the two states of a step. */
 export interface StateFunction {
   readonly evaluate: (before: StoredState, after: StoredState) => unknown
-  /** Returns `null` if the function has no generated form. */
+  /** Generates JavaScript for the function, or returns `null` if that is not possible. */
   readonly generate: (generator: CodeGenerator) => GeneratedFunction | null
   /** Returns the function for the whole invariant, if this is a part of one. That function is faster than all the parts. */
   readonly whole?: () => object
@@ -62,7 +66,7 @@ export class Specification {
   readonly actions: ReadonlyMap<string, readonly Subaction[]>
   /** Describes the SYMMETRY, given the process number of each model value. `null` if the configuration has none. */
   readonly describeSymmetry: ((numberOf: (value: ModelValue) => number) => Symmetry) | null
-  /** The other forms of each function of state objects that this class returns. */
+  /** Maps each model function that this class returns to its `StateFunction`, with which it can be evaluated without a state object. */
   readonly functions: WeakMap<object, StateFunction> = new WeakMap()
   /** The generator of JavaScript code, or `null` if only the closure evaluator has the required checks or side effects. */
   readonly generator: CodeGenerator | null

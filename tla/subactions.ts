@@ -136,7 +136,7 @@ function compileSubaction(
     if (runtime.mode !== 'simulated') last = successors
     return successors
   }
-  /** Performs the same reads in the same order on a cache hit and on a miss. */
+  /** Writes the successor that `select` picks to the state. It performs the same reads in the same order on a cache hit and on a miss. */
   const apply = (s: Cells, select: (outcomes: readonly OutcomeLabel[]) => OutcomeLabel): void => {
     const slots = storage.slotsOf(s)
     const { outcomes, changes } = last?.reads.matches(slots) ? last : computeSuccessors(s, slots)

@@ -4,6 +4,8 @@
  * Evaluating a formula in a permuted state amounts to evaluating it in the state itself with another order of model values, which only
  * CHOOSE can see. Any order picks one element from each set of qualifying elements. So if every way of picking gives the same result, the
  * formula commutes with all permutations. A formula that meets no tie needs just one evaluation.
+ *
+ * A CHOOSE has a tie if several elements satisfy its condition.
  */
 import type { ValueIds } from '../checker/internal.ts'
 import { getOrMake } from '../core/get-or-make.ts'
@@ -17,7 +19,7 @@ import { VectorCursor } from './semantics/vector-cursor.ts'
 import type { Subaction } from './subactions.ts'
 import { areSame, type ListedSet, type Operand, type TlaValue } from './values/value.ts'
 
-/** Returns a list that identifies the result. */
+/** Evaluates a formula in a state, with `picker` deciding each CHOOSE. Returns a list of values that identifies the result. */
 type Evaluation = (now: readonly TlaValue[], picker: ChoicePicker) => readonly TlaValue[]
 
 /** The most ways of breaking ties that are evaluated. With more, comparing the orbit is faster. */

@@ -3,6 +3,8 @@
  * `ActionCompiler`, and as often. Which variables are assigned is known while generating, so a primed variable is a constant of its block.
  *
  * The statements `return true` to end the search early.
+ *
+ * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { flattenBounds } from '../semantics/candidates.ts'
@@ -18,10 +20,10 @@ import { giveUp } from './runtime.ts'
 /** Records what an action has done so far to each variable's next value, indexed by variable. */
 type Assignments = readonly ('unassigned' | 'assigned' | 'unchanged')[]
 
-/** Generates the rest of a search. */
+/** A continuation: generates the code that runs after a part of an action has been satisfied. */
 interface Rest {
   (assignments: Assignments): string
-  /** Whether its code is short enough to repeat in every branch. */
+  /** Whether the continuation's code is short enough to repeat in every branch. */
   readonly isShort?: true
 }
 

@@ -1,3 +1,8 @@
+/**
+ * Decides whether a generated function stays in use.
+ *
+ * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
+ */
 import { throwIfHalted } from '../../core/halt.ts'
 
 /** The cost of an exception in generated code, as an equivalent number of evaluations by the closure evaluator. */
@@ -15,7 +20,7 @@ export class GeneratedSlot<F> {
     this.#generate = generate
   }
 
-  /** Counts one use. */
+  /** Returns the generated function and counts one use of it. Returns `null` if it could not be generated or has been dropped. */
   take(): F | null {
     this.#credit++
     if (this.#function === undefined) this.#function = this.#generate()

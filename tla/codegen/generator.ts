@@ -1,4 +1,9 @@
-/** Generates JavaScript functions for the formulas and subactions of a specification. */
+/**
+ * Generates JavaScript functions for the formulas and subactions of a specification.
+ *
+ * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result. A subaction
+ * consists of the disjuncts of Next that share a name and arguments.
+ */
 import { isUserError } from '../../core/errors.ts'
 import type { Alternative } from '../semantics/alternatives.ts'
 import type { Compiler } from '../semantics/expressions.ts'
@@ -24,7 +29,10 @@ export interface AssignmentSink {
 
 export type GeneratedAction = (now: readonly TlaValue[], sink: AssignmentSink, picker?: ChoicePicker) => void
 
-/** Each method returns `null` if a construct is not supported, or if the process forbids code generation. */
+/**
+ * Compiles TLA+ formulas to JavaScript functions. Each method returns `null` if a construct is not supported, or if the process forbids
+ * code generation.
+ */
 export class CodeGenerator {
   readonly #linker: Linker = new Linker()
   readonly #actions: ActionGenerator

@@ -7,6 +7,8 @@
  * - `v1`: a local, which is free in a fragment unless `const` or `let` declares it there.
  *
  * A lifted fragment is therefore a pure function of its free names. Equal ones share a function, so that V8 optimizes it only once.
+ *
+ * To lift a fragment is to move it into a function of its own.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { hashArgument, iterations, MemoTable, memoBits } from './memo-table.ts'

@@ -1,4 +1,8 @@
-/** The memo tables of generated loops. A step changes few variables, so most loops see the same inputs in many states. */
+/**
+ * The memo tables of generated loops. A step changes few variables, so most loops see the same inputs in many states.
+ *
+ * A trial is a period of use, after which a table's savings are compared with its cost.
+ */
 import { cacheUsage } from '../../core/cache-usage.ts'
 
 /** The number of loop iterations so far. It measures the work of generated code, independently of the clock. */
@@ -13,7 +17,7 @@ export function hashArgument(value: unknown): number {
 
 export const memoBits = 12
 
-/** Tests change it to memoize every loop or none. */
+/** The thresholds that decide whether a memo table stays in use. Tests change them to memoize every loop or none. */
 export const memoPolicy: { firstPause: number; trialLength: number; keyCost: number } = {
   /** The number of calls before the first trial. */
   firstPause: 100,

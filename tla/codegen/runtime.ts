@@ -1,4 +1,8 @@
-/** The functions that generated code calls, besides the operators on values. Their errors are never shown, so they have no details. */
+/**
+ * The functions that generated code calls, besides the operators on values. Their errors are never shown, so they have no details.
+ *
+ * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
+ */
 import { poll } from '../../core/halt.ts'
 import { chooseFirst, isEagerDomain } from '../semantics/binders.ts'
 import { applyFunction, type TlaMachine } from '../semantics/machine.ts'
@@ -76,7 +80,7 @@ export class FieldSite {
   }
 }
 
-/** A power of two. */
+/** The number of domains that a `FieldSite` caches. It must be a power of two. */
 const siteSize = 32
 
 /** Returns `f[argument]`, or `undefined` if it has no value. */

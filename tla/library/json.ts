@@ -19,7 +19,7 @@ function formatObject(order: ValueOrder, entries: readonly (readonly [TlaValue, 
   return `{${members.join(',')}}`
 }
 
-/** Sets and sequences become arrays, other functions objects, and model values strings. */
+/** Formats a TLA+ value as JSON text. Sets and sequences become arrays, other functions objects, and model values strings. */
 function formatJson(order: ValueOrder, operand: Operand): string {
   const value = materialize(operand)
   if (typeof value !== 'object') return JSON.stringify(value)

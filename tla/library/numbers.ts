@@ -58,7 +58,6 @@ export const reals: BuiltinModule = defineModule({
   },
 })
 
-/** The formulas of chapter 9 of Specifying Systems. They cannot be checked, but a specification may name them. */
 /**
  * Represents a number that is not an integer, such as a timestamp in a log. It equals only the same number, and arithmetic on it is an
  * error. TLC truncates it instead, which would make 1.5 equal to 1.
@@ -71,6 +70,7 @@ export function isFraction(value: TlaValue): boolean {
   return value instanceof ModelValue && /^-?\d+(\.\d+|(\.\d+)?e-\d+)$/.test(value.name)
 }
 
+/** The formulas of chapter 9 of Specifying Systems. They cannot be checked, but a specification may name them. */
 export const realTime: BuiltinModule = defineModule({
   extends: ['Reals'],
   source: String.raw`

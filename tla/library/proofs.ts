@@ -5,7 +5,7 @@ import { type BuiltinModule, constant, defineModule } from './module.ts'
 const tactics = ['Zenon', 'Auto', 'Force', 'SimplifyAndSolve', 'Simplification', 'Blast']
 const provers = ['SMT', 'CVC3', 'Yices', 'veriT', 'Z3', 'Spass', 'Zenon', 'Isa', 'AllProvers', 'AllSMT', 'AllIsa']
 
-/** Every pragma equals TRUE. */
+/** Defines proof pragmas with these names, as operators that always equal TRUE. */
 const definePragmas = (names: readonly string[], arity = 0): BuiltinModule['operators'] =>
   Object.fromEntries(names.map((name) => [name, arity === 0 ? constant(true) : plain(() => true, new Array<number>(arity).fill(0))]))
 

@@ -1,4 +1,8 @@
-/** Gives the modules of a specification the translations of their algorithms, or checks the translations that they have. */
+/**
+ * Gives the modules of a specification the translations of their algorithms, or checks the translations that they have.
+ *
+ * A unit is a top-level item of a module, such as a declaration or a definition.
+ */
 import { isUserError } from '../../core/errors.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import type { ReadModule } from '../resolve/modules.ts'
@@ -13,7 +17,7 @@ import { type AlgorithmSource, outsideModule, parseOptions, placeAt } from './so
 import { type RedundantPart, requireUniqueNames, translateAlgorithm } from './translate.ts'
 import { type Algorithm, defaultInitValue, listNames, type Named, placeOf } from './tree.ts'
 
-/** Versions of the official translator differ in the redundant parts that they keep. */
+/** The combinations of redundant parts that a translation may keep. Versions of the official translator differ in these. */
 const variants: readonly (readonly RedundantPart[])[] = [[], ['pc'], ['pc', 'Terminating']]
 
 /** Handles the algorithms of one specification. Modules are read on demand, so its findings are complete only after compilation. */

@@ -1,4 +1,8 @@
-/** Looks up the variables and procedures that statements name, and gives clashing declarations distinct names in the translation. */
+/**
+ * Looks up the variables and procedures that statements name, and gives clashing declarations distinct names in the translation.
+ *
+ * A routine is a procedure, a process, or the body of an algorithm without processes.
+ */
 import { suggest } from '../../core/names.ts'
 import { type Expression, isBare } from '../syntax/tree.ts'
 import {

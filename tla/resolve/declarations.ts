@@ -18,7 +18,7 @@ export type Declaration = {
   readonly arities: readonly number[] | null
   /** The position of the declaration, or null for a built-in name. */
   readonly place: SourcePlace | null
-  /** The module that declares it, or null for a built-in name. */
+  /** The module that declares the name, or null for a built-in name. */
   readonly home: ResolvedModule | null
 } & (
   | { readonly kind: 'builtin' | 'constant' | 'variable' | 'bound' | 'unresolved' }
@@ -60,7 +60,7 @@ export interface ResolvedModule {
   readonly ancestors: Set<ResolvedModule>
   /** The modules that are defined inside it or inside an ancestor. */
   readonly submodules: Map<string, ResolvedModule>
-  /** True if it uses a proof library, whose names are unknown. Undefined names are then not reported. */
+  /** True if the module uses a proof library, whose names are unknown. Undefined names are then not reported. */
   hasUnknownNames: boolean
 }
 

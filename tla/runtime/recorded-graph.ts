@@ -38,7 +38,9 @@ export class RecordedGraph {
     return this.#initial.has(this.#keyOf(s))
   }
 
-  /** Returns `null` for an excluded state that has no node. */
+  /**
+   * Returns the recorded node of a state, advancing the search as far as necessary. Returns `null` for an excluded state without a node.
+   */
   nodeOf(s: Cells): SearchNode | null {
     const id = s[nodeSlot] as number
     if (id === outsideNodeId) return null
@@ -109,7 +111,10 @@ export class RecordedGraph {
     return { name, parts: [classOf], recorded: { hasMergedInitial: () => this.search.hasMergedInitial, isMerged } }
   }
 
-  /** Liveness properties are returned as they are, and get their context from `contextOf`. */
+  /**
+   * Returns a version of a property that looks up the results that the search recorded. Liveness properties are returned as they are, and
+   * get their context from `contextOf`.
+   */
   replayProperty(name: string, property: Property): Property {
     if (property.kind === 'step') {
       const check = (before: unknown, after: unknown): boolean | string => {

@@ -81,7 +81,7 @@ interface WalkEvaluation {
   /** Distinguishes the subactions, so that their draws are independent. */
   readonly name: string
   draws: number
-  /** 1 while the next state stands in for the current one. */
+  /** The amount to add to the walk's level: 1 while a predicate is evaluated on the next state, and otherwise 0. */
   levelsAhead: number
 }
 

@@ -88,7 +88,7 @@ export class SequentialSearch {
   readonly #permutations: readonly ModelValuePermutation[]
   /** The nodes inside the constraints, by view. */
   readonly #seen = new Map<TlaValue, SearchNode>()
-  /** The same nodes in order of discovery. Those from `#head` on are the queue. */
+  /** The nodes inside the constraints, in order of discovery. Those from `#head` on are the queue. */
   readonly #order: SearchNode[] = []
   #head = 0
   #generated = 0
@@ -195,7 +195,10 @@ export class SequentialSearch {
     this.#checkState(node)
   }
 
-  /** Returns `null` if an ACTION_CONSTRAINT excludes the step and it violates nothing. */
+  /**
+   * Checks and records a successor, and returns the edge to it. Returns `null` if an ACTION_CONSTRAINT excludes the step and it violates
+   * nothing.
+   */
   #addSuccessor(from: SearchNode, cells: Cells): Pick<SearchEdge, 'to' | 'failures'> | null {
     const node = this.#generate(cells, from)
     const isInside = !node.isOutside && this.#at(from, () => this.#actionConstraints.every((test) => test(from.cells, cells)))

@@ -60,7 +60,7 @@ export function withRuntime(inputs: RuntimeInputs, model: TlaModelSpec): TlaMode
     return checks
   }
   const graphs = new WeakMap<Specification, RecordedGraph>()
-  /** Returns `null` unless the mode is `sequential`. */
+  /** Returns the recorded graph for these constants, creating it on first use. Returns `null` unless the mode is `sequential`. */
   const graphAt = (c: TlaConstants): RecordedGraph | null => {
     const specification = at(c)
     if (specification.runtime.mode !== 'sequential') return null

@@ -1,4 +1,8 @@
-/** Decomposes temporal formulas into conjuncts, and recognizes the forms that the checker decides without a tableau. */
+/**
+ * Decomposes temporal formulas into conjuncts, and recognizes the forms that the checker decides without a tableau.
+ *
+ * A claim is one conjunct of a temporal formula.
+ */
 import { TlaLevel } from '../resolve/levels.ts'
 import type { Expression } from '../syntax/tree.ts'
 import { shapeOf } from './action-identity.ts'

@@ -1,4 +1,8 @@
-/** Reads and writes the contents of slots in each form that a state takes: plain data, a tracked state, and a vector of value IDs. */
+/**
+ * Reads and writes the contents of slots in each form that a state takes: plain data, a tracked state, and a vector of value IDs.
+ *
+ * The range of a set variable is the set of its expected elements, as inferred from a type invariant.
+ */
 
 import type { SlotAccess } from '../../checker/index.ts'
 import type { DecodedAccess, KnownSet, SuccessorSink, ValueIds } from '../../checker/internal.ts'
@@ -17,7 +21,7 @@ export interface SetLayout {
   readonly indexes: ReadonlyMap<TlaValue, number>
 }
 
-/** The sets that it returns may have elements of different types. */
+/** Reads the slots of one state. The sets that it returns may have elements of different types. */
 export interface SlotReader {
   content(slot: number): SlotContent
   has(set: SetLayout, element: TlaValue): boolean
@@ -26,7 +30,7 @@ export interface SlotReader {
   others(set: SetLayout): ListedSet
 }
 
-/** A step writes each slot at most once, and does not read a slot after writing it. */
+/** Reads and writes the slots of one state. A step writes each slot at most once, and does not read a slot after writing it. */
 export interface SlotWriter extends SlotReader {
   put(slot: number, content: SlotContent): void
   changeSet(set: SetLayout, added: readonly TlaValue[], removed: readonly TlaValue[]): void
@@ -169,7 +173,7 @@ const endOfSuccessor = -1
 
 /** The slots of a vector of value IDs. Writes are buffered, because a sink may evaluate the specification again. */
 export class VectorSlots extends EngineSlots {
-  /** See `load`. */
+  /** The slots that the last call of `load` changed. That call returns the number of valid entries. */
   readonly changed: Int32Array
   readonly #state: Int32Array
   readonly #values: ValueIds
@@ -257,7 +261,7 @@ function writeDifference(slots: SlotWriter, set: SetLayout, after: ListedSet, be
 /** Records the distinct reads of an evaluation, so that its result can be reused in any state that gives the same answers. */
 export class RecordingReader implements SlotReader {
   readonly #slots: SlotReader
-  /** A slot number stands for a read of its content. */
+  /** The recorded reads, in order. Each is the number of a slot whose content was read, or a function that repeats the read. */
   readonly #questions: (number | ((slots: SlotReader) => unknown))[] = []
   readonly #answers: unknown[] = []
   readonly #contents: (SlotContent | undefined)[] = []

@@ -27,7 +27,7 @@ export class ModelValuePermutation {
     this.#cache = new Map(members.map((member, i) => [member, images[i] as ModelValue]))
   }
 
-  /** Completes "when ..." in a message. */
+  /** Describes the permutation as a clause that can follow "when" in a message. */
   get description(): string {
     const moved = this.#members.filter((member) => this.apply(member) !== member)
     if (moved.length === 2) return `${moved.map(textOf).join(' and ')} are swapped`

@@ -1,6 +1,8 @@
 /**
  * Detects the evaluations of CHOOSE that may break a symmetry. CHOOSE returns the least element that satisfies its condition, and a
  * permutation of model values can change which one is least. It cannot if only one element qualifies, or if it moves none of those that do.
+ *
+ * A CHOOSE has a tie if several elements satisfy its condition.
  */
 import type { SourcePlace } from '../syntax/tree.ts'
 import { FunctionValue, isLazy, ListedSet, ModelValue, type Operand, type TlaValue } from '../values/value.ts'

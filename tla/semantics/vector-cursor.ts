@@ -1,3 +1,4 @@
+/** Reads TLA+ variables from the engine's states, which are vectors with one value ID per slot. */
 import type { ValueIds } from '../../checker/internal.ts'
 import type { TlaValue } from '../values/value.ts'
 import { VectorSlots } from './slot-access.ts'

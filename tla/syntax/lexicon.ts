@@ -41,7 +41,7 @@ export const infix: ReadonlyMap<string, Precedence> = new Map(
     ),
   ),
 )
-/** The ranges that SANY uses, which differ in part from that table. */
+/** The precedence of each prefix operator in SANY, the parser of TLC. It differs in part from table 6 of Specifying Systems. */
 export const prefix: ReadonlyMap<string, Precedence> = new Map(
   (
     [

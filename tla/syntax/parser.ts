@@ -1,4 +1,8 @@
-/** Parses modules, and finds the further modules and the configuration that a file may contain after its first module. */
+/**
+ * Parses modules, and finds the further modules and the configuration that a file may contain after its first module.
+ *
+ * A unit is a top-level item of a module, such as a declaration or a definition.
+ */
 import { isUserError, UserError } from '../../core/errors.ts'
 import { infix, postfix, theoremKeywords } from './lexicon.ts'
 import { ProofParser } from './proofs.ts'

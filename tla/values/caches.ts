@@ -57,7 +57,7 @@ export class ResultCache {
     return entry.result
   }
 
-  /** Keeps `args`, which must not change afterwards. */
+  /** Caches a result, unless the cache is paused. It keeps the array `args`, which must not change afterwards. */
   set(args: readonly TlaValue[], result: Operand): void {
     if (this.#lookups < 0) return
     // After an eviction, the entries must not keep their values alive.

@@ -94,7 +94,7 @@ export class ValueOrder {
     )
   }
 
-  /** Numbers need no sorting, which keeps large sets of sets of numbers out of the cache. */
+  /** Returns the elements of a set in this order. Numbers need no sorting, which keeps large sets of sets of numbers out of the cache. */
   #sortElements({ elements }: ListedSet): readonly TlaValue[] {
     return typeof elements[0] === 'number' && typeof elements.at(-1) === 'number' ? elements : this.sort(elements)
   }

@@ -78,7 +78,7 @@ export class FunctionValue {
 
 /** How a lazy set is built from its parts, which lets subset tests and type checks avoid enumerating it. */
 export type SetStructure =
-  /** The bounds are inclusive and may be infinite. */
+  /** A range of integers, whose bounds are inclusive and may be infinite. */
   | { readonly kind: 'integers'; readonly from: number; readonly to: number }
   | { readonly kind: 'strings' }
   | { readonly kind: 'subsets' | 'sequences' | 'filter'; readonly base: Operand }
@@ -157,7 +157,7 @@ const listedMax = 10_000_000
 const inexactKinds: ReadonlySet<SetStructure['kind']> = new Set(['union', 'intersection', 'difference', 'filter', 'members'])
 /** The number of membership tests after which a lazy set gets a cache. Most lazy sets are temporary, and never need one. */
 const uncachedTestsMax = 256
-/** A power of two. */
+/** The number of entries in a lazy set's cache of accepted elements. It must be a power of two. */
 const acceptedCacheSize = 2048
 
 /** Returns an upper bound on the size of a set without enumerating it. The result may be infinite. */
