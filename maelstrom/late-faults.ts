@@ -7,7 +7,7 @@ import { type DeliveryScheduler, deliveryStep, type FaultSource } from './schedu
 /** The time to wait for the nodes' timers after the clients have finished. Many nodes gossip only every 5 s. */
 const waitMs = 6000
 const advanceMs = 500
-/** Ends the wait if the nodes never stop sending. */
+/** The most steps to take while waiting for the nodes' timers, in case the nodes never stop sending. */
 const maxSteps = 1000
 
 /** Like `createScheduler`, but if the nodes may have timers, the faults come only after the calls. */

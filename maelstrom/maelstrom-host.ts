@@ -98,7 +98,7 @@ export class MaelstromHost implements NodeHost {
   }
 }
 
-/** One life of a node. Its process's clock is brought up to date before each input. */
+/** A node's process from its start until it crashes or the run ends. Its clock is brought up to date before each input. */
 class HostedProgram {
   readonly names: readonly string[]
   readonly name: string

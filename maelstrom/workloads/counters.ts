@@ -40,7 +40,7 @@ function counterWorkload(name: string, about: string, delta: (random: Random) =>
   }
 }
 
-/** Checks only the final reads, because earlier ones may be arbitrarily stale. */
+/** Checks that the final reads return the sum of the additions. Earlier reads are ignored, because they may be arbitrarily stale. */
 function checkFinalSums({ history, nodeOf, finalFrom }: ObservedRun): WorkloadResult {
   const finals = history
     .filter(({ f, index }) => f === 'add' || index >= finalFrom)
