@@ -40,8 +40,10 @@ export interface NodeHost {
   start(context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside, isExact: boolean): unknown
   /** The default of the option `inspect`. */
   inspect?(node: unknown): unknown
-  /** Returns complete sentences about the host's options that had no effect, and about what it could not simulate. */
+  /** Returns complete sentences about what the host could not simulate. */
   listWarnings?(): string[]
+  /** Returns warnings about the host's options that have had no effect so far. A later run may disprove them. */
+  listUnusedOptions?(): string[]
   /** Returns a promise if the event has started real work, for which the next event must wait. */
   finishEvent?(): Promise<unknown> | undefined
   endRun?(): Promise<void>

@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import { join, parse, relative } from 'node:path'
 import { mixHash } from '../../core/random-stream.ts'
+import { reportFileRead } from '../file-reads.ts'
 import { runAsNode } from '../sandbox/context.ts'
 
 /** A write or a truncation. */
@@ -53,6 +54,7 @@ export class StoredFile {
 
   readInitialContents(): Buffer {
     const { real } = this
+    if (real !== undefined) reportFileRead(real.path, 'data')
     return real === undefined ? Buffer.alloc(0) : runAsNode(undefined, () => fs.readFileSync(real.path))
   }
 
@@ -89,6 +91,7 @@ export class StoredFile {
 
 /** Fills `target` from a real file, and returns the number of bytes read. */
 export function readRealBytes(path: string, target: Uint8Array, position: number): number {
+  reportFileRead(path, 'data')
   return runAsNode(undefined, () => {
     const fd = fs.openSync(path, 'r')
     try {

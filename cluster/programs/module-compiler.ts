@@ -6,6 +6,7 @@ import { runInThisContext } from 'node:vm'
 import { createPathsMatcher, getTsconfig, type TsConfigJson } from 'get-tsconfig'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Patches } from '../../runtime/patches.ts'
+import { reportFileRead } from '../file-reads.ts'
 import { runAsNode } from '../sandbox/context.ts'
 import { findPackageName } from './package-name.ts'
 import { type AliasMatcher, type RequestKind, realModule, resolveModule } from './resolve.ts'
@@ -108,12 +109,14 @@ export class ModuleCompiler {
   }
 
   #transform(file: string): TransformedModule {
+    reportFileRead(file, 'code')
     return getOrMake(this.#transformed, file, () => transformModule(file, this.#findSettings(file).compilerOptions))
   }
 
   #findSettings(file: string): ProjectSettings {
     return getOrMake(this.#settings, dirname(file), () => {
       const tsconfig = findPackageName(file) === undefined ? getTsconfig(dirname(file)) : null
+      if (tsconfig !== null) reportFileRead(tsconfig.path, 'code')
       return {
         compilerOptions: tsconfig?.config.compilerOptions ?? {},
         matchAliases: (tsconfig && createPathsMatcher(tsconfig)) ?? (() => []),

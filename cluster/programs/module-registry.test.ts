@@ -91,7 +91,7 @@ describe('a global variable', () => {
 it('warns once of each listed package that was never loaded, and suggests a loaded one', async () => {
   const entry = createProject({ 'main.cjs': `require('cache')`, 'node_modules/cache/index.js': '' })('main.cjs')
   const { host } = await observeStarts({ app: { entry, count: 2, isolate: ['cache', 'cachee'] }, plain: { entry }, client: {} })
-  expect(host.listWarnings()).toEqual([expect.stringMatching(/^programs.app.isolate lists cachee, which was never loaded.*\bcache\b/)])
+  expect(host.listUnusedOptions()).toEqual([expect.stringMatching(/^programs.app.isolate lists cachee, which was never loaded.*\bcache\b/)])
   expect(host.sharesPackages).toBe(true)
 })
 

@@ -101,7 +101,7 @@ export class ProgramHost implements NodeHost {
     this.files.throwIfRefused()
   }
 
-  listWarnings(): string[] {
+  listUnusedOptions(): string[] {
     const loaded = this.#compiler.listPackages()
     const warnings = this.#nodes.flatMap(({ program, isolate }) =>
       isolate

@@ -47,6 +47,15 @@ export class UnboundAddresses {
     return receivers
   }
 
+  exportFindings(): Record<string, string | null> {
+    return Object.fromEntries(this.#findings)
+  }
+
+  /** Adds the findings of the other processes of a campaign. */
+  importFindings(findings: Readonly<Record<string, string | null>>): void {
+    for (const [address, finding] of Object.entries(findings)) this.#record(address, finding)
+  }
+
   recordUnknownName({ simulator, id }: Incarnation, name: string): void {
     this.#record(name, `The host ${name}, which ${simulator.nameOf(id)} looked up, is not simulated. ${outsideRemedy}`)
   }

@@ -107,7 +107,7 @@ export class DriverHost implements NodeHost {
     return (node as DriverNode).state
   }
 
-  listWarnings(): string[] {
+  listUnusedOptions(): string[] {
     const unused = Object.keys(this.#options.timers ?? {}).filter((name) => !this.#offeredTimers.has(name))
     return unused.map((name) => `driver.timers.${name} had no effect, because no node offered that timer.`)
   }
