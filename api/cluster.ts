@@ -19,42 +19,26 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import type { NodeHost } from '../cluster/node-host.ts'
 import {
-  type AnyClusterOptions,
   type ClusterOptions,
   type ClusterProgramOptions,
   type ClusterResult,
   type SharedClusterOptions,
   validateClusterOptions,
 } from '../cluster/options.ts'
-import { encodePlan } from '../cluster/replay-string.ts'
 import { ClusterError } from '../cluster/report.ts'
 import { type FailedRun, searchCluster } from '../cluster/search.ts'
 import { enforceFailOnWarning } from '../core/caveats.ts'
-import { badOption, thrownText } from '../core/errors.ts'
+import { thrownText } from '../core/errors.ts'
 import { withPrintedProgress } from '../core/progress.ts'
-import type { MaelstromHostOptions, MaelstromNode } from '../maelstrom/maelstrom-host.ts'
+import type { MaelstromNode } from '../maelstrom/maelstrom-host.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
-import type { DriverHostOptions, DriverNode } from '../traces/drivers/driver-host.ts'
+import type { DriverNode } from '../traces/drivers/driver-host.ts'
+import { drawDiagram, drawHtmlReport } from './clusters/drawing.ts'
+import { createHost, type DriverOption, type GivenOptions, type MaelstromOption } from './clusters/host.ts'
 
 export type { ClusterNodeContext, ClusterOptions, ClusterProgramOptions, ClusterResult } from '../cluster/options.ts'
 export { ClusterError } from '../cluster/report.ts'
-
-interface DriverOption {
-  /** A node driver in any language: its shell command, or that and further settings. */
-  readonly driver: string | DriverHostOptions
-}
-
-interface MaelstromOption {
-  /** A Node.js program that speaks the Maelstrom protocol: its path, or that and further settings. */
-  readonly maelstrom: string | MaelstromHostOptions
-}
-
-type GivenOptions = AnyClusterOptions & Partial<DriverOption & MaelstromOption>
-
-const maxDrawnSteps = { text: 50, html: 1000 } as const
 
 /**
  * Runs a cluster thousands of times in virtual time, each with other calls and faults. Resolves with what was tested if no run violates a
@@ -85,40 +69,11 @@ export async function checkCluster(given: object): Promise<ClusterResult> {
   return result
 }
 
-async function createHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
-  const { programs, start, driver, maelstrom, loseUnsyncedWrites = false } = options
-  if ([programs, start, driver, maelstrom].filter(Boolean).length !== 1)
-    throw badOption('checkCluster: the kind of node is unclear; give exactly one of programs, start, driver and maelstrom')
-  if (start) return { defaultRuns: 5000, start: (context) => start(context) }
-  if (driver) {
-    const { DriverHost } = await import('../traces/drivers/driver-host.ts')
-    return new DriverHost(typeof driver === 'string' ? { command: driver } : driver)
-  }
-  if (maelstrom) {
-    const { MaelstromHost } = await import('../maelstrom/maelstrom-host.ts')
-    return new MaelstromHost(typeof maelstrom === 'string' ? { bin: maelstrom } : maelstrom)
-  }
-  const { ProgramHost } = await import('../cluster/programs/program-host.ts')
-  const folders = callerFiles.map((file) => dirname(file.startsWith('file:') ? fileURLToPath(file) : file))
-  return new ProgramHost(programs ?? {}, [...folders, process.cwd()], loseUnsyncedWrites, options.faults)
-}
-
-/** Loads the renderers on demand, since a pass does not need them. */
 async function createError(failed: FailedRun, html: string | undefined): Promise<ClusterError> {
-  const { simulator } = failed.run
-  const [{ drawClusterLog }, { showReplay }] = await Promise.all([
-    import('../traces/drawing/cluster-log.ts'),
-    import('../traces/drawing/show.ts'),
-  ])
-  const diagram = showReplay(drawClusterLog(simulator, maxDrawnSteps.text), { width: 120, states: false })
+  const diagram = await drawDiagram(failed)
   if (html === undefined) return new ClusterError(failed, diagram)
-  const [{ traceReport }, { reportHtml }] = await Promise.all([
-    import('../reports/html/trace-report.ts'),
-    import('../reports/html/report.ts'),
-  ])
-  const next = [{ what: 'Repeat this run with the option', command: `replay: '${encodePlan(simulator.plan)}'` }]
   const note = await mkdir(dirname(html), { recursive: true })
-    .then(() => writeFile(html, reportHtml(traceReport(drawClusterLog(simulator, maxDrawnSteps.html), { next }))))
+    .then(async () => writeFile(html, await drawHtmlReport(failed)))
     .then(
       () => `The report is in ${html}.`,
       (error) => `The report could not be written: ${thrownText(error)}`,

@@ -12,6 +12,7 @@ export const taskGroups: Readonly<Record<string, TaskGroup>> = {
   bench: {
     defaultTask: 'engine',
     tasks: {
+      campaign: 'npm run build:package && tsx bench/campaign.ts',
       cluster: 'npm run build && tsx --expose-gc bench/cluster.ts',
       database: 'npm run build && tsx bench/database.ts',
       deep: 'npm run build:package && tsx bench/deep-bugs.ts',

@@ -16,7 +16,8 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'check',
     summary: 'explore every state of a TypeScript model or a TLA+ file',
-    about: 'Check the properties of a model by exhaustive search or random walks.',
+    about:
+      'Check the properties of a model by exhaustive search or random walks. A file that exports the options of checkCluster runs as a campaign.',
     argument: ['<model>', modelArgument],
     load: async () => (await import('./commands/check.ts')).defineCheck,
   },
@@ -111,7 +112,7 @@ export const commands: readonly CommandEntry[] = [
     name: 'worker',
     summary: 'run checks from a queue',
     about: 'Run jobs submitted by `check --queue` and `verify --queue`. Workers on several machines can share a queue.',
-    argument: ['[model...]', 'model names, model files or specification files; the worker accepts jobs only for these'],
+    argument: ['[model...]', 'model names, or files of models, specifications or campaigns; the worker accepts jobs only for these'],
     load: async () => (await import('./commands/worker.ts')).defineWorker,
   },
 ]

@@ -2,18 +2,19 @@
 
 import { summarize } from '../core/caveats.ts'
 import { clock } from '../core/clock.ts'
-import { badOption, UserError } from '../core/errors.ts'
+import { badOption, thrownText, UserError } from '../core/errors.ts'
 import { RandomStream } from '../core/random-stream.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
 import { describeCountedRefusal } from '../properties/returned-refusals.ts'
 import { nextTurn } from '../runtime/real-time.ts'
+import { type BatchCoverage, type Coverage, createCoverage } from './coverage.ts'
 import { formatMs, type LoggedStep } from './engine/log.ts'
 import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan, selectableFaults } from './engine/plan.ts'
-import { addRun, createSample, describeSample, type RunSample } from './engine/sample.ts'
+import { addRun, describeSample } from './engine/sample.ts'
 import { shrinkPlan } from './engine/shrink.ts'
 import { ClusterSimulator, type SimulatorSettings } from './engine/simulator.ts'
-import { TimeScales } from './engine/time-scales.ts'
+import { type ScaleMeasurements, TimeScales } from './engine/time-scales.ts'
 import type { NodeHost } from './node-host.ts'
 import { type AnyClusterOptions, type ClusterResult, selectNodes } from './options.ts'
 import { PropertyProbe } from './property-probe.ts'
@@ -29,7 +30,7 @@ export interface FailedRun {
   readonly notes: readonly string[]
 }
 
-/** Budgets, in events for each of the host's default runs. They are counted so that results do not depend on the machine. */
+/** The budgets, in events for each of the host's default runs. They are counted so that results do not depend on the machine. */
 const eventsPerRun = { least: 300, most: 2000, shrinking: 100, probing: 20 } as const
 /** Only a run in which the event loop turns after each event sees a rejection that is handled too late. Every nth run is of that kind. */
 const turningInterval = 64
@@ -39,25 +40,46 @@ const maxCandidateEvents = 20_000
 /** The default time limits, from the start of a check. They leave room for the report within a test's timeout of a minute. */
 const defaultLimitsMs = { search: 30_000, probing: 35_000, shrinking: 45_000 } as const
 type Deadlines = Readonly<Record<keyof typeof defaultLimitsMs, number>>
+const noDeadlines: Deadlines = { search: Number.POSITIVE_INFINITY, probing: Number.POSITIVE_INFINITY, shrinking: Number.POSITIVE_INFINITY }
 
-/** Thrown when a run that took a shortcut differs from its exact execution. The search then starts again without shortcuts. */
-class UnsafeShortcut extends Error {}
+interface SearchSettings {
+  readonly isExact: boolean
+  readonly deadlines?: Deadlines
+  /** Fixed time scales, which make each plan independent of the runs before it. Without them, the search learns from every run. */
+  readonly scales?: ScaleMeasurements | undefined
+}
 
-export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promise<ClusterResult | FailedRun> {
-  const { network = host.network ?? 'unordered', load, replay } = options
+interface BatchResult {
+  readonly coverage: BatchCoverage
+  readonly scales: ScaleMeasurements
+  readonly failed: FailedRun | undefined
+}
+
+/** The error for a run that took a shortcut and differs from its exact execution. The search then starts again without shortcuts. */
+export class UnsafeShortcut extends Error {}
+
+/** Calls `body` in the sandbox, once the host is installed and the user's libraries are loaded. */
+export function withClusterTest<T>(options: AnyClusterOptions, host: NodeHost, body: (test: ClusterTest) => Promise<T>): Promise<T> {
+  const { network = host.network ?? 'unordered', load } = options
   return withSandbox(async (sandbox, patches) => {
     host.install?.(patches)
     await load?.()
-    const test = { options: { ...options, network }, host, sandbox }
+    return body({ options: { ...options, network }, host, sandbox })
+  })
+}
+
+export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promise<ClusterResult | FailedRun> {
+  const { replay } = options
+  return withClusterTest(options, host, async (test) => {
     const startedMs = clock.now()
-    const search = new ClusterSearch(test, createDeadlines(options, startedMs), false)
+    const search = new ClusterSearch(test, { deadlines: createDeadlines(options, startedMs), isExact: false })
     try {
       return await (replay === undefined ? search.sample() : search.replay(decodePlan(replay)))
     } catch (error) {
       if (!(error instanceof UnsafeShortcut)) throw error
-      // By default, a third of the time remains however late this happens.
+      // A third of the default time remains however late this happens.
       const earliestMs = options.timeMs === undefined ? clock.now() - (2 / 3) * defaultLimitsMs.search : startedMs
-      return new ClusterSearch(test, createDeadlines(options, Math.max(startedMs, earliestMs)), true).sample()
+      return new ClusterSearch(test, { deadlines: createDeadlines(options, Math.max(startedMs, earliestMs)), isExact: true }).sample()
     }
   })
 }
@@ -69,31 +91,23 @@ function createDeadlines({ runs, timeMs }: AnyClusterOptions, start: number): De
   return { search: deadline, probing: Number.POSITIVE_INFINITY, shrinking: deadline }
 }
 
-class ClusterSearch {
+/** One sample, replay or job of a campaign. Call only one public method of an instance. */
+export class ClusterSearch {
   readonly #test: ClusterTest
   readonly #nodes: number
   readonly #calls: readonly CallChoice[]
   readonly #faults: readonly ClusterFaultKind[]
-  readonly #sample: RunSample
-  readonly #scales: TimeScales = new TimeScales()
+  #coverage: Coverage
+  readonly #scales: TimeScales
+  readonly #learnsScales: boolean
   readonly #deadlines: Deadlines
   /** Whether every run is exact; see `RunMode`. Otherwise only audits and reports are. */
   #isExact: boolean
   readonly #warnings: Set<string>
-  /** The names of the calls that have returned something other than a refusal. */
-  readonly #acceptedCalls: Set<string> = new Set()
-  /** By call, its last error. */
-  readonly #errors: Map<string, unknown> = new Map()
-  #hasTestedHistory = false
-  #hasStoredData = false
-  #hasStartedTimer = false
   #isShrinking = false
   #hasReachedDefaultLimit = false
-  #runsCutShort = 0
-  /** Why the first history that could not be decided was not. */
-  #undecided: string | undefined
 
-  constructor(test: ClusterTest, deadlines: Deadlines, isExact: boolean) {
+  constructor(test: ClusterTest, { isExact, deadlines = noDeadlines, scales }: SearchSettings) {
     const { nodes = test.host.roles?.length ?? 3, calls = {}, network, linearizable, clockSkewMs } = test.options
     const kinds: readonly ClusterFaultKind[] = test.host.roles === undefined ? defaultFaults : selectableFaults
     const { faults = kinds.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
@@ -105,7 +119,9 @@ class ClusterSearch {
       isFinal: linearizable?.observers.has(name) === true,
     }))
     this.#faults = clockSkewMs === undefined ? faults : [...faults, 'skew']
-    this.#sample = createSample(this.#faults)
+    this.#coverage = createCoverage(this.#faults)
+    this.#scales = new TimeScales(scales)
+    this.#learnsScales = scales === undefined
     this.#deadlines = deadlines
     this.#isExact = isExact
     this.#warnings = test.sandbox.warnings
@@ -120,26 +136,41 @@ class ClusterSearch {
         else this.#warnings.add(`The time limit ended the check after ${plural(index, 'run')}.`)
         break
       }
-      const plan = this.#drawPlan(index)
-      // Runs 0, 1, 2, 4, 8 and so on are executed twice. A crash can corrupt a shared package at any time, so those need regular audits.
-      const isAudited = (index & (index - 1)) === 0 || (index % turningInterval === 0 && this.#test.host.sharesPackages === true)
-      const mode = { keepsLog: isAudited, turnsAfterEvents: index % turningInterval === 0 }
-      const run = await this.#run(plan, mode)
-      this.#count(run)
-      if (run.simulator.violation !== null) return this.#shrink(run)
-      if (isAudited) {
-        const exact = await this.#run(plan, { ...mode, isExact: true })
-        if (run.tookShortcut && exact.simulator.violation !== null) return this.#shrinkExactly(exact)
-        this.#requireRepeat(run, exact)
-      }
-      this.#scales.learn(run.simulator)
-      events += run.simulator.eventCount
+      const outcome = await this.#checkRun(index)
+      if ('run' in outcome) return outcome
+      events += outcome.eventCount
     }
-    this.#requireSuccessfulCalls()
-    if (this.#sample.messages === 0 && this.#nodes > 1) this.#warnings.add('The nodes exchanged no message, so no protocol was tested.')
-    const untested = this.#explainUntested(await this.#findUnchanged())
-    this.#requireActivity(untested)
-    return this.#createResult(untested)
+    return this.#conclude(this.#coverage.sample.runs)
+  }
+
+  /** Makes the runs with the indexes from `first` to `end - 1`, up to the first violation. It does not judge what they have tested. */
+  async runBatch(first: number, end: number): Promise<BatchResult> {
+    let failed: FailedRun | undefined
+    for (let index = first; index < end && failed === undefined; index++) {
+      const outcome = await this.#checkRun(index)
+      if ('run' in outcome) failed = { ...outcome, runs: index + 1 }
+    }
+    const { host, sandbox } = this.#test
+    const unbound = sandbox.unbound.explain()
+    const coverage = {
+      ...this.#coverage,
+      errors: Object.fromEntries(Object.entries(this.#coverage.errors).map(([name, error]) => [name, thrownText(error)])),
+      warnings: [...this.#warnings, ...(host.listWarnings?.() ?? [])].filter((warning) => !unbound.includes(warning)),
+      unusedOptions: host.listUnusedOptions?.() ?? [],
+      addresses: sandbox.unbound.exportFindings(),
+    }
+    return { coverage, scales: this.#scales.measured, failed }
+  }
+
+  /**
+   * Judges the merged coverage of batches without a violation, as `sample` judges its own.
+   * @param runs the number of runs with the seed of this search
+   */
+  concludeCampaign(total: BatchCoverage, runs: number): Promise<ClusterResult> {
+    this.#coverage = total
+    for (const warning of total.warnings) this.#warnings.add(warning)
+    this.#test.sandbox.unbound.importFindings(total.addresses)
+    return this.#conclude(runs, total.unusedOptions)
   }
 
   async replay(plan: ClusterPlan): Promise<ClusterResult | FailedRun> {
@@ -157,7 +188,34 @@ class ClusterSearch {
     return this.#createResult(this.#explainUntested([]))
   }
 
-  /** By default, short runs in this process are so cheap that up to three times as many are made. */
+  /** Makes, counts and audits one run of the sample, and shrinks it if it fails. */
+  async #checkRun(index: number): Promise<FailedRun | { readonly eventCount: number }> {
+    const plan = this.#drawPlan(index)
+    // Runs 0, 1, 2, 4, 8 and so on are executed twice. A crash can corrupt a shared package at any time, so those need regular audits.
+    const isAudited = (index & (index - 1)) === 0 || (index % turningInterval === 0 && this.#test.host.sharesPackages === true)
+    const mode = { keepsLog: isAudited, turnsAfterEvents: index % turningInterval === 0 }
+    const run = await this.#run(plan, mode)
+    this.#count(run)
+    if (run.simulator.violation !== null) return this.#shrink(run)
+    if (isAudited) {
+      const exact = await this.#run(plan, { ...mode, isExact: true })
+      if (run.tookShortcut && exact.simulator.violation !== null) return this.#shrinkExactly(exact)
+      this.#requireRepeat(run, exact)
+    }
+    if (this.#learnsScales) this.#scales.learn(run.simulator)
+    return { eventCount: run.simulator.eventCount }
+  }
+
+  async #conclude(runs: number, unusedOptions?: readonly string[]): Promise<ClusterResult> {
+    this.#requireSuccessfulCalls()
+    if (this.#coverage.sample.messages === 0 && this.#nodes > 1)
+      this.#warnings.add('The nodes exchanged no message, so no protocol was tested.')
+    const untested = this.#explainUntested(await this.#findUnchanged(runs))
+    this.#requireActivity(untested)
+    return this.#createResult(untested, unusedOptions)
+  }
+
+  /** Short runs in this process are so cheap that the default budget allows up to three times as many. */
   #isWithinBudget(runs: number, events: number): boolean {
     const { options, host } = this.#test
     if (options.runs !== undefined) return runs < options.runs
@@ -177,7 +235,7 @@ class ClusterSearch {
 
   async #run(plan: ClusterPlan, mode: RunMode & Partial<SimulatorSettings>): Promise<UserWorkload> {
     const { signal, onProgress, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
-    onProgress?.(`${plural(this.#sample.runs, 'run')}${this.#isShrinking ? '; shrinking a violation' : ''}`)
+    onProgress?.(`${plural(this.#coverage.sample.runs, 'run')}${this.#isShrinking ? '; shrinking a violation' : ''}`)
     await beforeRun?.()
     // Let any other code in the process finish its microtasks, which would otherwise run as a node.
     await nextTurn()
@@ -199,19 +257,20 @@ class ClusterSearch {
     if (linearizable === undefined || simulator.violation !== null) return run
     const verdict = run.history.checkLinearizability(linearizable)
     for (const warning of run.history.warnings) this.#warnings.add(warning)
-    if (typeof verdict === 'object') this.#undecided ??= verdict.undecided
-    this.#hasTestedHistory ||= verdict === 'holds'
+    if (typeof verdict === 'object') this.#coverage.undecided ??= verdict.undecided
+    this.#coverage.hasTestedHistory ||= verdict === 'holds'
     return run
   }
 
   #count({ simulator, history, hasStoredData }: UserWorkload): void {
-    this.#hasStoredData ||= hasStoredData
-    this.#hasStartedTimer ||= simulator.timersMs.length > 0
-    if (simulator.isCutShort) this.#runsCutShort++
-    addRun(this.#sample, simulator, history.records.values())
+    this.#coverage.hasStoredData ||= hasStoredData
+    this.#coverage.hasStartedTimer ||= simulator.timersMs.length > 0
+    if (simulator.isCutShort) this.#coverage.runsCutShort++
+    addRun(this.#coverage.sample, simulator, history.records.values())
+    const { errors, acceptedCalls } = this.#coverage
     for (const { name, error, outcome, isRefused } of history.records.values()) {
-      if (error !== undefined) this.#errors.set(name, error)
-      if (outcome === 'ok' && !isRefused) this.#acceptedCalls.add(name)
+      if (error !== undefined) errors[name] = error
+      if (outcome === 'ok' && !isRefused && !acceptedCalls.includes(name)) acceptedCalls.push(name)
     }
   }
 
@@ -245,7 +304,7 @@ class ClusterSearch {
       const run = await this.#run(simulator.plan, reporting)
       if (run.simulator.violation === null) continue
       this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
-      return { run, runs: this.#sample.runs, notes: [...this.#warnings, ...(await this.#explainRefusals(run))] }
+      return { run, runs: this.#coverage.sample.runs, notes: [...this.#warnings, ...(await this.#explainRefusals(run))] }
     }
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
@@ -291,11 +350,11 @@ class ClusterSearch {
 
   #requireSuccessfulCalls(): void {
     for (const { name } of this.#calls) {
-      const { ok = 0, fail = 0, info = 0 } = this.#sample.calls[name] ?? {}
-      if (ok > 0 && !this.#acceptedCalls.has(name))
+      const { ok = 0, fail = 0, info = 0 } = this.#coverage.sample.calls[name] ?? {}
+      if (ok > 0 && !this.#coverage.acceptedCalls.includes(name))
         this.#warnings.add(`Every result of ${name} looks like a refusal, but counts as a success. If it is one, the call was not tested.`)
       if (ok > 0) continue
-      const cause = this.#errors.get(name)
+      const cause = this.#coverage.errors[name]
       const reason = cause === undefined ? 'it never returned' : `its last error was ${String(cause)}`
       const remedy = fail + info === 0 ? 'raise runs' : reason + this.#advise('fix the call or the nodes')
       const message = `the call ${name} never succeeded in ${plural(fail + info, 'attempt')}, so it was not tested: ${remedy}`
@@ -306,9 +365,9 @@ class ClusterSearch {
   /** Untested properties alone do not make a check empty: one that reads a flag such as `isCorrupt` never sees a change in correct nodes. */
   #requireActivity(untested: ReadonlyMap<string, string>): void {
     const properties = listProperties(this.#test.options)
-    const hasLocalWork = this.#calls.length > 0 || this.#hasStartedTimer
-    const needsNoNetwork = this.#nodes === 1 || this.#hasStoredData || properties.length === 0
-    if (this.#sample.messages > 0 || properties.some((name) => !untested.has(name)) || (hasLocalWork && needsNoNetwork)) return
+    const hasLocalWork = this.#calls.length > 0 || this.#coverage.hasStartedTimer
+    const needsNoNetwork = this.#nodes === 1 || this.#coverage.hasStoredData || properties.length === 0
+    if (this.#coverage.sample.messages > 0 || properties.some((name) => !untested.has(name)) || (hasLocalWork && needsNoNetwork)) return
     const reasons = [...untested].map(([name, reason]) => `${name} was not tested (${reason})`).join(', ') || 'there is no call or property'
     const remedy = 'connect the nodes to send and onMessage or to sockets, and give calls that change what the properties read'
     throw badOption(`checkCluster: nothing was tested: the nodes exchanged no message, and ${reasons}${this.#advise(remedy)}`)
@@ -320,12 +379,12 @@ class ClusterSearch {
     return findings.length === 0 ? `; ${remedy}` : `. ${findings.join(' ')}`
   }
 
-  async #findUnchanged(): Promise<string[]> {
+  async #findUnchanged(runs: number): Promise<string[]> {
     const { options, host } = this.#test
     const probe = new PropertyProbe(Object.keys({ ...options.always, ...options.eventually }))
     let eventsLeft = eventsPerRun.probing * host.defaultRuns
     // The latest plans are the closest to what the scales would draw now.
-    for (let index = this.#sample.runs - 1; index >= 0 && eventsLeft > 0; index--) {
+    for (let index = runs - 1; index >= 0 && eventsLeft > 0; index--) {
       eventsLeft -= (await this.#run(this.#drawPlan(index), { probe })).simulator.eventCount
       if (probe.listUntested().length === 0 || clock.now() >= this.#deadlines.probing) break
     }
@@ -336,27 +395,33 @@ class ClusterSearch {
   #explainUntested(unchanged: readonly string[]): Map<string, string> {
     const { eventually, linearizable } = this.#test.options
     const reasons = new Map(unchanged.map((name) => [name, 'nothing that it reads was seen to change']))
-    if (linearizable !== undefined && !this.#hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
-    if (this.#undecided !== undefined) reasons.set('linearizable', `some histories could not be decided (${this.#undecided})`)
-    if (this.#runsCutShort === this.#sample.runs) for (const name in eventually) reasons.set(name, 'every run reached maxEvents')
+    if (linearizable !== undefined && !this.#coverage.hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
+    if (this.#coverage.undecided !== undefined)
+      reasons.set('linearizable', `some histories could not be decided (${this.#coverage.undecided})`)
+    if (this.#coverage.runsCutShort === this.#coverage.sample.runs)
+      for (const name in eventually) reasons.set(name, 'every run reached maxEvents')
     return reasons
   }
 
-  #createResult(reasons: ReadonlyMap<string, string>): ClusterResult {
-    if (this.#runsCutShort > 0)
-      this.#warnings.add(`${plural(this.#runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
+  #createResult(
+    reasons: ReadonlyMap<string, string>,
+    unusedOptions: readonly string[] = this.#test.host.listUnusedOptions?.() ?? [],
+  ): ClusterResult {
+    if (this.#coverage.runsCutShort > 0)
+      this.#warnings.add(`${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
     const names = [...listProperties(this.#test.options), 'noFailure']
-    const warnings = [...this.#warnings, ...(this.#test.host.listWarnings?.() ?? [])]
+    const warnings = [...this.#warnings, ...(this.#test.host.listWarnings?.() ?? []), ...unusedOptions]
     const lines = [
-      ...describeSample(this.#sample),
+      ...describeSample(this.#coverage.sample),
       `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
       ...[...reasons].map(([name, reason]) => `${name} was not tested: ${reason}.`),
     ]
     if (this.#hasReachedDefaultLimit)
       lines.push(`The search stopped after ${defaultLimitsMs.search / 1000} s. Give runs for a sample that is the same on every machine.`)
-    if (this.#isExact && this.#test.host.sharesPackages)
+    // Shared packages are the only shortcut that programs take.
+    if (this.#isExact && this.#test.host.roles !== undefined)
       lines.push('A package keeps state, so each start evaluated all packages, which is slower.')
-    return { ...this.#sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }
+    return { ...this.#coverage.sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }
   }
 }
 

@@ -1,4 +1,4 @@
-/** `counterpoint check`: checks one model, a sweep or tables, and prints the report. */
+/** `counterpoint check`: checks one model, a sweep, tables or a campaign, and prints the report. */
 
 import { resolve } from 'node:path'
 import { type Command as Commander, InvalidArgumentError, Option } from 'commander'
@@ -25,7 +25,9 @@ import { type SearchFlags, searchOptions } from '../check-options.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { defaultThreadCount, freeCores, usableCores } from '../jobs/cores.ts'
 import type { CheckRunner } from '../jobs/outcome.ts'
-import { type LoadedModel, listInputFiles, loadModel } from '../loading/load-model.ts'
+import type { LoadedCampaign } from '../loading/campaign-file.ts'
+import { type LoadedModel, listInputFiles, loadModel, loadScript } from '../loading/load-model.ts'
+import { parseSpecificationName } from '../loading/specification-name.ts'
 import { addOptions } from '../options.ts'
 import { type InputFile, type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandsAfterCheck } from '../output/next-commands.ts'
@@ -68,9 +70,14 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--workers <n>', 'maximum number of worker threads (default: based on the available cores)', integerAtLeast(1))
     .option('--disk <folder>', 'save checkpoints of a breadth-first search in this directory, and move states there if memory runs out')
     .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
-    .optionsGroup('Sweeps and queues:')
+    .optionsGroup('Sweeps, campaigns and queues:')
     .option('--sweep <name=range>', 'run one check per value of a constant, such as nodes=3..5 (repeatable)', collect)
-    .option('--seeds <range>', 'run one check per seed, such as 1..16 (random walks only)')
+    .option('--seeds <range>', 'run one check per seed, such as 1..16 (random walks and campaigns only)')
+    .option(
+      '--runs <n>',
+      'number of simulated runs per seed of a campaign (default: 5000, or as many as fit into --time)',
+      integerAtLeast(1),
+    )
     .option('--queue <url>', 'submit the checks to a Redis or Valkey queue, for `counterpoint worker` to run')
     .option('--fail-fast', 'cancel the remaining checks after the first violation')
     .optionsGroup('Output:')
@@ -84,6 +91,10 @@ export const defineCheck: Command = (command, io, end) => {
   addSpecificationOptions(command, 'argument')
     .addHelpText('after', examples)
     .action(async (name: string, flags: CheckFlags) => {
+      const script = await loadScriptArgument(name, flags, io)
+      if (script !== undefined && 'options' in script)
+        return end(await (await import('../campaign/check-campaign.ts')).checkCampaign(name, script, command, io))
+      rejectOptions(command, ['runs'], 'applies only to campaigns (for a model, use --walks)')
       if (flags.witness !== undefined) rejectOptions(command, ['maxViolations'], 'cannot be combined with --witness')
       const request = requestOf(name, flags)
       if (flags.graph !== undefined) rejectGraphConflicts(command, flags)
@@ -117,7 +128,7 @@ export const defineCheck: Command = (command, io, end) => {
           return end(await runSweepCommand(request, flags, io))
         rejectUnusableFlags(flags)
         const single = { ...request, ...pick(flags, ['workers', 'driver', 'driverTimeout', 'skipProperty']) }
-        return end(await (flags.driver === undefined ? runCheck : runDriverCheck)(single, flags, io))
+        return end(await (flags.driver === undefined ? runCheck(single, flags, io, { script }) : runDriverCheck(single, flags, io)))
       }
       rejectTableConflicts('--table', command)
       if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
@@ -145,8 +156,15 @@ Examples:
   counterpoint check raft --driver 'python3 driver.py' --set restarts=1
   counterpoint check transactions --table berenson
   counterpoint check raft --sweep servers=2..3 --sweep maxTerm=1..3
+  counterpoint check ./campaign.ts --time 8h
 
 Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
+
+/** Loads the argument if it is a script, whose export decides which flags apply. A watcher must outlive load errors, so it loads nothing. */
+async function loadScriptArgument(name: string, flags: CheckFlags, io: Io): Promise<LoadedModel | LoadedCampaign | undefined> {
+  if (flags.watch || parseSpecificationName(name) !== null || !/\.[cm]?[jt]s$/.test(name)) return undefined
+  return loadScript(name, io.cwd, { isOnlyFile: (flags.table ?? flags.sweep ?? flags.seeds ?? flags.queue) === undefined })
+}
 
 /**
  * Rejects options that conflict with `--table`. Each cell defines its own check, and uses BFS, since walks cannot show that a property
@@ -260,11 +278,17 @@ function requestOf(model: string, flags: CheckFlags): CheckRequest {
 
 async function runDriverCheck(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
   const { DriverSession } = await import('../../traces/drivers/session.ts')
-  return withDriver(flags, io, (process) => runCheck(request, flags, io, new DriverSession(process, request.model)))
+  return withDriver(flags, io, (process) => runCheck(request, flags, io, { session: new DriverSession(process, request.model) }))
 }
 
-/** @param session supplies the model in place of `request.model`, and confirms the counterexamples */
-async function runCheck(given: CheckRequest, flags: CheckFlags, baseIo: Io, session?: DriverSession): Promise<number> {
+/** The sources that supply a model in place of the request's name. */
+interface ModelSource {
+  readonly script?: LoadedModel | undefined
+  /** A session also confirms the counterexamples. */
+  readonly session?: DriverSession
+}
+
+async function runCheck(given: CheckRequest, flags: CheckFlags, baseIo: Io, { script, session }: ModelSource): Promise<number> {
   const { json = false, verbose = false, html, graph, disk, resume, set = [] } = flags
   const writes: readonly OutputFile[] = [
     ['--out', given.out],
@@ -273,7 +297,9 @@ async function runCheck(given: CheckRequest, flags: CheckFlags, baseIo: Io, sess
   ]
   const io = redirectForOutputs(baseIo, writes, json)
   const loaded =
-    session === undefined ? await loadModel(given.model, io.cwd, { isOnlyFile: true }) : { model: session.model, file: null, parts: [] }
+    session === undefined
+      ? (script ?? (await loadModel(given.model, io.cwd, { isOnlyFile: true })))
+      : { model: session.model, file: null, parts: [] }
   const folder = resume ?? disk
   const checkpoints = folder === undefined ? null : await import('../checkpoint/checkpoint-dir.ts')
   const request = (resume !== undefined && checkpoints?.withSavedConstants(given, loaded.model, resolve(io.cwd, resume))) || given

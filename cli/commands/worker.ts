@@ -1,9 +1,10 @@
-/** `counterpoint worker`: runs jobs from a queue, only for the models and specifications that it was started with. */
+/** `counterpoint worker`: runs jobs from a queue, only for the models, specifications and campaigns that it was started with. */
 import { setMaxListeners } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { UserError } from '../../core/errors.ts'
+import { createCampaignHandler } from '../campaign/runners.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io } from '../io.ts'
 import { OutageMonitor, openQueue, tryCleanup } from '../jobs/connection.ts'
@@ -15,6 +16,7 @@ import { runInThread } from '../jobs/job-runner.ts'
 import { type CheckOutcome, verdictOf } from '../jobs/outcome.ts'
 import { RunningJobs } from '../jobs/running-jobs.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
+import { noResult } from '../jobs/task-thread.ts'
 import type { WorkerSource } from '../jobs/worker-source.ts'
 import { parseSpecificationName } from '../loading/specification-name.ts'
 import { silentProgress } from '../output/progress.ts'
@@ -62,12 +64,8 @@ async function runWorker(names: readonly string[], { queue, histories = false, w
   const sources: (WorkerSource & { readonly name: string })[] = []
   for (const name of names) sources.push({ name, ...(await loadInThread(name)) })
   const slots = Math.max(1, Math.floor(fitThreads(workers * count, io) / count))
-  const services = sources.map(
-    (source): JobService => ({
-      ...source,
-      run: source.topic.noun === 'model' ? createCheckHandler(source.name, slots * count) : createHistoryHandler(source.name),
-    }),
-  )
+  const factories = { model: createCheckHandler, specification: createHistoryHandler, campaign: createCampaignHandler }
+  const services = sources.map((source): JobService => ({ ...source, run: factories[source.topic.noun](source.name, slots * count) }))
   if (histories)
     services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: createHistoryHandler(null) })
 
@@ -77,7 +75,8 @@ async function runWorker(names: readonly string[], { queue, histories = false, w
   const stopping = new AbortController()
   const context = { connection, running: new RunningJobs(), build, slots, signal: stopping.signal, io }
   // Every job listens to the signal and every consumer to the connection, and Node warns of more than ten listeners.
-  setMaxListeners(0, stopping.signal, connection.redis)
+  // BullMQ adds to the connection's limit, so 0 would not remain unlimited.
+  setMaxListeners(Number.POSITIVE_INFINITY, stopping.signal, connection.redis)
   const consumers = services.map((service) => new Consumer(service, context))
   let loops: readonly Promise<void>[] = []
   const serve = async (monitor: OutageMonitor): Promise<void> => {
@@ -110,7 +109,7 @@ async function runWorker(names: readonly string[], { queue, histories = false, w
 async function loadInThread(name: string): Promise<WorkerSource> {
   const source = (await runInThread<WorkerSource>({ source: name }, new AbortController().signal)) ?? { failed: 'cannot be loaded' }
   if (!('failed' in source)) return source
-  throw new UserError('bad-file', source.failed.startsWith('ended without') ? `${name}: ${source.failed}` : source.failed)
+  throw new UserError('bad-file', source.failed.startsWith(noResult) ? `${name}: ${source.failed}` : source.failed)
 }
 
 /** @param totalSlots how many jobs the worker runs at a time, of all kinds */

@@ -22,7 +22,7 @@ import type { WorkerSource } from './worker-source.ts'
 
 export interface JobResult {
   readonly outcome: WithLateFiles<object>
-  /** For the worker's log. */
+  /** The line for the worker's log. */
   readonly line: string
   readonly hasVerdict: boolean
   /** A second run that replaces this result, unless it returns `null`. */
@@ -37,15 +37,15 @@ export interface JobService extends WorkerSource {
   run(payload: unknown, edition: SourceDigests, signal: AbortSignal): Promise<JobResult | null>
 }
 
-/** Shared by the consumers of a worker. */
+/** The resources that the consumers of a worker share. */
 export interface WorkerContext {
   readonly connection: QueueConnection
   readonly running: RunningJobs
   /** The build when the worker started. */
   readonly build: string
-  /** Jobs at a time, per consumer. */
+  /** The number of jobs that each consumer runs at a time. */
   readonly slots: number
-  /** Aborts when the worker stops. */
+  /** The signal that aborts when the worker stops. */
   readonly signal: AbortSignal
   readonly io: Io
 }
@@ -80,7 +80,7 @@ export class Consumer {
   readonly #context: WorkerContext
   readonly #held: Map<string, HeldJob> = new Map()
   readonly #executions: Set<Promise<void>> = new Set()
-  /** By queue name. Running jobs may still need the queues of earlier file versions. */
+  /** The subscription for each queue name. Running jobs may still need the queues of earlier file versions. */
   readonly #subscriptions: Map<string, Subscription> = new Map()
   #subscription: Subscription
   #snapshot: FileSnapshot

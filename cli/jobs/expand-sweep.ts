@@ -44,7 +44,14 @@ export function expandSweep(request: CheckRequest, { sweep = [], seeds }: SweepF
   for (const { name, values } of swept)
     requests = requests.flatMap((each) => values.map((value) => ({ ...each, constants: { ...each.constants, [name]: value } })))
   if (seeds === undefined) return requests
-  return requests.flatMap((each) => parseValues(seeds, '--seeds ').map((seed) => ({ ...each, seed: Number(seed) })))
+  return requests.flatMap((each) => parseSeeds(seeds).map((seed) => ({ ...each, seed })))
+}
+
+/** @throws UserError `bad-option` */
+export function parseSeeds(text: string): readonly number[] {
+  const seeds = parseValues(text, '--seeds ').map(Number)
+  if (seeds.every(Number.isSafeInteger)) return [...new Set(seeds)]
+  throw new UserError('bad-option', `--seeds ${shellQuote(text)}: expected integers, such as 1..16 or 3,5`)
 }
 
 function parseValues(text: string, option: string): readonly string[] {

@@ -4,13 +4,12 @@
  * The memory limit is compared with the resident size of the process, which includes every thread and whatever earlier checks left behind.
  * A check that reaches the limit in a shared process is therefore run again here, and only this second result counts.
  */
-import { fork } from 'node:child_process'
 import { memoryUsage } from 'node:process'
 import { memoryLimit } from '../../checker/internal.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import type { CheckOutcome } from './outcome.ts'
 import { type FileSnapshot, hasChanged } from './snapshot.ts'
-import type { CheckTask } from './task-thread.ts'
+import { type CheckTask, noResult, TaskThread } from './task-thread.ts'
 
 /** Whether a check stopped at the memory limit without a counterexample. */
 export function needsIsolation(outcome: CheckOutcome): boolean {
@@ -28,27 +27,12 @@ function remainingMemory(): number {
 }
 
 /** @returns `null` if the signal aborted the check or its process died */
-export function runIsolated({ request, ...task }: CheckTask, signal: AbortSignal): Promise<CheckOutcome | null> {
-  if (signal.aborted) return Promise.resolve(null)
+export async function runIsolated({ request, ...task }: CheckTask, signal: AbortSignal): Promise<CheckOutcome | null> {
   const memoryBytes = Math.min(memoryLimit(request), remainingMemory())
-  return new Promise((resolve) => {
-    let outcome: CheckOutcome | null = null
-    // The first run has already printed the model's output.
-    const child = fork(new URL('./thread.js', import.meta.url), { stdio: 'ignore', serialization: 'advanced' })
-    const kill = (): void => void child.kill('SIGKILL')
-    const finish = (): void => {
-      signal.removeEventListener('abort', kill)
-      resolve(outcome)
-    }
-    signal.addEventListener('abort', kill)
-    child.on('message', (message) => {
-      outcome = message as CheckOutcome
-      kill()
-    })
-    // Waiting for the exit ensures that the memory is free before the next check starts.
-    child.on('exit', finish).on('error', finish)
-    if (child.connected) child.send({ ...task, request: { ...request, memoryBytes } } satisfies CheckTask)
-  })
+  // The first run has already printed the model's output.
+  const child = new TaskThread({ processOutput: 'ignore' })
+  const outcome = await child.run<CheckOutcome>({ ...task, request: { ...request, memoryBytes } }, signal).finally(() => child.end())
+  return outcome !== null && 'failed' in outcome && outcome.failed.startsWith(noResult) ? null : outcome
 }
 
 /**

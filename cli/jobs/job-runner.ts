@@ -2,20 +2,21 @@
 import { setMaxListeners } from 'node:events'
 import type { Io } from '../io.ts'
 import type { Failed } from './queue.ts'
-import { TaskThread, type WorkerTask } from './task-thread.ts'
+import { TaskThread, type ThreadOptions, type WorkerTask } from './task-thread.ts'
 
 /** Runs independent jobs concurrently. */
 export interface JobRunner<Job, Outcome> {
   /**
    * Runs the jobs and calls `done` for each one as it finishes, in any order.
+   * @param jobs may be generated on demand
    * @param signal cancels the unfinished jobs; `done` is not called for them
    */
-  run(jobs: readonly Job[], signal: AbortSignal, done: (index: number, outcome: Outcome) => void): Promise<void>
+  run(jobs: Iterable<Job>, signal: AbortSignal, done: (index: number, outcome: Outcome) => void): Promise<void>
   /** Releases threads and connections. Call it after the last run, even if that run threw. */
   end?(): Promise<void>
 }
 
-interface ThreadRunnerOptions<Task, Result> {
+interface ThreadRunnerOptions<Task, Result> extends ThreadOptions {
   /** Moves the jobs to the main thread if there are no other threads, or if all of them fail their warm-up. */
   readonly fallback?: {
     /** Returns the task that a thread must complete before it takes jobs. */
@@ -37,38 +38,41 @@ export class ThreadRunner<Task extends WorkerTask, Result> implements JobRunner<
 
   /** @param count may be 0; without a fallback, no job runs in that case */
   constructor(count: number, options: ThreadRunnerOptions<Task, Result> = {}) {
-    this.#threads = Array.from({ length: count }, () => new TaskThread())
+    this.#threads = Array.from({ length: count }, () => new TaskThread(options))
     this.#options = options
   }
 
   /** Starts the threads before it returns its promise, so the caller can do its own share of the work in the meantime. */
-  async run(tasks: readonly Task[], signal: AbortSignal, done: (index: number, outcome: Result | Failed) => void): Promise<void> {
+  async run(tasks: Iterable<Task>, signal: AbortSignal, done: (index: number, outcome: Result | Failed) => void): Promise<void> {
     const { fallback, needsRestart } = this.#options
     const stop = AbortSignal.any([signal, this.#ending.signal])
     // Every thread listens to the signal, and Node warns of more than ten listeners.
     setMaxListeners(0, stop)
-    const waiting = [...tasks.entries()]
+    // Warm-ups need the tasks in advance. Otherwise a task is read only when a thread is free for it.
+    const listed = fallback && [...tasks]
+    const waiting = enumerate(listed ?? tasks)
     let failure: string | undefined
     const drain = async (thread: TaskThread, slot: number): Promise<void> => {
       if (fallback !== undefined) {
-        const warmUp = await thread.run<Partial<Failed>>(fallback.warmUp(tasks[slot] as Task), stop)
+        const warmUp = await thread.run<Partial<Failed>>(fallback.warmUp(listed?.[slot] as Task), stop)
         failure ??= warmUp?.failed
         if (warmUp?.failed !== undefined) return
       }
-      for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+      for (let next = waiting.next().value; next !== undefined; next = waiting.next().value) {
         const outcome = await thread.run<Result>(next[1], stop)
         if (outcome === null) return
         if (needsRestart?.(outcome)) await thread.end()
         done(next[0], outcome)
       }
     }
-    if (!this.#isMainThreadOnly && !stop.aborted) await Promise.all(this.#threads.slice(0, tasks.length).map(drain))
+    if (!this.#isMainThreadOnly && !stop.aborted) await Promise.all(this.#threads.slice(0, listed?.length).map(drain))
     if (fallback === undefined) return
-    if (failure !== undefined && waiting.length > 0) {
+    const remaining = [...waiting]
+    if (failure !== undefined && remaining.length > 0) {
       this.#isMainThreadOnly = true
       reportFallback(failure, fallback.io)
     }
-    for (const [index, task] of waiting) {
+    for (const [index, task] of remaining) {
       const outcome = signal.aborted ? null : await fallback.runOnMainThread(task, signal)
       if (outcome === null || signal.aborted) return
       done(index, outcome)
@@ -84,6 +88,11 @@ export class ThreadRunner<Task extends WorkerTask, Result> implements JobRunner<
     this.#ending.abort()
     await this.releaseThreads()
   }
+}
+
+function* enumerate<T>(items: Iterable<T>): Generator<readonly [index: number, item: T], undefined> {
+  let index = 0
+  for (const item of items) yield [index++, item]
 }
 
 /** Runs one task in a new thread, which has an empty module cache. Returns `null` if the signal cancelled the task. */

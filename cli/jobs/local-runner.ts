@@ -22,7 +22,7 @@ export function createLocalRunner(count: number, model: Model, io: Io): CheckRun
   let snapshot: FileSnapshot | undefined
 
   return {
-    async run(requests, signal, done) {
+    async run([...requests], signal, done) {
       const [first] = requests
       if (first === undefined) return
       snapshot ??= takeSnapshot((await loadModel(first.model, io.cwd)).parts)

@@ -1,13 +1,26 @@
 /** Tests the built CLI's queue with restricted, failing and restarting servers, and with submitters and workers that die or differ. */
 import { spawn, spawnSync } from 'node:child_process'
-import { appendFileSync, chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { createProject } from '../../cluster/testing/project.ts'
 import { findProgram } from '../../io/programs.ts'
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../servers/redis/redis-server.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
-import { binary, createClockFlag, root } from '../testing/process.ts'
+import { campaignProject } from '../testing/campaign.ts'
+import { binary, createClockFlag, root, start } from '../testing/process.ts'
 import { overrideTimeouts } from '../testing/queue-timeouts.ts'
 
 /**
@@ -40,6 +53,7 @@ export default defineModel({
 `
 
 interface Command {
+  readonly pid: number | undefined
   readonly output: { stdout: string; stderr: string }
   /** The exit status, or the signal that ended the process. */
   readonly status: Promise<number | string | null>
@@ -79,6 +93,7 @@ async function setUp(settings: readonly string[] = []) {
       })
     const status = new Promise<number | string | null>((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
     const command: Command = {
+      pid: child.pid,
       output,
       status,
       kill: (signal) => void child.kill(signal),
@@ -228,6 +243,7 @@ suite(`server failures${needs}`, () => {
     release(3)
     await server.restart()
     expect(await sweep.verdicts()).toEqual(['holds', 'holds', 'holds'])
+    expect(worker.output.stderr).not.toContain('MaxListenersExceededWarning')
   })
 
   it('a suspended server makes submitters exit with 2 and their results so far, and does not block a stopping worker', async () => {
@@ -370,5 +386,45 @@ suite(`workers${needs}`, () => {
     await Promise.all(tops.map(began))
     for (const top of tops) release(top)
     expect(await sweep.verdicts()).toEqual(['holds', 'holds', 'holds'])
+  })
+})
+
+suite(`campaigns${needs}`, () => {
+  const campaign = 'check ./campaign.mjs --json --runs 300'
+  const served = './campaign.mjs --workers 1'
+
+  it('a campaign on two workers loses no run if one is killed', async () => {
+    const { launch, startWorker } = await setUp()
+    const [own, copy] = [createProject(campaignProject), createProject({ ...campaignProject, hold: '' })]
+    const options = { cwd: copy('.'), env: overrideTimeouts({ lockMs: 4000, stalledCheckMs: 500 }) }
+    const workers = [await startWorker(served, options), await startWorker(served, options)]
+    const { status, output } = launch(campaign, { cwd: own('.') })
+    const findHeld = () => workers.find(({ pid }) => pid === JSON.parse(readFileSync(copy('held'), 'utf8')).parent)
+    await expect.poll(findHeld).toBeDefined()
+    findHeld()?.kill('SIGKILL')
+    expect(await status).toBe(0)
+    expect(JSON.parse(output.stdout)).toMatchObject({ verdict: 'holds', runs: 300 })
+    expect(output.stdout).toBe((await start(campaign.split(' '), own('.'))).stdout)
+  })
+
+  it('a worker loads the changed program for the next campaign, and finds the same violation as a local one', async () => {
+    const { launch, startWorker } = await setUp()
+    const cwd = createProject(campaignProject)('.')
+    await startWorker(served, { cwd })
+    expect(await launch(campaign, { cwd }).status).toBe(0)
+    writeFileSync(join(cwd, 'main.ts'), campaignProject['main.ts'].replace('roll(rate)', 'roll(0.001)'))
+    const { status, output } = launch(campaign, { cwd })
+    expect(await status).toBe(1)
+    expect(JSON.parse(output.stdout).violations).toEqual(JSON.parse((await start(campaign.split(' '), cwd)).stdout).violations)
+  })
+
+  it('a worker with another program, package or data file gives no pass', async () => {
+    const { launch, startWorker } = await setUp()
+    await startWorker(served, { cwd: createProject(campaignProject)('.') })
+    const changes = { 'main.ts': '', 'node_modules/dice/index.js': '', 'rate.json': '1' }
+    const cwd = createProject({ ...campaignProject, ...changes })('.')
+    const { status, output } = launch(campaign, { cwd, env: { COUNTERPOINT_QUEUE_TIMEOUT: '5' } })
+    expect(await status).toBe(3)
+    expect(output.stdout).toContain(`different version of the campaign (${Object.keys(changes).join(', ')})`)
   })
 })

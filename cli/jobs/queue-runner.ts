@@ -33,7 +33,7 @@ export async function createQueueRunner(loaded: LoadedModel, url: string, io: Io
   const common = { topic: checkTopic(loaded), build: packageBuild(), snapshot: takeSnapshot(loaded.parts) }
   const connection = await openQueue(url, io)
   return {
-    run: (requests, signal, done) => {
+    run: ([...requests], signal, done) => {
       const name = requests[0]?.model ?? ''
       const specification = parseSpecificationName(name)
       // Each job carries these options, so a worker does not take them.

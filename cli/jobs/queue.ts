@@ -1,7 +1,7 @@
 /**
  * The queue's data in Redis, shared by submitters (`submit.ts`) and workers (`consumer.ts`).
  *
- * A *topic* is a model or a kind of history. A *version* of a topic is a Counterpoint build together with the digests of the user's files.
+ * A *topic* is a model, a campaign or a kind of history. A *version* of a topic is a Counterpoint build together with the digests of the user's files.
  * Each version has its own BullMQ queue, so a worker never receives a job that it would run with other code. A job names no code or files.
  *
  * Besides BullMQ's keys there are:
@@ -22,10 +22,10 @@ import type { LateFiles } from './snapshot.ts'
 import { queueTimeouts } from './timeouts.ts'
 
 export interface Topic {
-  /** Starts with `counterpoint` and contains no colon. */
+  /** The name starts with `counterpoint` and contains no colon. */
   readonly name: string
   /** How messages refer to the user's files. */
-  readonly noun: 'model' | 'specification'
+  readonly noun: 'model' | 'specification' | 'campaign'
 }
 
 export interface CodeVersion {

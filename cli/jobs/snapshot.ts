@@ -1,6 +1,7 @@
 /** Detects files of a model that change while a command runs, or that differ between machines but are read only during a job. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { sourceFilesOf } from '../loading/import-graph.ts'
 import { digestSources, findChangedFiles, type SourceDigests } from '../loading/source-digests.ts'
 
@@ -40,12 +41,22 @@ export function digestLateFiles(parts: readonly string[]): LateFiles {
   if (main === undefined) return {}
   const known = new Set(parts)
   const late = sourceFilesOf(main).filter((part, i) => i > 0 && !known.has(part))
-  return Object.fromEntries(late.map((part) => [relative(dirname(main), part).split(sep).join('/'), digestFile(part)]))
+  return Object.fromEntries(late.map((part) => digestLateFile(part, main)))
 }
 
-/** Returns the names of a worker's late files that differ on this machine or are missing. */
-export function compareLateFiles(lateFiles: LateFiles, [main = '']: readonly string[]): readonly string[] {
-  return Object.keys(lateFiles).filter((name) => digestFile(locate(name, dirname(main))) !== lateFiles[name])
+/** Returns the entry of a file in `LateFiles`. */
+export function digestLateFile(file: string, main: string): readonly [name: string, digest: string] {
+  return [relative(dirname(main), file).split(sep).join('/'), digestFile(file)]
+}
+
+/**
+ * Returns the names of a worker's late files that differ on this machine or are missing.
+ * @param digests caches this machine's digests, so that all results are compared with the same version of a file
+ */
+export function compareLateFiles(lateFiles: LateFiles, [main = '']: readonly string[], digests: Map<string, string>): readonly string[] {
+  return Object.keys(lateFiles).filter(
+    (name) => getOrMake(digests, name, () => digestFile(locate(name, dirname(main)))) !== lateFiles[name],
+  )
 }
 
 /** Packages may be installed beside the model on one machine, and in a parent folder on another. */

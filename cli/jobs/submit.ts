@@ -15,16 +15,17 @@ export interface Submission<Outcome> {
   readonly build: string
   /** The files of the user's model or specification. */
   readonly snapshot: FileSnapshot
-  /** Read lazily, as room in the queue becomes available. */
+  /** The payloads are read lazily, as room in the queue becomes available. */
   readonly payloads: Iterable<object>
+  /** The number of jobs to keep in the queue besides two for each slot of the workers; 100 by default. */
+  readonly backlog?: number
   readonly signal: AbortSignal
   readonly done: (index: number, outcome: Outcome | Failed) => void
-  /** Printed if the topic has no workers. */
+  /** The notice to print if the topic has no workers. */
   readonly noWorkerHint: string
 }
 
-/** Limits on the jobs that one submitter has in Redis. The count is in addition to two jobs for each slot of the workers. */
-const maxPendingJobs = 100
+/** The limit on the size of the jobs that one submitter has in Redis. */
 const maxPendingBytes = 2 ** 27
 /** Bytes per round trip, so that a large upload does not delay the renewal of the lease. */
 const maxBatchBytes = 2 ** 22
@@ -89,13 +90,14 @@ class Submitter<Outcome> {
   /** IDs to remove from Redis, of jobs that were lost in part or have become redundant. */
   readonly #obsolete: Set<string> = new Set()
   readonly #rejected: Record<string, readonly string[]> = {}
+  readonly #lateDigests: Map<string, string> = new Map()
   #acknowledged: readonly number[] = []
   #nextIndex = 0
   #isExhausted = false
   #workerSlots = 0
   /** The present reason why no worker takes the jobs, and when it began. */
   #unserved: { readonly hasOtherWorkers: boolean; readonly since: number; isReported: boolean } | null = null
-  /** Set when waiting for a matching worker has timed out. */
+  /** The workers' differences, once waiting for a matching worker has timed out. */
   #mismatch: string | null = null
 
   constructor(connection: QueueConnection, submission: Submission<Outcome>, timeoutSeconds: number, io: Io) {
@@ -141,12 +143,13 @@ class Submitter<Outcome> {
 
   /** Reads at most one batch, because producing a payload may take long. */
   #readPayloads(): void {
+    const { backlog = 100 } = this.#submission
     let [total, unsent] = [0, 0]
     for (const { bytes, isAdded } of this.#pending.values()) {
       total += bytes
       if (!isAdded) unsent += bytes
     }
-    while (this.#pending.size < maxPendingJobs + 2 * this.#workerSlots && total < maxPendingBytes && unsent < maxBatchBytes) {
+    while (this.#pending.size < backlog + 2 * this.#workerSlots && total < maxPendingBytes && unsent < maxBatchBytes) {
       const next = this.#payloads.next()
       this.#isExhausted = next.done === true
       if (next.done) return
@@ -174,7 +177,7 @@ class Submitter<Outcome> {
     const outcomes = new Map<number, Outcome | Failed>()
     for (const [index, job] of this.#pending) {
       const result = results.get(index)
-      const differing = result === undefined ? [] : compareLateFiles(result.lateFiles, this.#submission.snapshot.parts)
+      const differing = result === undefined ? [] : compareLateFiles(result.lateFiles, this.#submission.snapshot.parts, this.#lateDigests)
       if (result !== undefined && differing.length > 0) {
         this.#rejected[result.worker] = differing
         this.#replace(job)

@@ -57,6 +57,11 @@ export function sweepText(model: Model, checked: readonly CompletedCheck[], cave
   return `${summary}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n${replay}`
 }
 
+/** Formats the line that announces a violation while the sweep goes on. */
+export function formatViolationNotice(check: CompletedCheck): string {
+  return `violated: ${visible(outcomeText(check))}; reproduce: ${reproduceCommand(check.request)}\n`
+}
+
 function verdictLabel({ outcome }: CompletedCheck): StyledText {
   if ('refused' in outcome) return [span('- refused     ', 'dim')]
   const verdict = verdictOf(outcome)

@@ -29,7 +29,10 @@ describe('check --sweep', () => {
   it('checks each instance, lists the worst first, and draws the shortest counterexample', async () => {
     const bug = ['check', 'token-ring', '--bug', 'pass-while-inside', '--sweep', 'nodes=2..4']
     const { status, stdout, stderr } = await start(bug, tmpdir())
-    expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
+    expect({ status, stderr }).toEqual({
+      status: 1,
+      stderr: expect.stringMatching(/^(violated: mutualExclusion; reproduce: .*nodes=\d.*\n){3}$/),
+    })
     expect(stdout).toMatch(
       /^token-ring: 3 checks\n\n(✗ violated {6}nodes=\d: mutualExclusion\n){3}\n3 violated; 122 states in .* s of search\n/,
     )

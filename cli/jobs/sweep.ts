@@ -16,7 +16,7 @@ import type { CheckRequest } from '../output/reproduce.ts'
 import { concludeCheck, type WarningFlags } from '../output/warnings.ts'
 import { QueueOutageError } from './connection.ts'
 import { type CheckOutcome, type CheckRunner, type CompletedCheck, verdictOf } from './outcome.ts'
-import { findShortestTrace, sweepText } from './sweep-report.ts'
+import { findShortestTrace, formatViolationNotice, sweepText } from './sweep-report.ts'
 
 export interface SweepOptions extends WarningFlags {
   readonly json: boolean
@@ -52,6 +52,10 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
       signal,
       (index, outcome) => {
         outcomes[runnable[index] as number] = outcome
+        if (runnable.length > 1 && verdictOf(outcome) === 'violated') {
+          progress.clear()
+          io.stderr.write(formatViolationNotice({ request: requests[runnable[index] as number] as CheckRequest, outcome }))
+        }
         progress.show(`${++done} of ${plural(runnable.length, 'check')} done`)
         if (failFast && verdictOf(outcome) === 'violated') failFastStop.abort()
       },

@@ -1,12 +1,15 @@
-/** A worker thread and the messages that it accepts. Use it through `job-runner.ts`. */
+/** A worker thread or child process, and the messages that it accepts. Use it through `job-runner.ts`. */
+import { type ChildProcess, fork } from 'node:child_process'
+import type { EventEmitter } from 'node:events'
 import { type MessagePort, Worker } from 'node:worker_threads'
 import type { WalkOrder } from '../../checker/internal.ts'
+import type { CampaignTask } from '../campaign/job.ts'
 import type { HistoryTask } from '../commands/verify/remote-job.ts'
 import type { SourceDigests } from '../loading/source-digests.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import type { Failed } from './queue.ts'
 
-/** Load a model, load a queue worker's source (see `loadSource`), run a check or some of its walks, or verify a history. */
+/** A task loads a model or a queue worker's source (see `loadSource`), runs a part of a check or campaign, or verifies a history. */
 export type WorkerTask =
   | { readonly load: string }
   | { readonly source: string }
@@ -15,6 +18,7 @@ export type WorkerTask =
   | OrderTask
   | ExpansionTask
   | HistoryTask
+  | CampaignTask
 
 export interface CheckTask {
   readonly request: CheckRequest
@@ -22,37 +26,74 @@ export interface CheckTask {
   readonly edition?: SourceDigests
 }
 
-/** A worker thread that runs one task at a time. It starts on demand, and is replaced if it exits. */
-export class TaskThread {
-  #thread: Worker | null = null
+/** The start of the failure of a task whose thread has died. */
+export const noResult = 'ended without a result'
 
-  /** Runs a task. Returns `Failed` if the thread dies, or `null` if the signal aborts, which terminates the thread. */
-  run<Result>(task: WorkerTask, signal: AbortSignal, ports: readonly MessagePort[] = []): Promise<Result | Failed | null> {
-    if (signal.aborted) return Promise.resolve(null)
-    this.#thread ??= new Worker(new URL('./thread.js', import.meta.url))
-    const thread = this.#thread
-    return new Promise((resolve) => {
-      const finish = (outcome: Result | Failed | null, isAlive: boolean): void => {
-        thread.off('message', onMessage).off('error', failed).off('exit', onExit)
-        signal.removeEventListener('abort', abort)
-        if (!isAlive) this.#thread = null
-        resolve(outcome)
-      }
-      const onMessage = (outcome: Result): void => finish(outcome, true)
-      const failed = (error: Error): void => finish({ failed: `ended without a result: ${error.message}` }, false)
-      const onExit = (): void => finish(signal.aborted ? null : { failed: 'ended without a result' }, false)
-      const abort = (): void => void thread.terminate()
-      thread.on('message', onMessage).on('error', failed).on('exit', onExit)
-      signal.addEventListener('abort', abort)
-      thread.postMessage(task, ports)
-    })
+export interface ThreadOptions {
+  /** If this is set, the thread is the main thread of a child process, whose output is piped to stderr or ignored. */
+  readonly processOutput?: 'pipe' | 'ignore'
+  /** The number of threads that may die on a task before it fails; 1 by default. */
+  readonly tries?: number
+}
+
+/** A thread that runs one task at a time. It starts on demand, and is replaced if it exits. */
+export class TaskThread {
+  readonly #options: ThreadOptions
+  #thread: Worker | ChildProcess | null = null
+
+  constructor(options: ThreadOptions = {}) {
+    this.#options = options
   }
 
-  /** Terminates the thread. A later task starts a new one. */
+  /** Runs a task. Returns `Failed` if the thread dies, or `null` if the signal aborts, which terminates the thread. */
+  async run<Result>(task: WorkerTask, signal: AbortSignal, ports: readonly MessagePort[] = []): Promise<Result | Failed | null> {
+    for (let triesLeft = this.#options.tries ?? 1; !signal.aborted; ) {
+      const reply = await this.#send<Result>(task, signal, ports)
+      if ('result' in reply) return reply.result
+      if (--triesLeft === 0 && !signal.aborted) return reply
+    }
+    return null
+  }
+
+  /** Terminates the thread, and waits until its memory is free. A later task starts a new one. */
   async end(): Promise<void> {
     const thread = this.#thread
     this.#thread = null
-    await thread?.terminate()
+    if (thread instanceof Worker) await thread.terminate()
+    else if (thread?.kill('SIGKILL')) await new Promise((resolve) => thread.once('exit', resolve))
+  }
+
+  #send<Result>(task: WorkerTask, signal: AbortSignal, ports: readonly MessagePort[]): Promise<{ readonly result: Result } | Failed> {
+    this.#thread ??= this.#start()
+    const thread = this.#thread
+    const events: EventEmitter = thread
+    return new Promise((resolve) => {
+      const finish = (reply: { readonly result: Result } | Failed): void => {
+        events.off('message', onMessage).off('error', onError).off('exit', onExit)
+        signal.removeEventListener('abort', abort)
+        if ('failed' in reply) this.#thread = null
+        resolve(reply)
+      }
+      const onMessage = (result: Result): void => finish({ result })
+      const onError = (error: Error): void => finish({ failed: `${noResult}: ${error.message}` })
+      const onExit = (): void => finish({ failed: noResult })
+      const abort = (): void => void this.end()
+      events.on('message', onMessage).on('error', onError).on('exit', onExit)
+      signal.addEventListener('abort', abort)
+      if (thread instanceof Worker) thread.postMessage(task, ports)
+      // A process that could not be started may have no channel, and emits an error.
+      else thread.send?.(task)
+    })
+  }
+
+  #start(): Worker | ChildProcess {
+    const { processOutput } = this.#options
+    const entry = new URL('./thread.js', import.meta.url)
+    if (processOutput === undefined) return new Worker(entry)
+    const child = fork(entry, { stdio: ['ignore', processOutput, processOutput, 'ipc'], serialization: 'advanced' })
+    for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => process.stderr.write(chunk))
+    // A failure to send may arrive after the exit has been reported.
+    return child.on('error', () => {})
   }
 }
 

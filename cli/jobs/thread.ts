@@ -1,4 +1,4 @@
-/** Entry point of the threads of `task-thread.ts` and the processes of `isolated-check.ts`. Runs one task at a time. */
+/** The entry point of the threads and processes of `task-thread.ts`. It runs one task at a time. */
 import { Console } from 'node:console'
 import { parentPort } from 'node:worker_threads'
 import { inlineLess } from '../../core/inlining.ts'
@@ -22,6 +22,7 @@ async function runTask(task: WorkerTask): Promise<object> {
   if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), toFailure)
   if ('source' in task) return (await import('./worker-source.ts')).loadSource(task.source, io.cwd).catch(loadFailureOf)
   if ('request' in task) return runCheckTask(task, io)
+  if ('campaign' in task) return (await import('../campaign/run-job.ts')).runCampaignTask(task, io.cwd).catch(loadFailureOf)
   if ('walks' in task) return (await import('./parallel-walks.ts')).runWalkTask(task, io).catch(toFailure)
   if ('order' in task) return (await import('./walk-thread.ts')).runOrderTask(task, io).catch(toFailure)
   if ('orders' in task) return (await import('./expansion-threads.ts')).serveExpansionOrders(task, io).catch(toFailure)
@@ -31,9 +32,14 @@ async function runTask(task: WorkerTask): Promise<object> {
 
 if (parentPort !== null) parentPort.on('message', async (task: WorkerTask) => parentPort?.postMessage(await runTask(task)))
 else {
-  inlineLess()
+  // The user's code must not reach the parent, which would take a message such as 'ready' for a result.
+  const send = process.send?.bind(process)
+  delete process.send
   // Ctrl-C reaches the whole process group, but only the parent decides when this process ends.
   io.onInterrupt(() => {})
   process.on('disconnect', () => process.exit())
-  process.on('message', async (task: WorkerTask) => process.send?.(await runTask(task)))
+  process.on('message', async (task: WorkerTask) => {
+    if ('request' in task) inlineLess()
+    send?.(await runTask(task))
+  })
 }

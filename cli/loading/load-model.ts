@@ -7,6 +7,7 @@ import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { modelNamed, modelNames } from '../../models/by-name.ts'
+import { campaignKind, type LoadedCampaign } from './campaign-file.ts'
 import { type ExportKind, type LoadOptions, loadDefaultExport, looksLikeFile } from './default-export.ts'
 import { addImport, importedFiles, sourceFilesOf } from './import-graph.ts'
 import {
@@ -26,7 +27,11 @@ export interface LoadedModel {
   readonly parts: readonly string[]
 }
 
-const modelKind: ExportKind<Model> = { is: isModel, noun: 'model', factory: 'defineModel' }
+const scriptKind: ExportKind<Model | LoadedCampaign['options']> = {
+  is: (value) => isModel(value) || campaignKind.is(value),
+  noun: 'model',
+  factory: 'defineModel',
+}
 
 /** Called after each attempt to load a model, with the error if it failed. */
 export const loadListeners: ((error?: unknown) => void)[] = []
@@ -56,8 +61,18 @@ async function loadByKind(name: string, cwd: string, options: LoadOptions): Prom
   if (!modelNames.includes(name) && !/\.[cm]?[jt]s$/.test(name) && existsSync(`${file}.tla`) && !existsSync(file))
     throw new UserError('bad-file', `${name}: file not found; give the specification with its extension: ${shellQuote(`${name}.tla`)}`)
   if (!looksLikeFile(name)) return loadBundledModel(name)
+  const loaded = await loadScript(name, cwd, options)
+  if ('model' in loaded) return loaded
+  throw new UserError('bad-file', `${name}: exports the options of checkCluster, not a model; run: counterpoint check ${shellQuote(name)}`)
+}
+
+/** Loads a TypeScript or JavaScript file that exports a model or a campaign. */
+export async function loadScript(name: string, cwd: string, options: LoadOptions): Promise<LoadedModel | LoadedCampaign> {
   const { loadWithWrappers } = await import('../../checker/internal.ts')
-  return { model: await loadWithWrappers(() => loadDefaultExport(name, cwd, modelKind, options)), file, parts: sourceFilesOf(file) }
+  const exported = await loadWithWrappers(() => loadDefaultExport(name, cwd, scriptKind, options))
+  const file = resolve(cwd, name)
+  const parts = sourceFilesOf(file)
+  return isModel(exported) ? { model: exported, file, parts } : { options: exported, parts }
 }
 
 /**

@@ -3,16 +3,16 @@ import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { ClusterFaultKind } from './plan.ts'
 import type { ClusterSimulator } from './simulator.ts'
 
-/** How often a call succeeded, certainly had no effect, or had an unknown outcome. */
+/** The number of times that a call succeeded, certainly had no effect, or had an unknown outcome. */
 export type CallCounts = Record<'ok' | 'fail' | 'info', number>
 
 export interface RunSample {
   runs: number
   /** The number of messages that were delivered. */
   messages: number
-  /** By kind, the number of faults that affected a node or a message. */
+  /** The number of faults of each kind that affected a node or a message. */
   readonly faults: Partial<Record<ClusterFaultKind, number>>
-  /** By the name of the call, the counts of `ok`, `fail` and `info`. */
+  /** The counts of `ok`, `fail` and `info` for each call. */
   readonly calls: Record<string, CallCounts>
 }
 
@@ -33,6 +33,17 @@ export function addRun(
     if (!Object.hasOwn(sample.calls, name)) sample.calls[name] = { ok: 0, fail: 0, info: 0 }
     ;(sample.calls[name] as CallCounts)[outcome]++
   }
+}
+
+export function mergeSamples(one: RunSample, other: RunSample): RunSample {
+  const calls = new Map(Object.entries(one.calls))
+  for (const [name, counts] of Object.entries(other.calls)) calls.set(name, addCounts(counts, calls.get(name) ?? {}))
+  const faults = addCounts(one.faults, other.faults)
+  return { runs: one.runs + other.runs, messages: one.messages + other.messages, faults, calls: Object.fromEntries(calls) }
+}
+
+function addCounts<Counts extends Record<string, number>>(one: Counts, other: Record<string, number>): Counts {
+  return { ...one, ...Object.fromEntries(Object.entries(other).map(([name, count]) => [name, count + (one[name] ?? 0)])) }
 }
 
 /** Describes runs without a violation, in three sentences. */

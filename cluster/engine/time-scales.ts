@@ -5,35 +5,46 @@ import type { PlanTiming } from './plan.ts'
 import type { ClusterSimulator } from './simulator.ts'
 
 /** Later runs are not learned from: with exponential backoff, longer plans would lead to longer timers without end. */
-const calibration = { runs: 30, firstMs: 500, maxMs: 5000 } as const
+export const calibration = { runs: 30, firstMs: 500, maxMs: 5000 } as const
 /** Ordinary plans last up to `timers` times the longest timer, and `events` events. A few are long, for deadlines that are not timers. */
 const ordinary = { timers: 40, events: 4000 } as const
 const long = { share: 0.03, maxMs: 120_000, events: 20_000 } as const
 const maxLatencyMs = 10
 
-export class TimeScales {
+/** The totals of the runs that have been learned from, as JSON data. */
+export interface ScaleMeasurements {
   /** See `ClusterSimulator.timersMs`. */
-  readonly #timersMs: number[] = []
-  #runs = 0
-  #events = 0
-  #elapsedMs = 0
+  readonly timersMs: Record<number, number>
+  runs: number
+  events: number
+  elapsedMs: number
+}
+
+export class TimeScales {
+  readonly measured: ScaleMeasurements
+
+  constructor(measured: ScaleMeasurements = { timersMs: {}, runs: 0, events: 0, elapsedMs: 0 }) {
+    this.measured = measured
+  }
 
   learn({ timersMs, eventCount, nowMs }: ClusterSimulator): void {
-    this.#events += eventCount
-    this.#elapsedMs += nowMs
-    if (this.#runs++ >= calibration.runs) return
-    for (const [magnitude, ms] of timersMs.entries()) if (ms > (this.#timersMs[magnitude] ?? 0)) this.#timersMs[magnitude] = ms
+    const { measured } = this
+    measured.events += eventCount
+    measured.elapsedMs += nowMs
+    if (measured.runs++ >= calibration.runs) return
+    for (const [magnitude, ms] of timersMs.entries()) if (ms > (measured.timersMs[magnitude] ?? 0)) measured.timersMs[magnitude] = ms
   }
 
   draw(random: RandomStream): PlanTiming {
-    if (this.#runs === 0) return { durationMs: calibration.firstMs, quietMs: calibration.firstMs, latencyMs: 1, timersMs: [] }
-    const timersMs = Object.values(this.#timersMs)
+    const { measured } = this
+    if (measured.runs === 0) return { durationMs: calibration.firstMs, quietMs: calibration.firstMs, latencyMs: 1, timersMs: [] }
+    const timersMs = Object.values(measured.timersMs)
     const longestMs = timersMs.at(-1) ?? 10 * maxLatencyMs
     // A healthy network must be much faster than the protocol's timeouts.
     const latencyMs = Math.min(maxLatencyMs, Math.ceil(longestMs / 10))
     const minMs = 10 * latencyMs
-    const limit = (ms: number, events: number): number => Math.max(minMs, Math.min(ms, (events * this.#elapsedMs) / this.#events))
-    const isCalibrating = this.#runs < calibration.runs
+    const limit = (ms: number, events: number): number => Math.max(minMs, Math.min(ms, (events * measured.elapsedMs) / measured.events))
+    const isCalibrating = measured.runs < calibration.runs
     const maxMs = limit(isCalibrating ? calibration.maxMs : ordinary.timers * longestMs, ordinary.events)
     const isLong = !isCalibrating && random.chance(long.share)
     // Many protocols do nothing before their first timeout, so half of the plans outlast one.

@@ -1,0 +1,139 @@
+/** `counterpoint check` for a file that exports the options of `checkCluster`: resolves the flags, and prints the campaign's findings. */
+import { mkdirSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import type { Command as Commander } from 'commander'
+import { createSample } from '../../cluster/engine/sample.ts'
+import { type ClusterResult, validateClusterOptions } from '../../cluster/options.ts'
+import { badOption, isUserError, type UserError } from '../../core/errors.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { visible } from '../../core/text/text.ts'
+import { rejectOptions } from '../commands/driver-options.ts'
+import { handleInterrupts } from '../interrupt.ts'
+import { exitStatus, type Io } from '../io.ts'
+import { QueueOutageError } from '../jobs/connection.ts'
+import { usableCores } from '../jobs/cores.ts'
+import { parseSeeds } from '../jobs/expand-sweep.ts'
+import { takeSnapshot } from '../jobs/snapshot.ts'
+import type { LoadedCampaign } from '../loading/campaign-file.ts'
+import { redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { createCommandProgress, silentProgress } from '../output/progress.ts'
+import { applyFailOnWarning, type WarningFlags } from '../output/warnings.ts'
+import { parseDuration } from '../quantities.ts'
+import { Campaign, type CampaignPlan } from './campaign.ts'
+import type { CampaignViolation } from './job.ts'
+import { createLocalCampaignRunner, createQueueCampaignRunner } from './runners.ts'
+
+interface CampaignFlags extends WarningFlags {
+  readonly runs?: number
+  readonly time?: string
+  readonly seed?: number
+  readonly seeds?: string
+  readonly failFast?: boolean
+  readonly workers?: number
+  readonly queue?: string
+  readonly html?: string
+  readonly json?: boolean
+}
+
+const flagNames = ['runs', 'time', 'seed', 'seeds', 'failFast', 'workers', 'queue', 'html', 'json', 'failOnWarning']
+const defaultRuns = 5000
+
+/** Runs a campaign, and returns the exit status. */
+export async function checkCampaign(file: string, loaded: LoadedCampaign, command: Commander, baseIo: Io): Promise<number> {
+  const { options, parts } = loaded
+  const settings = resolveSettings(file, loaded, command)
+  const flags = command.opts<CampaignFlags>()
+  const { html = options.html, failOnWarning = options.failOnWarning ?? false, json = false, queue, workers = usableCores() } = flags
+  const io = redirectForOutputs(baseIo, [['--html', html]], json)
+  // As in a test, the folder of the option `html` need not exist.
+  if (html !== undefined && flags.html === undefined) mkdirSync(dirname(resolve(io.cwd, html)), { recursive: true })
+  const entries = Object.values(options.programs ?? {}).flatMap(({ entry }) => (typeof entry === 'string' ? [entry] : []))
+  const inputs = [...parts, ...entries.map((entry) => resolve(io.cwd, dirname(file), entry))]
+  validateOutputs(
+    [['--html', html]],
+    inputs.map((input) => ["campaign's code", input]),
+    io.cwd,
+  )
+  const snapshot = takeSnapshot(parts)
+  const runner =
+    queue === undefined ? createLocalCampaignRunner(file, snapshot, workers) : await createQueueCampaignRunner(file, snapshot, queue, io)
+
+  const progress = options.quiet ? silentProgress() : createCommandProgress(json, io)
+  const { signal, end } = handleInterrupts(io, progress, 'the campaign')
+  const onProgress = (runs: number): void => progress.show(plural(runs, 'run'))
+  const onViolation = (violation: CampaignViolation): void => {
+    progress.clear()
+    io.stderr.write(`${describeRun(violation)}: ${visible(`${violation.property} is violated; replay: '${violation.replay}'`)}\n`)
+  }
+  const campaign = new Campaign({ ...settings, needsHtml: html !== undefined, signal, onProgress, onViolation }, runner)
+  let error: UserError | undefined
+  try {
+    await campaign.run()
+  } catch (thrown) {
+    if (!isUserError(thrown) || (campaign.violations.size === 0 && !(thrown instanceof QueueOutageError))) throw thrown
+    error = thrown
+  } finally {
+    progress.clear()
+    end()
+    await runner.end?.()
+  }
+
+  const violations = settings.seeds.flatMap((seed) => campaign.violations.get(seed) ?? [])
+  const verdict = violations.length > 0 ? 'violated' : campaign.pass === undefined ? 'inconclusive' : 'holds'
+  const result = campaign.pass ?? summarizeFindings(campaign, signal.aborted ? 'it was interrupted' : (error?.message ?? campaign.failure))
+  const document = { verdict, violations: violations.map(({ html: _, ...violation }) => violation), ...result }
+  if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
+  else if (verdict !== 'holds' || !options.quiet) io.stdout.write(`${[...violations.map(formatViolation), result.summary].join('\n\n')}\n`)
+  if (html !== undefined && violations[0]?.html !== undefined) saveText(violations[0].html, html, io, '--html')
+  if (error !== undefined && verdict !== 'violated') throw error
+  return signal.aborted ? exitStatus.interrupted : applyFailOnWarning(exitStatus[verdict], result, { failOnWarning }, io)
+}
+
+/** @throws UserError `bad-option` for a flag or an option that is invalid or would have no effect */
+function resolveSettings(
+  file: string,
+  { options }: LoadedCampaign,
+  command: Commander,
+): Pick<CampaignPlan, 'seeds' | 'runs' | 'timeMs' | 'failFast' | 'warnings'> {
+  const { runs, time, seed = options.seed ?? 1, seeds, failFast = false, queue } = command.opts<CampaignFlags>()
+  const otherFlags = Object.keys(command.opts()).filter((name) => !flagNames.includes(name))
+  rejectOptions(command, otherFlags, `applies to models, but ${file} exports the options of checkCluster`)
+  if (seeds === undefined) rejectOptions(command, ['failFast'], 'requires --seeds in a campaign')
+  else rejectOptions(command, ['seed'], 'cannot be combined with --seeds')
+  if (queue !== undefined) rejectOptions(command, ['workers'], 'cannot be combined with --queue, whose workers set their own')
+  validateClusterOptions(options)
+  for (const name of ['replay', 'signal', 'onProgress'] as const)
+    if (options[name] !== undefined) throw badOption(`${file}: ${name} does not apply to a campaign; pass it to checkCluster in the test`)
+  const limits = (runs ?? time) === undefined ? options : { runs, timeMs: time === undefined ? undefined : parseDuration(time) }
+  const hasUnknownCode = queue !== undefined && (options.driver ?? options.maelstrom) !== undefined
+  return {
+    seeds: seeds === undefined ? [seed] : parseSeeds(seeds),
+    runs: limits.runs ?? (limits.timeMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY),
+    timeMs: limits.timeMs ?? Number.POSITIVE_INFINITY,
+    failFast,
+    warnings: hasUnknownCode
+      ? ["The nodes are other processes, so the workers' copies of their code were not compared with this one."]
+      : [],
+  }
+}
+
+/**
+ * Returns the result of a campaign that has not passed.
+ * @param reason why the campaign did not finish, if it did not
+ */
+function summarizeFindings({ coverage, violations }: Campaign, reason: string | undefined): ClusterResult {
+  const sample = coverage?.sample ?? createSample([])
+  const found = `Found ${plural(violations.size, 'violation')} in ${plural(sample.runs, 'simulated run')}.`
+  const summary = reason === undefined ? found : `${found} The campaign did not finish: ${visible(reason)}.`
+  return { ...sample, untested: [], warnings: [], summary }
+}
+
+function describeRun({ seed, runs }: CampaignViolation): string {
+  return `seed ${seed}, run ${formatCount(runs)}`
+}
+
+function formatViolation(violation: CampaignViolation): string {
+  const { message, stack } = violation
+  const cause = stack === undefined ? '' : `\ncause: ${String(stack).split('\n').map(visible).join('\n')}`
+  return `${describeRun(violation)}: ${message}${cause}`
+}

@@ -1,0 +1,82 @@
+/**
+ * Connects the jobs of a campaign to the local pool and to the queue.
+ *
+ * The jobs run in processes. In a worker thread, a program would see another `process`, standard output and `isMainThread` than it does in
+ * production, and in the test that replays its failure.
+ */
+import type { Io } from '../io.ts'
+import { openQueue } from '../jobs/connection.ts'
+import type { JobService } from '../jobs/consumer.ts'
+import { ThreadRunner } from '../jobs/job-runner.ts'
+import { maxTries } from '../jobs/queue.ts'
+import { compareLateFiles, type FileSnapshot } from '../jobs/snapshot.ts'
+import { submit } from '../jobs/submit.ts'
+import { TaskThread, type ThreadOptions } from '../jobs/task-thread.ts'
+import { commandText } from '../output/command-text.ts'
+import { packageBuild } from '../package.ts'
+import type { CampaignRunner } from './campaign.ts'
+import { type CampaignJob, type CampaignOutcome, type CampaignTask, campaignTopic } from './job.ts'
+
+const threadOptions: ThreadOptions = { processOutput: 'pipe', tries: maxTries }
+/** The time for which a queue worker keeps a process for the next job of its campaign. */
+const maxIdleMs = 10_000
+
+/** A sandbox that has refused an operation would reject all later runs. */
+function needsRestart(outcome: CampaignOutcome): boolean {
+  return 'failed' in outcome || outcome.hasLeakedMemory === true || 'error' in (outcome.ending ?? {})
+}
+
+export function createLocalCampaignRunner(file: string, { parts, edition }: FileSnapshot, workers: number): CampaignRunner {
+  const pool = new ThreadRunner<CampaignTask, CampaignOutcome>(workers, { ...threadOptions, needsRestart })
+  const digests = new Map<string, string>()
+  function* createTasks(jobs: Iterable<CampaignJob>): Generator<CampaignTask> {
+    for (const job of jobs) yield { campaign: file, edition, job }
+  }
+  return {
+    run: (jobs, signal, done) =>
+      pool.run(createTasks(jobs), signal, (index, outcome: CampaignOutcome) => {
+        const changed = compareLateFiles(outcome.lateFiles ?? {}, parts, digests)
+        done(index, changed.length === 0 ? outcome : { failed: `the campaign has changed (${changed.join(', ')}); start it again` })
+      }),
+    end: () => pool.end(),
+  }
+}
+
+export async function createQueueCampaignRunner(file: string, snapshot: FileSnapshot, url: string, io: Io): Promise<CampaignRunner> {
+  const noWorkerHint = `no worker is available for this campaign yet; start one: ${commandText('worker', [file], [])} --queue <url>`
+  // Every submitted batch must finish, so a longer backlog would overrun the time limit.
+  const common = { topic: campaignTopic(file), build: packageBuild(), snapshot, noWorkerHint, backlog: 1 }
+  const connection = await openQueue(url, io)
+  return {
+    run: (payloads, signal, done) => submit<CampaignOutcome>(connection, { ...common, payloads, signal, done }, io),
+    end: async () => connection.close(),
+  }
+}
+
+/** Returns the function with which a queue worker runs a job. Idle processes exit with the worker. */
+export function createCampaignHandler(file: string): JobService['run'] {
+  const idle = new Map<TaskThread, { readonly campaignId: string; readonly timer: NodeJS.Timeout }>()
+  return async (payload, edition, signal) => {
+    const job = payload as CampaignJob
+    const thread = [...idle].find(([, { campaignId }]) => campaignId === job.campaignId)?.[0] ?? new TaskThread(threadOptions)
+    clearTimeout(idle.get(thread)?.timer)
+    idle.delete(thread)
+    const end = (): Promise<void> => {
+      idle.delete(thread)
+      return thread.end()
+    }
+    const outcome = await thread.run<CampaignOutcome>({ campaign: file, edition, job }, signal)
+    if (outcome === null || needsRestart(outcome)) await end()
+    else idle.set(thread, { campaignId: job.campaignId, timer: setTimeout(end, maxIdleMs).unref() })
+    const subject = job.total === undefined ? `seed ${job.seed}, runs ${job.first + 1} to ${job.end}` : 'summary'
+    return outcome && { outcome, line: `${file}: ${subject}: ${describeOutcome(outcome)}`, hasVerdict: !('failed' in outcome) }
+  }
+}
+
+function describeOutcome(outcome: CampaignOutcome): string {
+  if ('failed' in outcome) return outcome.failed
+  const { ending } = outcome
+  if (ending === undefined) return 'no violation'
+  if ('violation' in ending) return `${ending.violation.property} is violated`
+  return 'error' in ending ? ending.error : 'the campaign must start again without shortcuts'
+}
