@@ -8,6 +8,8 @@ export interface Coverage {
   readonly acceptedCalls: string[]
   /** The last error of each call. It is text in a `BatchCoverage`. */
   readonly errors: Record<string, unknown>
+  /** Sentences for the summary about how the programs have exited. */
+  readonly notes: string[]
   hasTestedHistory: boolean
   hasStoredData: boolean
   hasStartedTimer: boolean
@@ -28,7 +30,7 @@ export interface BatchCoverage extends Coverage {
 
 export function createCoverage(faults: readonly ClusterFaultKind[]): Coverage {
   const activity = { hasTestedHistory: false, hasStoredData: false, hasStartedTimer: false }
-  return { sample: createSample(faults), acceptedCalls: [], errors: {}, runsCutShort: 0, ...activity }
+  return { sample: createSample(faults), acceptedCalls: [], errors: {}, notes: [], runsCutShort: 0, ...activity }
 }
 
 export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCoverage {
@@ -39,6 +41,7 @@ export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCo
     sample: mergeSamples(one.sample, other.sample),
     acceptedCalls: [...new Set([...one.acceptedCalls, ...other.acceptedCalls])],
     errors: { ...one.errors, ...other.errors },
+    notes: [...new Set([...one.notes, ...other.notes])],
     hasTestedHistory: one.hasTestedHistory || other.hasTestedHistory,
     hasStoredData: one.hasStoredData || other.hasStoredData,
     hasStartedTimer: one.hasStartedTimer || other.hasStartedTimer,

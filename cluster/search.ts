@@ -44,6 +44,8 @@ const noDeadlines: Deadlines = { search: Number.POSITIVE_INFINITY, probing: Numb
 
 interface SearchSettings {
   readonly isExact: boolean
+  /** The package to name in the summary as the reason for exact runs. */
+  readonly statefulPackage?: string | undefined
   readonly deadlines?: Deadlines
   /** Fixed time scales, which make each plan independent of the runs before it. Without them, the search learns from every run. */
   readonly scales?: ScaleMeasurements | undefined
@@ -56,7 +58,15 @@ interface BatchResult {
 }
 
 /** The error for a run that took a shortcut and differs from its exact execution. The search then starts again without shortcuts. */
-export class UnsafeShortcut extends Error {}
+export class UnsafeShortcut extends Error {
+  /** The shared package whose state has made the difference, if it is known. */
+  readonly statefulPackage: string | undefined
+
+  constructor(statefulPackage: string | undefined) {
+    super('a run differs from its exact execution')
+    this.statefulPackage = statefulPackage
+  }
+}
 
 /** Calls `body` in the sandbox, once the host is installed and the user's libraries are loaded. */
 export function withClusterTest<T>(options: AnyClusterOptions, host: NodeHost, body: (test: ClusterTest) => Promise<T>): Promise<T> {
@@ -79,7 +89,8 @@ export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promi
       if (!(error instanceof UnsafeShortcut)) throw error
       // A third of the default time remains however late this happens.
       const earliestMs = options.timeMs === undefined ? clock.now() - (2 / 3) * defaultLimitsMs.search : startedMs
-      return new ClusterSearch(test, { deadlines: createDeadlines(options, Math.max(startedMs, earliestMs)), isExact: true }).sample()
+      const deadlines = createDeadlines(options, Math.max(startedMs, earliestMs))
+      return new ClusterSearch(test, { deadlines, isExact: true, statefulPackage: error.statefulPackage }).sample()
     }
   })
 }
@@ -103,11 +114,12 @@ export class ClusterSearch {
   readonly #deadlines: Deadlines
   /** Whether every run is exact; see `RunMode`. Otherwise only audits and reports are. */
   #isExact: boolean
+  readonly #statefulPackage: string | undefined
   readonly #warnings: Set<string>
   #isShrinking = false
   #hasReachedDefaultLimit = false
 
-  constructor(test: ClusterTest, { isExact, deadlines = noDeadlines, scales }: SearchSettings) {
+  constructor(test: ClusterTest, { isExact, statefulPackage, deadlines = noDeadlines, scales }: SearchSettings) {
     const { nodes = test.host.roles?.length ?? 3, calls = {}, network, linearizable, clockSkewMs } = test.options
     const kinds: readonly ClusterFaultKind[] = test.host.roles === undefined ? defaultFaults : selectableFaults
     const { faults = kinds.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
@@ -124,6 +136,7 @@ export class ClusterSearch {
     this.#learnsScales = scales === undefined
     this.#deadlines = deadlines
     this.#isExact = isExact
+    this.#statefulPackage = statefulPackage
     this.#warnings = test.sandbox.warnings
     const outside = Object.keys(calls).filter((name) => linearizable !== undefined && !Object.hasOwn(linearizable.operations, name))
     if (outside.length > 0) this.#warnings.add(`linearizable ignores ${outside.join(', ')}, which ${linearizable?.name} does not define.`)
@@ -200,7 +213,7 @@ export class ClusterSearch {
     if (isAudited) {
       const exact = await this.#run(plan, { ...mode, isExact: true })
       if (run.tookShortcut && exact.simulator.violation !== null) return this.#shrinkExactly(exact)
-      this.#requireRepeat(run, exact)
+      await this.#requireRepeat(run, exact)
     }
     if (this.#learnsScales) this.#scales.learn(run.simulator)
     return { eventCount: run.simulator.eventCount }
@@ -262,7 +275,11 @@ export class ClusterSearch {
     return run
   }
 
-  #count({ simulator, history, hasStoredData }: UserWorkload): void {
+  #count({ simulator, history, hasStoredData, shutdownListeners }: UserWorkload): void {
+    const unstopped = shutdownListeners
+      .filter(({ spared }) => spared.includes('stop') || !this.#faults.includes('stop'))
+      .map(({ program }) => `${program} listens for SIGTERM, but no fault sent it; list 'stop' in faults to test its shutdown.`)
+    for (const note of [...simulator.notes, ...unstopped]) if (!this.#coverage.notes.includes(note)) this.#coverage.notes.push(note)
     this.#coverage.hasStoredData ||= hasStoredData
     this.#coverage.hasStartedTimer ||= simulator.timersMs.length > 0
     if (simulator.isCutShort) this.#coverage.runsCutShort++
@@ -287,7 +304,7 @@ export class ClusterSearch {
     const { defaultRuns } = this.#test.host
     if (found.tookShortcut) {
       const exact = await this.#run(found.simulator.plan, reporting)
-      if (exact.simulator.violation === null) throw new UnsafeShortcut()
+      if (exact.simulator.violation === null) throw new UnsafeShortcut(await this.#findStatefulPackage(exact))
       if (exact.simulator.violation.property !== found.simulator.violation?.property) return this.#shrinkExactly(exact)
     }
     this.#isShrinking = true
@@ -303,7 +320,7 @@ export class ClusterSearch {
     for (const { simulator } of [shrunk, found]) {
       const run = await this.#run(simulator.plan, reporting)
       if (run.simulator.violation === null) continue
-      this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
+      await this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
       return { run, runs: this.#coverage.sample.runs, notes: [...this.#warnings, ...(await this.#explainRefusals(run))] }
     }
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
@@ -316,7 +333,7 @@ export class ClusterSearch {
   }
 
   /** Different values alone, such as IDs from a global counter, are harmless as long as the same events happen at the same times. */
-  #requireRepeat(first: UserWorkload, second: UserWorkload): void {
+  async #requireRepeat(first: UserWorkload, second: UserWorkload): Promise<void> {
     const logs = [first.simulator.log ?? [], second.simulator.log ?? []] as const
     const findDifference = (describe: (step: LoggedStep) => string): string | null => {
       const [one, other] = logs.map((log) => [...log.map(describe), 'the end of the run']) as [string[], string[]]
@@ -329,13 +346,22 @@ export class ClusterSearch {
     )
     const ofValues = findDifference(({ sent, outputs }) => JSON.stringify([sent, outputs.filter(([kind]) => kind !== 'console')]))
     const [one, other] = [first, second].map(({ simulator }) => simulator.violation?.property)
-    if (first.tookShortcut && ((ofEvents ?? ofValues) !== null || one !== other)) throw new UnsafeShortcut()
+    if (first.tookShortcut && ((ofEvents ?? ofValues) !== null || one !== other))
+      throw new UnsafeShortcut(await this.#findStatefulPackage(await this.#run(first.simulator.plan, reporting)))
     if (ofEvents !== null) throw this.#createRepeatError(ofEvents)
     if (one !== other) throw this.#createRepeatError(`${one ?? other} was violated in only one of two executions`)
     if (ofValues !== null)
       this.#warnings.add(
         `Runs do not repeat exactly: messages, stored values or results differ, so a replay may fail; ${this.#repeatRemedy}.`,
       )
+  }
+
+  /** Repeats an exact run with fewer and fewer shared packages, and returns the one without which it no longer differs. */
+  async #findStatefulPackage(exact: UserWorkload): Promise<string | undefined> {
+    return this.#test.host.findStatefulPackage?.(async () => {
+      if (clock.now() >= this.#deadlines.search) return undefined
+      return describeOutcome(await this.#run(exact.simulator.plan, { ...reporting, isExact: false })) !== describeOutcome(exact)
+    })
   }
 
   get #repeatRemedy(): string {
@@ -415,14 +441,25 @@ export class ClusterSearch {
       ...describeSample(this.#coverage.sample),
       `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
       ...[...reasons].map(([name, reason]) => `${name} was not tested: ${reason}.`),
+      ...this.#coverage.notes.toSorted(),
     ]
     if (this.#hasReachedDefaultLimit)
       lines.push(`The search stopped after ${defaultLimitsMs.search / 1000} s. Give runs for a sample that is the same on every machine.`)
     // Shared packages are the only shortcut that programs take.
-    if (this.#isExact && this.#test.host.roles !== undefined)
-      lines.push('A package keeps state, so each start evaluated all packages, which is slower.')
+    if (this.#isExact && this.#test.host.roles !== undefined) lines.push(describeStatefulPackage(this.#statefulPackage))
     return { ...this.#coverage.sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }
   }
+}
+
+function describeStatefulPackage(name: string | undefined): string {
+  const problem = 'keeps state, so each start evaluated all packages, which is slower.'
+  return name === undefined ? `A package ${problem}` : `The package ${name} ${problem} Add '${name}' to the program's isolate.`
+}
+
+/** Returns text that is equal for two logged runs if they differ at most in their console output. */
+function describeOutcome({ simulator: { log, violation } }: UserWorkload): string {
+  const steps = log?.map(({ node, text, atMs, sent, outputs }) => [node, text, atMs, sent, outputs.filter(([kind]) => kind !== 'console')])
+  return JSON.stringify([violation?.property, steps])
 }
 
 function listProperties({ always, eventually, linearizable }: AnyClusterOptions): string[] {

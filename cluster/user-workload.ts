@@ -7,7 +7,7 @@ import { CallHistory, isAssertionError } from './call-history.ts'
 import { DiskDevice, FrozenReads } from './disk.ts'
 import type { OrderedChannel } from './engine/network.ts'
 import type { PlannedCall } from './engine/plan.ts'
-import type { ClusterSimulator, ClusterViolation, ClusterWorkload, Incarnation } from './engine/simulator.ts'
+import type { ClusterSimulator, ClusterViolation, ClusterWorkload, Incarnation, NodeRole } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
 import { interceptReads } from './intercept-reads.ts'
 import type { NodeHost, RunOutside } from './node-host.ts'
@@ -87,6 +87,12 @@ export class UserWorkload implements ClusterWorkload {
 
   get hasStoredData(): boolean {
     return this.#disks.some(({ contents }) => contents.size > 0) || this.#test.host.files?.hasStoredData(this.simulator) === true
+  }
+
+  /** The roles of the nodes that listened for SIGTERM in their latest lives. */
+  get shutdownListeners(): NodeRole[] {
+    const listening = this.#nodes.filter(({ node }) => findProcess(node)?.listeners.listenerCount('SIGTERM'))
+    return listening.flatMap(({ node }) => this.simulator.roles?.[node.id] ?? [])
   }
 
   get tookShortcut(): boolean {

@@ -57,7 +57,7 @@ export class Campaign {
   readonly #runner: CampaignRunner
   readonly #deadline: number
   #searches: readonly SeedSearch[] = []
-  #isExact = false
+  #mode: Pick<CampaignJob, 'isExact' | 'statefulPackage'> = { isExact: false, statefulPackage: undefined }
   /** The totals of the batches that have passed, from which the speed is estimated. */
   #timed = { runs: 0, ms: 0 }
   /** The final ending of a seed that also ends the other seeds. */
@@ -81,7 +81,7 @@ export class Campaign {
     }
     if (this.#ending === undefined || 'violation' in this.#ending) return
     if ('error' in this.#ending) throw badOption(this.#ending.error)
-    this.#isExact = true
+    this.#mode = { isExact: true, statefulPackage: this.#ending.statefulPackage }
     this.#timed = { runs: 0, ms: 0 }
     this.#ending = this.coverage = undefined
     await this.run()
@@ -125,7 +125,7 @@ export class Campaign {
   #takeBatch(search: SeedSearch, size: number): CampaignJob {
     const { seed, scales, next: first } = search
     search.next = Math.min(first + size, this.#plan.runs)
-    return { campaignId: this.#id, seed, first, end: search.next, scales, isExact: this.#isExact, needsHtml: this.#plan.needsHtml }
+    return { campaignId: this.#id, seed, first, end: search.next, scales, ...this.#mode, needsHtml: this.#plan.needsHtml }
   }
 
   async #runStage(jobs: Iterable<CampaignJob>): Promise<void> {

@@ -9,15 +9,17 @@ import type { SourceDigests } from '../loading/source-digests.ts'
 
 /** A batch: the runs of one seed with the indexes from `first` to `end - 1`. */
 export interface CampaignJob {
-  /** A process serves one campaign only, so that the next one loads the files afresh. */
+  /** A random ID of the campaign. A process serves one campaign only, so that the next one loads the files afresh. */
   readonly campaignId: string
   readonly seed: number
   readonly first: number
   readonly end: number
-  /** The time scales are absent in the first batch of a seed, which measures them. */
+  /** The time scales of the cluster. They are absent in the first batch of a seed, which measures them. */
   readonly scales: ScaleMeasurements | undefined
-  /** See `RunMode`. */
+  /** Whether the runs take no shortcuts; see `RunMode`. */
   readonly isExact: boolean
+  /** The package that has made exact runs necessary, if it is known. */
+  readonly statefulPackage: string | undefined
   readonly needsHtml: boolean
   /** The coverage of the whole campaign. If it is present, the runs have been made, and the job judges the pass. */
   readonly total?: BatchCoverage
@@ -36,9 +38,12 @@ export interface CampaignViolation {
 }
 
 /** The event that ends the search of a seed: a violation, a rejection of the test, or an `UnsafeShortcut`. */
-export type SearchEnding = { readonly violation: CampaignViolation } | { readonly error: string } | { readonly needsExactRuns: true }
+export type SearchEnding =
+  | { readonly violation: CampaignViolation }
+  | { readonly error: string }
+  | { readonly needsExactRuns: true; readonly statefulPackage?: string | undefined }
 
-/** The members that a job has got far enough to determine. */
+/** The result of a job. It has only the members that the job has got far enough to determine. */
 export interface BatchReport {
   readonly coverage?: BatchCoverage
   readonly scales?: ScaleMeasurements

@@ -59,7 +59,7 @@ async function loadCampaign({ campaign, edition }: CampaignTask, cwd: string): P
   }
   return async (job) => {
     const report = await run(job).catch((error: unknown): BatchReport => {
-      if (error instanceof UnsafeShortcut) return { ending: { needsExactRuns: true } }
+      if (error instanceof UnsafeShortcut) return { ending: { needsExactRuns: true, statefulPackage: error.statefulPackage } }
       return { ending: { error: isUserError(error) ? error.message : (Object(error).stack ?? thrownText(error)) } }
     })
     for (const path of sourceFilesOf(main)) if (!parts.includes(path)) recordFile(path)
@@ -69,8 +69,9 @@ async function loadCampaign({ campaign, edition }: CampaignTask, cwd: string): P
   }
 }
 
-async function runJob(test: ClusterTest, { seed, first, end, scales, isExact, needsHtml, total }: CampaignJob): Promise<BatchReport> {
-  const search = new ClusterSearch({ ...test, options: { ...test.options, seed } }, { isExact, scales })
+async function runJob(test: ClusterTest, job: CampaignJob): Promise<BatchReport> {
+  const { seed, first, end, needsHtml, total } = job
+  const search = new ClusterSearch({ ...test, options: { ...test.options, seed } }, job)
   if (total !== undefined) return { pass: await search.concludeCampaign(total, end) }
   const startedMs = clock.wall()
   const { failed, ...measured } = await search.runBatch(first, end)

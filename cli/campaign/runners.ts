@@ -21,7 +21,7 @@ const threadOptions: ThreadOptions = { processOutput: 'pipe', tries: maxTries }
 /** The time for which a queue worker keeps a process for the next job of its campaign. */
 const maxIdleMs = 10_000
 
-/** A sandbox that has refused an operation would reject all later runs. */
+/** Returns whether a process must be replaced after a job. A sandbox that has refused an operation would reject all later runs. */
 function needsRestart(outcome: CampaignOutcome): boolean {
   return 'failed' in outcome || outcome.hasLeakedMemory === true || 'error' in (outcome.ending ?? {})
 }

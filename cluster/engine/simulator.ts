@@ -240,6 +240,8 @@ export class ClusterSimulator {
   deliveryCount = 0
   /** The number of programs that have exited for good. */
   finishedCount = 0
+  /** Sentences about exits that are no violation, but that the summary of a pass must mention. */
+  readonly notes: Set<string> = new Set()
   /** The calls that were made and the faults that took effect, with their actual nodes and times. */
   readonly effectiveSteps: Set<CallOrFault> = new Set()
   /** The longest timer of each order of magnitude that a node has started, indexed by the binary logarithm of its delay. */

@@ -62,6 +62,7 @@ export class Supervisor {
       simulator.endProcess(node, text, null)
       return
     }
+    if (status !== 0 && status !== 'SIGTERM') simulator.notes.add(`In some runs, ${simulator.roles?.[node.id]?.program} ${text}.`)
     const steps = [...simulator.effectiveSteps]
     const followsCall = steps.some(({ kind, atMs }) => kind === 'call' && atMs >= node.startMs)
     if (downtimeMs !== undefined || (wasSignalled && followsCall)) {

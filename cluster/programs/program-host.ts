@@ -108,7 +108,11 @@ export class ProgramHost implements NodeHost {
         .filter((name) => !loaded.includes(name))
         .map((name) => `programs.${program}.isolate lists ${name}, which was never loaded${suggest(name, loaded)}`),
     )
-    return [...new Set(warnings), ...this.#warnings]
+    return [...new Set(warnings)]
+  }
+
+  listWarnings(): string[] {
+    return [...this.#warnings]
   }
 
   #createRegistry(entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {

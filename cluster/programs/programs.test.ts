@@ -67,14 +67,16 @@ describe('a crash', () => {
 
   it('causes no false alarm by leaving a shared package locked', async () => {
     const locate = createProject({
-      'main.mjs': `import lock from 'mutex'; await lock(); export { lock }`,
-      'node_modules/mutex/index.js': `let last = Promise.resolve()
+      'main.mjs': `import lock from 'wrapper'; await lock(); export { lock }`,
+      'node_modules/wrapper/index.js': `module.exports = require('mutex')`,
+      'node_modules/helper/index.js': '',
+      'node_modules/mutex/index.js': `require('helper'); let last = Promise.resolve()
         module.exports = () => (last = last.then(() => new Promise((done) => setTimeout(done, 20))))`,
     })
     const run = (isolate: string[]) =>
       check({ programs: { app: { entry: locate('main.mjs'), isolate } }, calls: { lock: (node) => node.lock() } })
-    expect((await run([])).summary).toContain('A package keeps state')
-    expect((await run(['mutex'])).summary).not.toContain('A package keeps state')
+    expect((await run([])).summary).toContain('The package mutex keeps state')
+    expect((await run(['mutex'])).summary).not.toContain('keeps state')
   })
 })
 

@@ -158,6 +158,12 @@ describe('the fault stop', () => {
     await checkBuffer('setTimeout(save, 40_000)', { graceMs: 45_000 })
   })
 
+  it('says in a pass that a shutdown was too slow, or not tested', async () => {
+    const source = `process.on('SIGTERM', () => setInterval(() => {}, 10_000))`
+    expect((await check(source)).summary).toContain('In some runs, app is killed by SIGKILL, 30,000 ms after SIGTERM.')
+    expect((await check(source, {}, { spare: ['crash'] })).summary).toContain('app listens for SIGTERM, but no fault sent it')
+  })
+
   it('reports a rejection in the listener', async () => {
     await expect(checkBuffer(`await save(); throw new Error('planted')`)).rejects.toThrow('app throws Error: planted')
   })
