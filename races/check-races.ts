@@ -65,7 +65,7 @@ export async function searchForRaces(
 interface FailedExecution {
   readonly execution: RaceExecution
   readonly problem: RaceProblem
-  /** See `scheduleCosts`. */
+  /** The cost of the schedule, which grows with its preemptions and late replies; see `scheduleCosts`. */
   readonly cost: number
 }
 

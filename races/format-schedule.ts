@@ -75,7 +75,9 @@ function listSubjects(entry: RaceLogEntry): string[] {
   return [...reads, ...writes].map((name) => name.replace(/\(.*/s, '').toLowerCase())
 }
 
-/** The columns and joins that an ORM lists would push the table and the condition off the line. */
+/**
+ * Abbreviates a SQL statement for a report. The columns and joins that an ORM lists would push the table and the condition off the line.
+ */
 function shortenSql(text: string): string {
   return text
     .replace(/\b(select(?: distinct)?) (?:(?!\bfrom\b).){60,}(?= from\b)/gi, '$1 …')

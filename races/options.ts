@@ -113,7 +113,7 @@ export interface AnyRaceOptions extends GivenRaceOptions {
 /** The name under which `recover` runs as a call. */
 export const recoveryName = 'recover'
 
-/** The serial oracle runs every order of the calls, and a replay string has one letter per call. */
+/** The maximum number of concurrent calls. The serial oracle runs every order of the calls, and a replay string has one letter per call. */
 const maxCalls = { withoutCheck: 5, withCheck: 26 }
 
 const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null

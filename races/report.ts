@@ -51,7 +51,10 @@ export interface RaceSummary {
 }
 
 const maxSerialLines = 6
-/** Outcomes with more characters are compared with one serial order, in this many parts of this width. */
+/**
+ * The limits of a brief report. If the outcomes take more than `characters`, the report compares with only one serial order, and shows at
+ * most `parts` differences of `width` characters.
+ */
 const maxBrief = { characters: 1200, parts: 6, width: 340 }
 
 const faultPhrases: Readonly<Record<RaceFaultKind, string>> = {

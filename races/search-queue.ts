@@ -12,7 +12,7 @@ import { withSchedulerRuntime } from './scheduler/runtime.ts'
 /** The time after an abort at which user code that has not ended is assumed to wait forever. */
 const fenceTimeoutMs = 60_000
 
-/** The end of the latest task. */
+/** A promise that settles when the latest queued task has ended. */
 let queue: Promise<unknown> = Promise.resolve()
 /** The aborted searches whose code is still running. It maps the promise of each to the files from which its packages are resolved. */
 const stragglers = new Map<Promise<unknown>, readonly string[]>()

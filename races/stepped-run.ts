@@ -20,11 +20,11 @@ import type { RaceLogEntry } from './scheduler/types.ts'
 
 /** The I/O that tasks have been seen to do. The runs of one check share it. */
 export interface IoUsage {
-  /** Whether they send operations that the scheduler controls. */
+  /** Whether the tasks send operations that the scheduler controls. */
   hasOperations?: boolean
-  /** Whether they use a database or uncontrolled files, whose real clock virtual time must not outrun. */
+  /** Whether the tasks use a database or uncontrolled files, whose real clock virtual time must not outrun. */
   hasRealClock?: boolean
-  /** The first process or thread that they wait for without the scheduler's knowledge, as a noun phrase. */
+  /** The first process or thread that the tasks wait for without the scheduler's knowledge, as a noun phrase. */
   remote?: string | undefined
 }
 

@@ -1,4 +1,7 @@
-/** Installs adapters in the project's client libraries, and calls their sessions. */
+/**
+ * Installs adapters in the project's client libraries, and calls the methods of their sessions. A session is the state of one adapter
+ * during a search; see adapter.ts.
+ */
 import { join } from 'node:path'
 import { Patches } from '../../runtime/patches.ts'
 import { SearchCancellation } from '../scheduler/cancellation.ts'
@@ -11,7 +14,7 @@ export class AdapterSet {
   readonly patches: Patches = new Patches()
   readonly modules: ProjectModules
   readonly cancellation: SearchCancellation
-  /** The latest call of a method of the sessions. */
+  /** The promise of the latest call to the sessions' methods, such as `beginRun` or `snapshot`. */
   sessionWork: Promise<unknown> = Promise.resolve()
   readonly #sessions: AdapterSession[] = []
 

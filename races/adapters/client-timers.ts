@@ -16,8 +16,8 @@ import type { AdapterEnvironment, AdapterSession } from './adapter.ts'
 import { databaseClients } from './wire/socket-layer.ts'
 
 /**
- * The files whose longer timers wait, besides those of `databaseClients`. The delays after which ioredis reconnects are left out, because
- * a run may be waiting for a command that needs the new connection.
+ * Matches the library files, besides `databaseClients`, whose timeouts are postponed while a run is busy. The delays after which ioredis
+ * reconnects are left out, because a run may be waiting for a command that needs the new connection.
  */
 const timeoutFiles =
   /node_modules[\\/]((pg|pg-pool|mysql2|knex|tarn|generic-pool|sequelize-pool)[\\/]|ioredis[\\/]built[\\/](Redis|Command)\.js$)/

@@ -56,7 +56,7 @@ export class ProjectModules {
   }
 }
 
-/** Returns the result, or nothing if the function throws. */
+/** Returns the result of `action` as an array of one element, or an empty array if `action` throws. */
 function tryCall<T>(action: () => T): T[] {
   try {
     return [action()]

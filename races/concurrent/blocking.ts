@@ -12,7 +12,10 @@ import { resolveLockExpiry } from '../../properties/specs/lock.ts'
 import { type VerifyOptions, verifyOperations } from '../../properties/verify.ts'
 import type { ClientCall } from './program.ts'
 
-/** An observer that follows all other operations. It is legal if the blocked operation that its input numbers is not. */
+/**
+ * The name of a synthetic read-only operation that is placed after all others. Its input is the index of a blocked operation, and it is
+ * legal if the specification forbids that operation in the final state.
+ */
 const staysBlocked = '~stays blocked'
 
 export class BlockingJudge {

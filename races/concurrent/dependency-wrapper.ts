@@ -251,7 +251,7 @@ function formatOperand(value: unknown): string {
   return isLarge ? `[${getClassName(value) || 'Object'}]` : formatValue(value)
 }
 
-/** Returns an empty string for a plain object. */
+/** Returns the name of an object's class, or an empty string for a plain object. */
 function getClassName(value: object): string {
   const { constructor } = value
   return typeof constructor === 'function' && constructor !== Object ? constructor.name : ''

@@ -1,4 +1,8 @@
-/** Compares one run with the outcomes of the serial orders. The functions here run nothing, and change none of their arguments. */
+/**
+ * Compares one run with the outcomes of the serial orders. The functions here run nothing, and change none of their arguments.
+ *
+ * A *pattern* is the outcome of a serial order with wildcards for generated values, such as IDs and times; see outcome-pattern.ts.
+ */
 import type { RaceExecution } from '../executor.ts'
 import type { RaceFaultKind } from '../scheduler/faults.ts'
 import type { RunCall } from '../scheduler/run.ts'
@@ -18,7 +22,7 @@ export interface ComparisonRules {
   readonly ignoresResults: boolean
 }
 
-/** The outcomes of one serial order with the same expiries. */
+/** The outcomes of the runs of one serial order in which the same keys expire at the same points. */
 export interface SerialReference {
   /** The names of the calls in order, without those that a busy reply has aborted or a fault has left undone. */
   readonly order: readonly string[]
@@ -155,7 +159,10 @@ function createResultExcuse(
   }
 }
 
-/** Returns the call of which a fault has performed a part twice. No order of single calls need then explain the results. */
+/**
+ * Returns the call that a fault has caused to do part of its work twice, if any. The results then need not match a serial order, in which
+ * each call runs once.
+ */
 function findBrokenCall({ run: { fault } }: ComparedExecution): string | undefined {
   return fault?.kind === 'replicaLag' ? undefined : fault?.call.name
 }

@@ -24,7 +24,7 @@ export async function groupEffects(effects: Iterable<OutgoingEffect>, harmless?:
   return Object.fromEntries(groups)
 }
 
-/** Returns an outcome in which these effects or files have only their number. */
+/** Returns a copy of an outcome without the contents of the named effects or files, so that only their number is compared. */
 export function dropPayloads(outcome: RaceOutcome, names: ReadonlySet<string>): RaceOutcome {
   const counted = Object.entries(outcome.state).flatMap(([name, value]) =>
     names.has(name) ? [[name, { [unorderedKey]: elementsOf(value)?.map(() => null) ?? [] }] as const] : [],

@@ -12,7 +12,7 @@ export class OracleFindings {
   readonly assumed: WeakSet<RaceOutcomePattern> = new WeakSet()
   /** Whether a run has failed although some ways in which keys can expire or jobs can run were never tried. */
   hasUntriedVariants = false
-  /** The first late unlock of the search. */
+  /** The first case in the search in which a call deleted a lock that had already expired and passed to another call. */
   lateUnlock: LateUnlock | undefined
   /** The sentences that tell the user which calls overlapped even in the serial runs. */
   readonly #overlaps: Set<string> = new Set()

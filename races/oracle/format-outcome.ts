@@ -11,7 +11,7 @@ import type { RaceOutcomePattern } from './outcome-pattern.ts'
 export interface FormattedDifference {
   /** The parts of the outcome, such as `sell = 9` and `table stock = [ { quantity: 9 } ]`. */
   readonly actual: readonly string[]
-  /** The same parts for each pattern. */
+  /** For each serial outcome, its version of the parts in `actual`. */
   readonly expected: readonly (readonly string[])[]
   /** The names of the data and effects that differ. */
   readonly names: readonly string[]
@@ -72,7 +72,10 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
   }
 }
 
-/** Shows only the fields that differ, and none if the numbers do, because a payload may hold credentials. */
+/**
+ * Formats the payloads of one kind of outgoing effect. A payload may hold credentials, so it shows only the fields that differ from the
+ * serial orders, and no fields if the number of effects differs.
+ */
 function formatEffects(value: Json, counterparts: readonly Json[], name: string, isGenerated: GeneratedTest): string {
   const count = elementsOf(value)?.length ?? 0
   const alike = counterparts.filter((other) => elementsOf(other)?.length === count)
@@ -140,7 +143,7 @@ function abridge(value: Json, counterparts: readonly Json[], path: string, isGen
   return Object.fromEntries(kept.map(({ name, shown }) => [name, shown]))
 }
 
-/** Compares a row with the most similar one of each table. */
+/** Reduces a row to the columns in which it differs from the most similar row of each table. */
 function abridgeRow(row: Json, tables: readonly (readonly Json[])[], path: string, isGenerated: GeneratedTest, identifies: boolean): Json {
   const closest = tables.flatMap((table) => sortBy(table, (other) => countDifferences(row, other, path, isGenerated)).slice(0, 1))
   return abridge(row, closest, path, isGenerated, identifies)

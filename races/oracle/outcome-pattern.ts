@@ -112,7 +112,7 @@ export class RaceOutcomePattern {
     return this.#state.some(({ key }) => !isExact(key) && key.match(name, this.outcome.clock, { pairs: [], choices: [] }))
   }
 
-  /** Omits the keys that have expired early in either outcome. */
+  /** Returns the stored data of the expected and the actual outcome, without the keys that have expired early in either. */
   #listLiveState({ state, clock }: RaceOutcome): {
     readonly expected: readonly { readonly name: string; readonly entry: ValuePattern }[]
     readonly entries: readonly (readonly [string, Json])[]

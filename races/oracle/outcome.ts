@@ -15,7 +15,10 @@ export interface RaceOutcome {
   readonly clock: RunClock
 }
 
-/** Every reading of a real or virtual clock, from `setup` until the snapshot, lies between `firstMs` and `lastMs`. */
+/**
+ * The times and ID ranges of a run, from which its generated values are recognized. Every reading of a real or virtual clock, from `setup`
+ * until the snapshot, lies between `firstMs` and `lastMs`.
+ */
 export interface RunClock {
   readonly firstMs: number
   readonly lastMs: number

@@ -9,6 +9,9 @@
  *
  * A call that is refused with a busy reply is like an aborted transaction: the orders without it count too. They run only when
  * needed.
+ *
+ * A *variant* of a serial order is a run in which keys expire, jobs are postponed or the background polls between the calls. Its *answers*
+ * say yes or no to each such opportunity. A *follow-up* is a further run derived from a schedule; see late-retry.ts and late-unlock.ts.
  */
 import { sortBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
@@ -48,7 +51,7 @@ export interface SerialOutcome {
   readonly log: readonly RaceLogEntry[]
 }
 
-/** The runs of one serial order with the same expiries. */
+/** The runs of one serial order in which the same keys expire at the same points. */
 interface SerialSamples extends SerialReference {
   /** Whether no key expires and no job is postponed. */
   readonly isPlain: boolean
@@ -70,7 +73,7 @@ interface SerialRun {
 /** A serial order in which keys expire between the calls, jobs are postponed, or the background polls. */
 interface SerialVariant {
   readonly order: readonly string[]
-  /** See `#runInOrder`. The last is true. */
+  /** For each opportunity in turn, whether the key expires, the job is postponed or the background polls. The last element is true. */
   readonly answers: readonly boolean[]
   /** The element of `SerialRun.ttls` to which the last answer refers. */
   readonly ttlMs: number

@@ -35,7 +35,10 @@ const pieces = /([a-zA-Z\d]+)/
 const wholeUuid = new RegExp(`^${uuid}$`)
 const wholeStreamId = new RegExp(`^${streamId}$`)
 
-/** A shorter value that differs between runs is more likely a counter that `setup` does not reset. */
+/**
+ * The minimum length of a value that counts as generated. A shorter value that differs between runs is more likely a counter that `setup`
+ * does not reset.
+ */
 const minGeneratedLength = 6
 /** The least difference between runs at which a number counts as a generated ID. A closer one is more likely a counter. */
 const minIdDistance = 1000
@@ -46,7 +49,7 @@ const lengthSlack = 3
 export class TextSamples {
   /** The tokens that occur in every run. */
   readonly stable: ReadonlySet<string>
-  /** The other tokens, with the clocks of their runs. */
+  /** The tokens that do not occur in every run, with the clocks of their runs. */
   readonly #varying: readonly { readonly token: string; readonly clock: RunClock }[]
   readonly #isIdField: boolean
   readonly #listIntegers: () => IntegerSample[]

@@ -1,6 +1,8 @@
 /**
  * Schedules the results of crypto, compression and native addons. The run waits for the work within the step that starts it, so its
  * duration cannot affect a schedule. The call then receives the result in a reply step, before which other calls can run.
+ *
+ * A *gate* holds back the callback of a computation until the scheduler chooses its reply step.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { AddonListener } from '../../runtime/addons.ts'

@@ -1,4 +1,8 @@
-/** Refuses the requests of code that outlives its run. */
+/**
+ * Refuses the requests of code that outlives its run.
+ *
+ * A run is *fenced* once its search has been aborted, because another test may then own the data.
+ */
 import { rawContext } from './context.ts'
 import type { Run } from './run.ts'
 

@@ -31,9 +31,11 @@ export interface OperationSpec<T> {
   readonly readsRealClock?: boolean
   /** Whether the request has already been made, so that only its reply is a step. */
   readonly isSent?: boolean
-  /** See `StepChoice.label`. Both steps have it. */
+  /** Returns the description of the operation's send and reply steps; see `StepChoice.label`. */
   readonly label?: () => string
-  /** Whether it only gives up what the server would release if the process died, as a rollback does. A crash does not stop it. */
+  /**
+   * Whether the operation only gives up what the server would release if the process died, as a rollback does. A crash does not stop it.
+   */
   readonly isRelease?: boolean
   /** Returns, after `send`, whether the connection would still be usable if the reply were lost. By default it would. */
   readonly canLoseReply?: () => boolean

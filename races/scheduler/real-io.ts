@@ -13,7 +13,7 @@ import { scheduleAddonResult, scheduleImmediate, scheduleResult } from './comput
 import { type CallContext, currentContext } from './context.ts'
 import type { Run } from './run.ts'
 
-/** A real timer that is longer than this is assumed to be a timeout that will be cancelled, and is not waited for. */
+/** The longest real timer that a run waits for. A longer one is assumed to be a timeout that will be cancelled. */
 const maxAwaitedTimerMs = 1000
 
 /** The sockets whose traffic an adapter schedules and waits for. */
@@ -25,7 +25,10 @@ export const controlledRequests: WeakSet<object> = new WeakSet()
 /** The requests with which loggers write to files that were opened before `setup`. */
 export const logWrites: WeakSet<object> = new WeakSet()
 
-/** A call that uses `setImmediate` more often than this within one step is assumed to poll for the effect of another step. */
+/**
+ * The most uses of `setImmediate` that a run waits for within one step. A call that uses more is assumed to poll for the effect of another
+ * step.
+ */
 const maxImmediatesPerStep = 100
 /** The limits for a run that its creator drives. Its steps are whole operations, and each millisecond of a real timer counts as a callback. */
 const drivenLimits = { callbacksPerStep: 500, awaitedTimerMs: 100 }

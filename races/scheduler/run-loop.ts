@@ -4,6 +4,9 @@
  * is blocked on a lock, so the same choices produce the same execution.
  *
  * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
+ *
+ * The *background* is the work that belongs to no call, such as pollers that `setup` has started. A *round* is one of its timers together
+ * with the steps that follow from it; see background.ts. A *job* is a task that a queue gives to a background consumer.
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { elapsedMs, nextTurn, realDateNow, startTimer } from '../../runtime/real-time.ts'

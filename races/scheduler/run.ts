@@ -32,7 +32,10 @@ export interface RunSettings {
    */
   readonly knownWaits?: Set<string>
   readonly faults?: RaceFaults | undefined
-  /** Implements `Run.admitExtendedStep`. Without it, the run takes no extended steps. */
+  /**
+   * Controls whether the run may take the kinds of step that older replay strings lack; see `Run.admitExtendedStep`. If it is absent, the
+   * run takes none.
+   */
   readonly extendedSteps?: ReplayFeature
   /** How time moves between steps. Without it, only timers advance the clocks. */
   readonly clockMotion?: ClockMotion

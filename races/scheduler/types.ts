@@ -84,7 +84,7 @@ export interface OutgoingEffect {
   readonly name: string
   /** What the option `harmless` is matched against. */
   readonly text: string
-  /** Called after the run. */
+  /** Returns the content of the effect. It is called after the run. */
   readonly read: () => Promise<{
     readonly payload: unknown
     /** Effects with the same name and key count once. */

@@ -32,7 +32,7 @@ interface SearchPart extends ScheduleSearchResult<null> {
 
 /** The parts of a search that have run. */
 export interface SearchParts {
-  /** The orders at the servers, with prompt replies. */
+  /** The part that varies only the order of operations at the servers, and delivers each reply at once. */
   ordered?: SearchPart
   /** All schedules, with late replies. */
   all?: SearchPart

@@ -2,7 +2,10 @@
 import { seeded } from '../../core/random.ts'
 import type { SchedulingStrategy } from '../scheduler/types.ts'
 
-/** The seed also selects how often the strategy preempts a call, because races need different numbers of preemptions. */
+/**
+ * Creates a strategy that chooses steps at random. The seed also selects how often the strategy preempts a call, because races need
+ * different numbers of preemptions.
+ */
 export function createRandomStrategy(seed: number): SchedulingStrategy {
   const random = seeded(seed)
   const stepsPerDraw = 2 ** (seed % 4)

@@ -48,7 +48,10 @@ interface ScheduleEdge {
   readonly cost: number
 }
 
-/** A reply that is held back costs more than a plain preemption, because the resulting schedule is harder to read. */
+/**
+ * The cost of each kind of choice. The search runs cheaper schedules first. A reply that is held back costs more than a plain preemption,
+ * because the resulting schedule is harder to read.
+ */
 export const scheduleCosts = { preemption: 2, lateReply: 3, question: 1, startWithinPoll: 1 } as const
 
 /**

@@ -14,7 +14,10 @@ interface TrackedFile {
   /** The content before a call could first change it. */
   readonly initial: Buffer | null
   readonly call: RunCall
-  /** The call, and how many new files it had before this one. That identifies a file with a random name across runs. */
+  /**
+   * The call that first changed the file, and the number of new files that the call had before this one. Together they identify a file with
+   * a random name across runs.
+   */
   readonly origin: string
   isAppendOnly: boolean
 }
@@ -95,7 +98,10 @@ export class ChangedFiles {
   }
 }
 
-/** The lines of a log depend on the schedule, and nothing depends on them. */
+/**
+ * Returns whether a path looks like that of a log file. Logs are not compared, because their lines depend on the schedule and nothing
+ * depends on them.
+ */
 export function isLog(path: string): boolean {
   return /\.log(\.|$)/.test(basename(path))
 }

@@ -70,7 +70,10 @@ const writeFlags = constants.O_WRONLY | constants.O_RDWR | constants.O_CREAT | c
 const modulePath = /[\\/]node_modules[\\/]|\.([cm]?[jt]sx?|map)$/
 /** The most reads and writes of an open file that become steps. A stream would otherwise add a step for every chunk. */
 const maxTransferSteps = 4
-/** Links, renames and descriptors give a file many names, so all files count as one resource. */
+/**
+ * The footprint resource of every file operation. Links, renames and descriptors give a file many names, so all files count as one
+ * resource.
+ */
 const resource = ['file/']
 
 export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
@@ -80,7 +83,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
   const descriptors = new Map<number, OpenFile>()
   const changes = new ChangedFiles()
   const times = new FileTimes()
-  /** A descriptor that was opened before `setup`, such as a logger's, has an unknown path. */
+  /** Returns whether a value is a file descriptor whose path is unknown because it was opened before `setup`, as a logger's is. */
   const isUnknownDescriptor = (file: unknown): boolean => typeof file === 'number' && !descriptors.has(file)
 
   /**
@@ -178,7 +181,10 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
   }
 }
 
-/** The permission model withholds the binding. File system calls are then reported as uncontrolled. */
+/**
+ * Returns Node's internal file system binding, or `undefined` if the permission model withholds it. File system calls are then reported as
+ * uncontrolled.
+ */
 function findBinding(): FileBinding | undefined {
   try {
     return (process as unknown as { binding(name: string): FileBinding }).binding('fs')
@@ -187,7 +193,7 @@ function findBinding(): FileBinding | undefined {
   }
 }
 
-/** Counts a read or write of a descriptor, and returns whether it is past those that are steps. */
+/** Counts a read or write of an open file, and returns whether it exceeds `maxTransferSteps` and so does not become a step. */
 function isLateTransfer({ run }: RunCall, file: OpenFile | undefined): boolean {
   if (file === undefined || ++file.transfers <= maxTransferSteps) return false
   run.addAssumption(`Only the first ${maxTransferSteps} reads and writes of an open file were scheduling points.`)

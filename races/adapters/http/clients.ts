@@ -23,7 +23,9 @@ export function watchHttpClients(patches: Patches, begin: ExchangeFactory): void
   watchUndici(patches, begin)
 }
 
-/** Patches prototypes, because libraries keep their own references to `http.request`. */
+/**
+ * Begins an exchange for each request of `node:http`. It patches prototypes, because libraries keep their own references to `http.request`.
+ */
 function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
   const exchanges = new WeakMap<ClientRequest, HttpExchange | undefined>()
   const track = (request: ClientRequest): HttpExchange | undefined => {
@@ -65,7 +67,10 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
   })
 }
 
-/** Uses diagnostics channels, which work for every copy of undici and every saved reference to `fetch`. */
+/**
+ * Begins an exchange for each request of undici. It uses diagnostics channels, which work for every copy of undici and every saved
+ * reference to `fetch`.
+ */
 function watchUndici(patches: Patches, begin: ExchangeFactory): void {
   const exchanges = new WeakMap<object, HttpExchange>()
   const listen = (name: string, listener: (message: UndiciMessage) => void): void => {

@@ -3,7 +3,7 @@ export function describeRequest(method: string, target: string): string {
   return `${method.toUpperCase()} ${target.replace(/^\w+:\/\/[^/?#]*|[?#].*$/g, '') || '/'}`
 }
 
-/** A word, a short number, or a name such as `v2` or `sendMessage`. */
+/** Matches a path segment that is safe to print: a word, a short number, or a name such as `v2` or `sendMessage`. */
 const plainWord = /^(\d{0,9}|[A-Z]{1,4}|[a-z]{1,6}\d{1,2}|[A-Za-z][a-z]{0,14}([A-Z][a-z]{2,14}|By|Id)*)$/
 const credentialWord = /token|secret|password|api.?key/i
 const minTokenLength = 8

@@ -39,7 +39,7 @@ export function wrapMockFetch(): void {
   mocks.set(globalThis.fetch, mock)
 }
 
-/** Leaves in place whichever function the test installed last. */
+/** Removes our wrapper from the global `fetch`, and leaves in place whichever function the test installed last. */
 export function unwrapMockFetch(): void {
   const mock = mocks.get(globalThis.fetch)
   if (mock !== undefined) globalThis.fetch = mock
@@ -99,7 +99,7 @@ function callMock(mock: typeof fetch, receiver: unknown, args: Parameters<typeof
   })
 }
 
-/** Leaves out a streamed body, which only the mock may read. */
+/** Copies the headers and body of a request from the arguments of `fetch`. It leaves out a streamed body, which only the mock may read. */
 function copyContent(...[input, init]: Parameters<typeof fetch>): Pick<SentRequest, 'headers' | 'readBody'> {
   const request = input instanceof Request && !input.bodyUsed ? input.clone() : undefined
   const body = Symbol.asyncIterator in Object(init?.body) ? null : init?.body

@@ -34,8 +34,8 @@ export function connectsLazily(socket: Socket): boolean {
 }
 
 /**
- * Shows the mock of such a socket the first word of a request that is held back. The mock takes a silent client for one of another
- * protocol, and would connect it to the real host, even if real connections are disabled.
+ * Sends the first word of a held-back request to the mock of a socket that connects lazily (see `connectsLazily`). The mock takes a silent
+ * client for one of another protocol, and would connect it to the real host, even if real connections are disabled.
  */
 export function announceRequest(patches: Patches, socket: Socket, method: string): void {
   const writeEvent = 'internal:write'
@@ -77,7 +77,7 @@ export function watchMockSocket(patches: Patches, socket: MockSocket, call: RunC
   })
 }
 
-/** Converts the first two arguments of a stream's `write` or `push`. */
+/** Converts a chunk and its encoding, as passed to a stream's `write` or `push`, to bytes. */
 export function toBytes(chunk: string | Uint8Array, encoding: unknown): Buffer {
   if (typeof chunk === 'string') return Buffer.from(chunk, typeof encoding === 'string' ? (encoding as BufferEncoding) : 'utf8')
   return Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)

@@ -9,14 +9,14 @@ export interface SentRequest {
   readonly target: string
   /** The request's headers, keyed by lowercase name. */
   readonly headers: ReadonlyMap<string, string>
-  /** Called after the run. */
+  /** Returns the body of the request. It is called after the run. */
   readonly readBody: () => Buffer | Promise<Buffer>
 }
 
 /** The names of headers and of fields of the body under which providers accept an idempotency key. */
 const keyName = /^((x-)?([a-z]+-)?idempotency[-_]?(key|token)|paypal-request-id)$/i
 
-/** Returns `undefined` for a method that is safe (RFC 9110, section 9.2). */
+/** Converts a request to an outgoing effect. Returns `undefined` if its method is safe, such as `GET` (RFC 9110, section 9.2). */
 export function toEffect({ method, target, headers, readBody }: SentRequest): OutgoingEffect | undefined {
   if (/^(get|head|options|trace|query|connect)$/i.test(method)) return undefined
   const text = describeRequest(method, target)

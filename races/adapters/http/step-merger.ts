@@ -1,7 +1,8 @@
 /**
- * Two more steps for each request would multiply the schedules of a typical test by ten or more. They are left out where the test calls
- * a handler that has operations of its own: the request goes out in the call's start step, and the response arrives in the step that
- * writes it. That loses a schedule only if both the client and the handler access shared variables in that one step.
+ * Decides when an HTTP request needs no send and reply steps of its own. Two more steps for each request would multiply the schedules of a
+ * typical test by ten or more. They are left out where the test calls a handler that has operations of its own: the request goes out in the
+ * call's start step, and the response arrives in the step that writes it. That loses a schedule only if both the client and the handler
+ * access shared variables in that one step.
  *
  * A request is sent before its handler is known, so handlers are learned, and only in the first run, so that schedules repeat.
  */
@@ -24,7 +25,7 @@ export class StepMerger {
     if (this.#isLearning && isStarting(call)) this.#initialRequests[call.index] = (this.#initialRequests[call.index] ?? 0) + 1
   }
 
-  /** Called when a handler has responded after operations of the same call. */
+  /** Records that a request reaches a handler with operations. Call it when a handler has responded after operations of the same call. */
   learn(call: RunCall, request: string, isFromApplication: boolean): void {
     if (!this.#isLearning) return
     this.#requests.add(`${call.index} ${request}`)

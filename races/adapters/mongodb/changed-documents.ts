@@ -14,17 +14,19 @@ interface TrackedCollection {
   readonly name: string
   readonly collection: string
   readonly envelope: MongoDocument
-  /** The connections that have written to it. Other connections may have other privileges. */
+  /** The connections that have written to the collection. Other connections may have other privileges. */
   readonly wires: Set<Wire>
   /** The documents that may have changed, keyed by the text of their IDs. `initial` is `undefined` if the document did not exist. */
   readonly documents: Map<string, { readonly id: unknown; readonly initial: MongoDocument | undefined }>
-  /** Whether `documents` has all that existed, and the collection may have gained any others. */
+  /**
+   * Whether `documents` lists every document that the collection had initially. The collection may then have gained documents with any ID.
+   */
   isComplete: boolean
   /** Whether the collection may be capped, so that a write can remove any document. It is `undefined` until the first write. */
   mayBeCapped?: boolean
 }
 
-/** The server also limits a batch to 16 MB. */
+/** The number of documents to request in each batch of a cursor. The server also limits a batch to 16 MB. */
 const batchSize = 1_000_000
 
 export class ChangedDocuments {

@@ -9,9 +9,11 @@ export interface Namespace {
 
 /** A part of a command that can change documents. */
 export interface MongoWrite extends Namespace {
-  /** The fields of a `find` for all existing documents that it can change. */
+  /** The fields of a `find` command that selects all existing documents that the write can change. */
   readonly query: MongoDocument
-  /** The IDs of the documents that it inserts, other than by upserts. `null` if neither the command nor its reply names all new ones. */
+  /**
+   * The IDs of the documents that the write inserts, other than by upserts. `null` if neither the command nor its reply names all new ones.
+   */
   readonly insertedIds: readonly unknown[] | null
 }
 
@@ -137,7 +139,10 @@ export function findError(reply: MongoDocument): MongoDocument | undefined {
   return reply['ok'] === 0 ? reply : pickAll(reply, 'writeErrors')[0]
 }
 
-/** Formats the members one by one, since filters and updates lie deeper than `formatValue` looks. */
+/**
+ * Formats a value of a command or reply for reports. It formats the members one by one, since filters and updates lie deeper than
+ * `formatValue` looks.
+ */
 function formatDocuments(value: unknown): string {
   const isPlain = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
   const members = isPlain ? Object.entries(value).map(([name, member]) => `${name}: ${formatValue(member)}`) : []

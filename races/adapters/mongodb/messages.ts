@@ -32,7 +32,7 @@ export function readOpCode(message: Buffer): number {
   return message.readInt32LE(offsets.opCode)
 }
 
-/** Returns false for an unacknowledged write. */
+/** Returns whether the server replies to a message, which it does unless the message is an unacknowledged write. */
 export function expectsReply(message: Buffer): boolean {
   return readOpCode(message) !== opCodes.message || (message.readUInt32LE(offsets.flags) & flags.moreToCome) === 0
 }

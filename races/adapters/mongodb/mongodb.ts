@@ -30,7 +30,10 @@ const allResources = 'mongodb/'
 const tailingIo = 'a MongoDB change stream or tailable cursor'
 const atomicScan =
   'A MongoDB query ran as one step, but the server lets writes get between the documents that it scans; read by _id or in a transaction.'
-/** Drivers retry after the first as they do after a network error, and never after the second. */
+/**
+ * The MongoDB error codes that the adapter sends to clients. Drivers retry after `hostUnreachable` as they do after a network error, and
+ * never after `unknown`.
+ */
 const errorCodes = { hostUnreachable: 6, unknown: 8 }
 
 export function adaptMongodb({ cancellation }: AdapterEnvironment): WireProtocol {
@@ -41,11 +44,11 @@ interface ScheduledCommand {
   readonly call: RunCall
   readonly isInsert: boolean
   readonly footprint: Footprint
-  /** See `WriteSteps.reportUndivided`. */
+  /** A noun phrase for a write that ran as one step, although other commands could get between its parts on a real server. */
   undivided?: string
-  /** See `canTear`. */
+  /** Whether the reply may combine documents from different moments; see `canTear`. */
   canTear?: boolean
-  /** The number of documents that it may have changed. */
+  /** The number of documents that the command may have changed. */
   changedCount: number
 }
 

@@ -21,7 +21,7 @@ export interface MongoRequest {
 export interface MongoTransaction {
   /** The call that began the transaction, or `undefined` if it began before the calls and so is not ours to end. */
   readonly call: RunCall | undefined
-  /** The footprint names of the collections that it has used, and of those that it has written. */
+  /** The footprint names of the collections that the transaction has used, and of those that it has written. */
   readonly used: Set<string>
   readonly written: Set<string>
   readonly abort: () => Promise<unknown>

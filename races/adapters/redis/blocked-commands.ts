@@ -25,10 +25,12 @@ export interface BlockedCommand {
 const pollMs = 5
 
 export class BlockedCommands implements LockMonitor {
-  /** The oldest first, which is the order in which Redis serves them. Each has a function that stops its polling. */
+  /**
+   * The blocked commands, each with a function that stops its polling. The oldest is first, which is the order in which Redis serves them.
+   */
   readonly #commands: Map<BlockedCommand, () => void> = new Map()
   readonly #isScheduling: () => boolean
-  /** The end of the latest round of attempts. */
+  /** A promise that settles when the latest round of attempts has ended. */
   #tail: Promise<unknown> = Promise.resolve()
 
   /** @param isScheduling returns whether a run is being scheduled, which then calls `retry` itself */
@@ -41,7 +43,7 @@ export class BlockedCommands implements LockMonitor {
     return [...this.#commands.keys()].some(({ operation }) => operation !== undefined)
   }
 
-  /** Makes the first attempt, and resolves when it has ended. */
+  /** Adds a blocking command and tries it once. Resolves when that attempt has ended. */
   add(command: BlockedCommand): Promise<void> {
     const deadline = elapsedMs() + (command.timeoutMs || Number.POSITIVE_INFINITY)
     const poll = async (): Promise<void> => {

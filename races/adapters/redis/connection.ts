@@ -116,7 +116,7 @@ export class ScheduledRedisConnection {
     return (this.#queued === null ? findTimeout(request)?.ms : null) ?? null
   }
 
-  /** See `BlockedCommand.attempt`. */
+  /** Returns a function that tries a blocking command, and resolves to its reply, or to `null` if the command would block. */
   createAttempt(request: RedisRequest): () => Promise<unknown> {
     const attempt = createAttempt(this.#raw, request)
     return async () => (this.#queued === null ? attempt() : null)

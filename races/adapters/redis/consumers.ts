@@ -18,7 +18,7 @@ export class RedisConsumers {
   readonly #findKeyspace: () => RunKeyspace | undefined
   /** Maps each connection to its latest blocking command. A plain consumer has finished its job when it sends the next. */
   readonly #latest: WeakMap<ScheduledRedisConnection, RedisRequest> = new WeakMap()
-  /** The end of the latest command that does not block. */
+  /** A promise that settles when the latest non-blocking command has ended. */
   #tail: Promise<unknown> = Promise.resolve()
 
   /** @param findKeyspace returns the keys of the latest run */
@@ -110,7 +110,10 @@ export class RedisConsumers {
     })
   }
 
-  /** The consumer's reaction to one reply precedes the next command, so that the order of commands does not depend on real time. */
+  /**
+   * Runs `perform` after the earlier commands of consumers. The consumer's reaction to one reply precedes the next command, so that the
+   * order of commands does not depend on real time.
+   */
   #enqueue(run: Run | undefined, perform: () => Promise<void>): void {
     this.#tail = runOutside(() => this.#tail.then(nextTurn).then(perform))
     void run?.holdUntil(this.#tail, 'a command of a queue worker')

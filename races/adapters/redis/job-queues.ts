@@ -44,7 +44,7 @@ export class JobQueues {
     return [...this.#prefixes].find((prefix) => keys[0]?.startsWith(prefix))
   }
 
-  /** Returns whether a command fetches, keeps or finishes a job. Only those scripts know about stalled jobs. */
+  /** Returns whether a command fetches, keeps or finishes a job. Only the BullMQ scripts that do so know about stalled jobs. */
   isWorkerCommand(request: RedisRequest): boolean {
     const prefix = this.findQueue(request)
     return prefix !== undefined && request.keys.includes(`${prefix}stalled`)

@@ -1,4 +1,9 @@
-/** Tracks the keys of one run: when they expire, and which of them have changed. */
+/**
+ * Tracks the keys of one run: when they expire, and which of them have changed.
+ *
+ * A key is *parked* if its real expiry time has been moved hours ahead, so that only the run's virtual clock expires it; see scripts.ts. An
+ * *early expiry* is one that the search forces before it is due, to simulate a pause of the process.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
@@ -25,9 +30,9 @@ export interface TrackedKey {
   hasExpired?: boolean
   /** The number of unanswered commands that can park the key; `undefined` if none was ever sent. */
   parkingCommands?: number
-  /** Whether it had a real time to live when a call first accessed it. */
+  /** Whether the key had a real time to live when a call first accessed it. */
   hasRealTtl?: boolean
-  /** Whether a background consumer takes its jobs from it. */
+  /** Whether a background consumer takes its jobs from the key. */
   hasConsumer?: boolean
 }
 

@@ -35,7 +35,10 @@ export class RedisScheduler implements AdapterSession {
   readonly #pipelines: WeakMap<object, { readonly requests: RedisRequest[]; readonly replies: Promise<unknown> }> = new WeakMap()
   /** The connections that the current run has scheduled, each with its number of unanswered operations. */
   readonly #pending: Map<ScheduledRedisConnection, number> = new Map()
-  /** The keys of the latest run. They stay parked until the next one, so that they cannot expire while `check` or the snapshot reads them. */
+  /**
+   * The keys of the latest run. Their real expiry stays postponed until the next run, so that they cannot expire while `check` or the
+   * snapshot reads them.
+   */
   #keyspace: RunKeyspace | undefined
 
   constructor(environment: AdapterEnvironment) {

@@ -3,7 +3,7 @@ import type { RedisArgument } from './commands.ts'
 
 /** Maps the type byte of each aggregate to the number of elements per counted item. A map (`%`) counts pairs. */
 const aggregates: Readonly<Record<string, number>> = { '*': 1, '~': 1, '>': 1, '%': 2 }
-/** The types that a length precedes. */
+/** The type bytes of the RESP values whose content is preceded by its length, such as bulk strings. */
 const blobs = '$=!'
 
 /** The encoding of each decoded object, which keeps the distinctions that its value lacks, as between a map and an array. */

@@ -10,45 +10,50 @@ export interface QualifiedName {
 
 /** An ascending sequence or an auto-increment counter. A counter has the name of its table. */
 export interface IdGenerator extends QualifiedName {
-  /** The column that it fills. */
+  /** The column that the generator fills. */
   readonly column: string
-  /** The highest ID that both it and the column allow. */
+  /** The highest ID that both the generator and the column allow. */
   readonly maxId: number
 }
 
 /** A function, a procedure or a relation. */
 export interface SqlObject extends QualifiedName {
-  /** A text with the names that its code, rules, triggers and defaults use. It is `null` if the server withholds their definitions. */
+  /**
+   * A text with the names that the object's code, rules, triggers and defaults use. It is `null` if the server withholds their definitions.
+   */
   readonly source: string | null
-  /** Whether it runs code that may write, and whose writes `source` does not reveal. */
+  /** Whether the object runs code that may write, and whose writes `source` does not reveal. */
   readonly hasUnreadableCode?: boolean
-  /** Whether it is a function that reads from the snapshot of the statement that calls it. */
+  /** Whether the object is a function that reads from the snapshot of the statement that calls it. */
   readonly isStable?: boolean
-  /** Whether it is a function in C. Calling one adds no commit step, for which released replay strings have no choice. */
+  /**
+   * Whether the object is a function written in C. Calling one adds no separate commit step, because the replay strings of released
+   * versions have no choice for that step.
+   */
   readonly isCompiled?: boolean
 }
 
 /** A table or a view. */
 export interface SqlRelation extends SqlObject {
-  /** Whether it has rows of its own. A partition's rows count as its parent's. */
+  /** Whether the relation has rows of its own. A partition's rows count as its parent's. */
   readonly isStored: boolean
-  /** Whether it is a view with rows of its own, which only `REFRESH` changes. */
+  /** Whether the relation is a view with rows of its own, which only `REFRESH` changes. */
   readonly isMaterialized?: boolean
-  /** Whether another server has its rows. */
+  /** Whether another server has the table's rows. */
   readonly isForeign?: boolean
-  /** Whether it belongs to one connection. Such a table is in no catalog. */
+  /** Whether the table belongs to one connection. Such a table is in no catalog. */
   readonly isTemporary?: boolean
-  /** Whether privileges or row security can hide some of it from the connection that has read the catalog. */
+  /** Whether privileges or row security can hide part of the relation from the connection that has read the catalog. */
   readonly isRestricted: boolean
-  /** Whether its policies may let a role write rows that the monitor cannot read in that role. */
+  /** Whether the table's row security policies may let a role write rows that the adapter's own connection cannot read in that role. */
   readonly allowsBlindWrites?: boolean
-  /** Whether even reading it can access other relations, as with a view or a row security policy. */
+  /** Whether even reading the relation can access other relations, as with a view or a row security policy. */
   readonly isIndirect: boolean
-  /** Whether changing it runs user-defined code. */
+  /** Whether changing the relation runs user-defined code. */
   readonly hasTriggers: boolean
-  /** Whether the server omits its triggers from the catalog, for lack of a privilege. */
+  /** Whether the server omits the table's triggers from the catalog, for lack of a privilege. */
   readonly mayHaveUnlistedTriggers?: boolean
-  /** The tables to which its foreign keys refer, each with whether its changes cascade to this table. */
+  /** The tables to which this table's foreign keys refer, each with whether its changes cascade to this table. */
   readonly parents: readonly (QualifiedName & { readonly cascades: boolean })[]
   /** The columns that are unique by themselves. */
   readonly keys: readonly string[]
@@ -56,7 +61,7 @@ export interface SqlRelation extends SqlObject {
 }
 
 export interface SqlAccess {
-  /** Whether it can run a function, a trigger or other code whose accesses are unknown. */
+  /** Whether the statement can run a function, a trigger or other code whose accesses are unknown. */
   readonly runsCode: boolean
   /** The tables whose IDs the statement can see. */
   readonly used: readonly SqlRelation[]
@@ -64,20 +69,22 @@ export interface SqlAccess {
   readonly changed: readonly SqlRelation[]
   /** The tables in `changed` that the statement or its code names, and the tables to which their changes cascade. */
   readonly written: readonly SqlRelation[]
-  /** The tables to which it can add rows. */
+  /** The tables to which the statement can add rows. */
   readonly filled: readonly SqlRelation[]
-  /** Whether it writes and decides by rows which it may not lock, so that it can race with another while both execute. */
+  /**
+   * Whether the statement decides what to write from rows that it may not lock. It can then race with another statement while both execute.
+   */
   readonly isCheckThenWrite: boolean
-  /** The tables that it writes and that are not in the catalog. */
+  /** The tables that the statement writes and that are not in the catalog. */
   readonly unknownTargets: readonly TableName[]
   /** The writes that no table in `changed` shows, as noun phrases. */
   readonly unseen: readonly string[]
   /** Whether a view or code can write with the rights of its owner. */
   readonly isPrivileged: boolean
-  /** Whether its code can end the transaction. */
+  /** Whether a function or procedure that the statement runs can end the transaction. */
   readonly endsTransaction: boolean
   readonly createsTemporaryTable: boolean
-  /** Whether its code can change the connection's role or settings. */
+  /** Whether code that the statement runs can change the connection's role or settings. */
   readonly setsConfiguration: boolean
 }
 

@@ -4,6 +4,7 @@ import type { SqlClient } from './database.ts'
 import type { ParsedSql, SqlDialectName } from './statement.ts'
 
 /**
+ * The way in which a request is sent, which depends on when it commits.
  * - `send`: the request is atomic, or commits nothing.
  * - `wrap`: it commits as a whole, so an explicit transaction around it makes no visible difference.
  * - `split`: it ends with its only `COMMIT`, which can be sent separately.

@@ -17,7 +17,7 @@ export interface ConnectionState {
   settings: SqlSessionSettings | undefined
   /** Whether the search path can have changed since it was read. One that was read in a transaction can revert at any time. */
   isPathStale: boolean
-  /** The end of the latest request that is not a step. */
+  /** A promise that settles when the latest unscheduled request has ended. */
   tail: Promise<unknown>
   /** The number of scheduled requests whose replies the application has not received. */
   outstanding: number

@@ -1,6 +1,6 @@
 /**
- * A database as one of the application's connections sees it. That can be more than the monitor sees: the changes of a transaction that
- * `setup` has begun, temporary tables, and tables to which only a role gives access.
+ * A database as one of the application's connections sees it. That can be more than the adapter's own connection, the monitor, sees: the
+ * changes of a transaction that `setup` has begun, temporary tables, and tables to which only a role gives access.
  */
 import type { QualifiedName, SqlAccess, SqlCatalog, SqlRelation } from './catalog.ts'
 import { type SqlClient, SqlDatabase, type SqlSession } from './database.ts'
@@ -36,7 +36,10 @@ export class ConnectionView extends SqlDatabase {
     return !this.client.isClosed() && !this.isBusy && (this.isInOuterTransaction || !this.client.isInTransaction())
   }
 
-  /** See `SqlCatalog.analyze`. Returns `undefined` if the shared catalog is not loaded. */
+  /**
+   * Determines which tables a statement can read and change on this connection; see `SqlCatalog.analyze`. Returns `undefined` if the shared
+   * catalog is not loaded.
+   */
   async analyze(sql: ParsedSql, searchPath: readonly string[], text: () => string): Promise<ResolvedAccess | undefined> {
     let database = this.shared
     let access = database.catalog?.analyze(sql, searchPath, text)

@@ -1,4 +1,9 @@
-/** The interface that each SQL client adapter implements for the shared SQL scheduler. */
+/**
+ * The interface that each SQL client adapter implements for the shared SQL scheduler.
+ *
+ * A *monitor* is the adapter's own connection to a database, through which it reads tables and lock waits. A connection's *identity* is the
+ * role and the settings that decide which rows it sees.
+ */
 import type { IdGenerator, QualifiedName, SqlCatalog, SqlRelation } from './catalog.ts'
 import type { TableName } from './statement.ts'
 
@@ -11,7 +16,7 @@ export interface SqlSessionSettings {
   readonly searchPath: readonly string[]
   /** The default isolation level, in the server's spelling. */
   readonly isolation: string
-  /** Whether its transactions are read-only by default, so that it stands for a replica. */
+  /** Whether the connection's transactions are read-only by default, so that it stands for a replica. */
   readonly isReadOnly: boolean
   /** Whether the server itself is a replica. */
   readonly isStandby: boolean
@@ -92,7 +97,7 @@ export interface SqlSession {
   control(action: 'begin' | 'commit' | 'rollback'): Promise<unknown>
   /** Finds out which session locks the connection already holds. Call it before a statement that can take one. */
   noteLocks(text: string): Promise<void>
-  /** Releases the session locks that those statements have provably added. */
+  /** Releases the session locks that the statements passed to `noteLocks` have provably acquired. */
   releaseLocks(): Promise<void>
 }
 
@@ -110,7 +115,7 @@ export interface RunningStatement {
 
 /** The adapter's own connection to a database. */
 export interface SqlMonitor {
-  /** Returns the `server` of its own session. */
+  /** Returns the identity of the server to which the monitor is connected, in the form of `SqlSessionSettings.server`. */
   identifyServer(): Promise<string>
   readCatalog(): Promise<SqlCatalog>
   /** Returns the rows of each table, up to a limit. */
@@ -125,7 +130,7 @@ export interface SqlMonitor {
   /** Discards the IDs from `next`, the generator's position, up to but excluding `target`. */
   skipIds(generator: IdGenerator, next: number, target: number): Promise<void>
   /**
-   * See `LockMonitor`.
+   * Resolves to true if all of the statements wait for locks that only a further step can release; see `LockMonitor`.
    * @param statements in the order in which they were sent
    * @param holders the IDs of the application's other connections that can hold locks
    */

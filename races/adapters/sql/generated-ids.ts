@@ -110,7 +110,10 @@ export class GeneratedIds {
   }
 }
 
-/** Omits positions that are not exact as numbers, and all if one cannot be read, for example because a call has dropped its table. */
+/**
+ * Reads the next ID of each generator. It omits IDs that a number cannot represent exactly, and omits all if one cannot be read, for
+ * example because a call has dropped its table.
+ */
 async function readPositions(database: SqlDatabase, used: readonly UsedGenerator[]): Promise<[UsedGenerator, number][]> {
   if (used.length === 0) return []
   const positions = await database.use((monitor) => monitor.readNextIds(used.map(({ generator }) => generator))).catch(() => [])

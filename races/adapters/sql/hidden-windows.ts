@@ -17,9 +17,9 @@ interface SentRequest {
   readonly connection: ConnectionState
   readonly sql: string
   readonly accesses: readonly TableAccess[]
-  /** Whether it takes and releases its locks within one step. */
+  /** Whether the request takes and releases its locks within one step. */
   readonly isAtomic: boolean
-  /** Whether all its statements read from one snapshot, and fail on rows that have changed since. */
+  /** Whether all statements of the request read from one snapshot, and fail on rows that have changed since. */
   readonly keepsSnapshot: boolean
   /** The tables in which earlier requests of its transaction have locked rows. */
   readonly locked: readonly string[]
@@ -67,7 +67,7 @@ export class HiddenWindows {
     })
   }
 
-  /** Returns the texts of the requests of this run for which another call has such a commit. */
+  /** Returns the texts of this run's requests within which a commit of another call could make a difference. */
   listContested(): string[] {
     const byCall = new Map<RunCall, SentRequest[]>()
     for (const request of this.#requests) getOrMake(byCall, request.call, () => []).push(request)

@@ -3,7 +3,7 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import type { SqlRelation } from './catalog.ts'
 import type { SqlDatabase, TableChanges } from './database.ts'
 
-/** A table that has more rows when it is first read is a `LargeTable`. */
+/** The most rows with which a table is stored whole in a snapshot. A table that has more when it is first read is a `LargeTable`. */
 export const maxWholeRows = 1000
 
 /** The only key of the object that stands for a row of the baseline that is gone. */
@@ -23,7 +23,7 @@ export class LargeTable {
     return this.#baseline !== undefined
   }
 
-  /** Reads what has changed since the previous call, and returns the representation. */
+  /** Reads what has changed since the previous call, and returns the table's difference from the baseline. */
   follow(database: SqlDatabase, relation: SqlRelation): Promise<readonly object[]> {
     return database.use(async (monitor) => {
       const previous = this.#follower

@@ -121,7 +121,10 @@ export class MysqlMonitor implements SqlMonitor {
     })
   }
 
-  /** The server computes a cryptographic digest of each bucket of rows, and sends only the buckets whose digests have changed. */
+  /**
+   * Returns a function that reads the changes to a table incrementally. The server computes a cryptographic digest of each bucket of rows,
+   * and sends only the buckets whose digests have changed.
+   */
   followTable(table: SqlRelation): () => Promise<TableChanges> {
     const [name, [key]] = [quoteTable(table), table.keys]
     const known = new Map<number, { readonly digest: unknown; readonly rows: readonly Row[] }>()
@@ -184,7 +187,9 @@ export class MysqlMonitor implements SqlMonitor {
     })
   }
 
-  /** Returns quoted names. A column is long if its type allows values of any size. */
+  /**
+   * Lists the columns of a table that the connection may read, with quoted names. A column is long if its type allows values of any size.
+   */
   async #listReadableColumns(table: SqlRelation): Promise<{ readonly name: string; readonly isLong: boolean }[]> {
     const columns = await this.#query(`show full columns from ${quoteTable(table)}`)
     return columns

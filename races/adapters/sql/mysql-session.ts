@@ -5,7 +5,7 @@ import type { SqlClient, SqlQuery, SqlSession, SqlSessionSettings, SqlViewpoint 
 import { listLockRequests, mysqlIdentity, quoteTable } from './mysql-monitor.ts'
 import { parseSql, type TableName } from './statement.ts'
 
-/** The suffix overrides `completion_type`. */
+/** The statements that begin and end a transaction. Their suffixes override the session's `completion_type`. */
 const controlStatements = {
   begin: 'start transaction',
   commit: 'commit and no chain no release',

@@ -31,7 +31,7 @@ const userFunctions = `select p.oid, nspname::text as schema, proname::text as n
     when ${isUserSchema} then provolatile = 'v' and coalesce(probin, '') !~ '(${harmlessLibraries})[^/]*$'
     else proname ~ '^lo_?(creat|import|from_bytea|put|write|truncate|unlink)' end`
 
-/** An expression that does not depend on the session's settings. */
+/** A SQL expression that identifies a server, whatever the session's settings are. */
 export const postgresIdentity = 'floor(extract(epoch from pg_postmaster_start_time()) * 1000)::int8::text'
 
 /** The code that can read a setting: the parse trees of policies and of functions in standard SQL, and the texts of other functions. */
@@ -44,7 +44,10 @@ const computedSettingName = /:funcid (2077|3294) [^{]*\{(?!CONST )|\bcurrent_set
 
 const omitPositions = (tree: string): string => `regexp_replace(${tree}::text, ':[a-z_]*(location|_len|_start|_end) -?[0-9]+', '', 'g')`
 
-/** Whether some policy admits writes under a condition that no policy for reading has, unless one of those is `true`. */
+/**
+ * A SQL condition that holds if a row security policy admits writes under a condition that no policy for reading has. It does not hold if a
+ * policy lets all rows be read.
+ */
 const allowsBlindWrites = `exists (select from pg_policy w where polrelid = c.oid and case when polcmd = 'r' then not polpermissive
   else polpermissive and not exists (select from pg_policy r where r.polrelid = c.oid and r.polpermissive and r.polcmd in ('r', '*')
     and (r.polroles @> w.polroles or r.polroles = '{0}')
@@ -104,7 +107,10 @@ const insufficientPrivilege = '42501'
 const lockTag = (lock: string): string =>
   `(${['locktype', 'database', 'relation', 'page', 'tuple', 'virtualxid', 'transactionid', 'classid', 'objid', 'objsubid'].map((column) => `${lock}.${column}`)})::text`
 
-/** Omits blockers that are only ahead in a lock's queue. The server resolves a cycle through those by reordering the queue. */
+/**
+ * The query for which connections block which others. It omits blockers that are only ahead in a lock's queue. The server resolves a cycle
+ * through those by reordering the queue.
+ */
 const hardWaitsQuery = `with locks as (select * from pg_locks)
   select w.pid as id, array_agg(h.pid) as blockers from locks w join locks h on ${lockTag('w')} = ${lockTag('h')}
   where not w.granted and h.granted and h.pid = any(pg_blocking_pids(w.pid)) group by 1`

@@ -10,14 +10,14 @@ import type { ParsedSql, SqlDialectName } from './statement.ts'
 
 interface ReplicaState {
   readonly snapshot: string
-  /** Describes the first commit that it lacks. */
+  /** A description of the first commit that this state of the replica lacks. */
   readonly nextCommit: string
 }
 
 interface ReplicaLag {
   /** The state at which the replica rests. */
   readonly state: ReplicaState
-  /** The queries that have seen it, without their parameters. */
+  /** The queries that have seen the lagging state, without their parameters. */
   readonly queries: Set<string>
 }
 
@@ -34,7 +34,7 @@ export class LaggingReplica {
   #idle: SideConnection[] = []
   /** The states that the replica has not left behind, the oldest first. */
   #states: ReplicaState[] = []
-  /** Why some state is missing. */
+  /** The reason why a past state could not be kept, if any. */
   #obstacle: string | undefined
   #lag: ReplicaLag | undefined
 

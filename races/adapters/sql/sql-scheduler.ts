@@ -234,7 +234,10 @@ export class SqlScheduler implements AdapterSession {
     })
   }
 
-  /** Reads what footprints depend on. If the application's connection is broken, its own statement reports that. */
+  /**
+   * Reads the session settings and the schema, which determine the tables that a statement can access. If the application's connection is
+   * broken, its own statement reports that.
+   */
   async #inspect(run: Run, connection: ConnectionState, isIdle: boolean): Promise<void> {
     if (isIdle && connection.settings === undefined) {
       const settings = await connection.session.readSettings().catch(() => undefined)
@@ -414,7 +417,7 @@ export class SqlScheduler implements AdapterSession {
     }
   }
 
-  /** Returns a plan that the connection and its client can carry out. */
+  /** Decides how to separate a request from its commit (see `CommitPlan`), in a way that the connection and its client support. */
   #planCommit<T>(
     run: Run,
     connection: ConnectionState,

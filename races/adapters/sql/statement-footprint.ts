@@ -1,4 +1,9 @@
-/** Derives what a statement's steps read and write from its text and from the current state of its connection. */
+/**
+ * Derives what a statement's steps read and write from its text and from the current state of its connection.
+ *
+ * A *footprint* is the set of resources that a step reads and writes. The search tries both orders of two steps only if their footprints
+ * conflict.
+ */
 import type { Footprint } from '../../scheduler/footprint.ts'
 import type { SqlCatalog } from './catalog.ts'
 import type { ConnectionState } from './connection-state.ts'

@@ -18,26 +18,26 @@ export interface ParsedSql {
   readonly changesRows: boolean
   /** The first table that each `INSERT`, `UPDATE`, `DELETE`, `REPLACE` or `MERGE` names. */
   readonly targets: readonly TableName[]
-  /** Whether it changes rows or locks them. */
+  /** Whether the statement changes rows or locks them. */
   readonly locksRows: boolean
-  /** Whether its verb can hide any access, as `CALL` does. */
+  /** Whether the statement can access tables that its text does not name, as `CALL` can. */
   readonly isOpaque: boolean
-  /** Whether it uses state of the server other than tables, such as an advisory lock or a sequence. */
+  /** Whether the statement uses state of the server other than tables, such as an advisory lock or a sequence. */
   readonly usesServerState: boolean
-  /** Whether it can take a lock that outlasts the transaction. */
+  /** Whether the statement can take a lock that outlasts the transaction. */
   readonly takesSessionLock: boolean
-  /** Whether it only rolls back or releases a lock. */
+  /** Whether the statement only rolls back or releases a lock. */
   readonly onlyReleases: boolean
   readonly changesSchema: boolean
-  /** Whether it can change the settings or the transaction status of its connection. */
+  /** Whether the statement can change the settings or the transaction status of its connection. */
   readonly changesSession: boolean
-  /** Whether it can change the schemas in which its connection finds unqualified names. */
+  /** Whether the statement can change the schemas in which its connection finds unqualified names. */
   readonly changesSearchPath: boolean
-  /** Whether it only controls its session or transaction, or takes locks. */
+  /** Whether the statement only controls its session or transaction, or takes locks. */
   readonly isControl: boolean
-  /** Whether it only begins a transaction or sets its mode, which takes neither a snapshot nor a lock. */
+  /** Whether the statement only begins a transaction or sets its mode, which takes neither a snapshot nor a lock. */
   readonly isPrelude: boolean
-  /** Whether it only sets or reads settings, as libraries do on a new connection. */
+  /** Whether the statement only sets or reads settings, as libraries do on a new connection. */
   readonly isSessionOnly: boolean
 }
 
@@ -58,7 +58,7 @@ const sessionVerb = /^(begin|start|commit|end|rollback|abort|savepoint|release|s
 const serverVerb = /^(lock|unlock|listen|unlisten|notify|show|discard)$/
 const serverWord = /^(pg_\w+|nextval|setval|get_lock|release_(all_)?locks?|is_(free|used)_lock|information_schema|global)$/
 
-/** See `ParsedSql.spellings`. */
+/** Splits SQL text into tokens, with identifiers in the case in which the server looks them up; see `ParsedSql.spellings`. */
 export function tokenizeSql(sql: string, dialect: SqlDialectName): string[] {
   return [...sql.matchAll(tokenPatterns[dialect])].flatMap(([text, comment, literal, , name]) => {
     if (comment !== undefined) return []

@@ -22,10 +22,10 @@ export class StoredTables {
   readonly #large: Map<string, LargeTable | null> = new Map()
   /** The labels that fit several tables of one run. */
   readonly #ambiguous: Set<string> = new Set()
-  /** The tables that this run has used and changed, by `identify`. */
+  /** The tables that this run has used and changed, keyed by `identify(table)`. */
   readonly #used: Map<string, StoredTable> = new Map()
   readonly #changed: Map<string, StoredTable & { initialRows?: string }> = new Map()
-  /** The tables whose writes the server has acknowledged in this run, by `identify`. */
+  /** The tables whose writes the server has acknowledged in this run, keyed by `identify(table)`. */
   readonly #written: Set<string> = new Set()
   readonly #unseen: Set<string> = new Set()
   /** Whether calls create temporary tables. Their contents then depend on which connections a pool hands out. */
@@ -101,7 +101,7 @@ export class StoredTables {
     return listLabels(table).find((label) => !this.#ambiguous.has(label)) as string
   }
 
-  /** Omits tables that no longer exist. */
+  /** Reads the rows of the tables, and omits tables that no longer exist. */
   async #read(tables: readonly StoredTable[]): Promise<[StoredTable, TableContents][]> {
     const found: [StoredTable, TableContents][] = []
     const batches = new Map<SqlDatabase, StoredTable[]>()

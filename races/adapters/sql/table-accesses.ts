@@ -15,9 +15,9 @@ export interface TableAccess {
   readonly branch: string
 }
 
-/** The table of every advisory lock. */
+/** The placeholder table name under which all advisory locks are recorded. */
 const advisoryLock = '<advisory lock>'
-/** The table of dynamic SQL that names none. */
+/** The placeholder table name for dynamic SQL that names no table, and so may access any. */
 export const anyTable = '<any>'
 
 interface Definition {

@@ -3,6 +3,10 @@
  *
  * A restricted table is the union of the rows that the identities of the run see. That must not depend on which identities a schedule
  * happens to use. So if the first two runs use the same ones, those count in every run, and another only if its own rows have changed.
+ *
+ * A table is *restricted* if privileges or row security can hide part of it. An *identity* is a connection's role together with the
+ * settings that decide which rows it sees; the *usual* identities are those that count in every run. The *monitor* is the adapter's own
+ * connection.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { SqlRelation } from './catalog.ts'
@@ -110,7 +114,7 @@ export class TableReader {
     )
   }
 
-  /** Reads a table that is not plain. Returns `undefined` if it no longer exists. */
+  /** Reads a table of which the monitor may not see all rows. Returns `undefined` if it no longer exists. */
   async read(table: StoredTable): Promise<TableContents | undefined> {
     const { relation } = table
     const { name, isTemporary } = relation
@@ -203,7 +207,7 @@ function readSlice({ database, relation }: StoredTable, identity: string, own: S
   )
 }
 
-/** Returns each row as often as one of the lists has it at most. */
+/** Returns the multiset union of lists of rows: each row occurs as often as in the list that has it most often. */
 function unite(lists: readonly (readonly object[])[]): object[] {
   const united = new Map<string, object>()
   for (const rows of lists) {

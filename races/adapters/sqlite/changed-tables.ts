@@ -110,7 +110,10 @@ export class ChangedTables {
     }
   }
 
-  /** Statements run one at a time here. In separate threads or processes they can overlap, and then need a busy timeout. */
+  /**
+   * Records that a connection has changed rows. If two connections write to one file and either lacks a busy timeout, it reports their
+   * writes as uncontrolled I/O: the search runs statements one at a time, but in separate threads or processes they can overlap and fail.
+   */
   async #addWriter(run: Run, connection: SqliteConnection): Promise<void> {
     const waits = (await readBusyTimeout(connection)) > 0
     const files = this.#connections.get(connection) ?? []

@@ -53,7 +53,7 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
    * get `undefined`, and their callbacks are dropped as in the native code.
    */
   const replacements = new WeakMap<Sqlite3Handle, () => Promise<Sqlite3Handle | undefined>>()
-  /** Orders the statements whose database is unknown. */
+  /** The most recently seen connection. It orders the statements whose own database is unknown. */
   let latest: SqliteConnection | undefined
 
   onModule<Sqlite3Module>('sqlite3', (sqlite3) => {

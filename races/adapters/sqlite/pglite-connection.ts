@@ -34,7 +34,7 @@ export interface Pglite extends PgliteHandle {
 
 interface OpenTransaction {
   readonly call: RunCall
-  /** The handle of its statements, which is the database itself after a plain `BEGIN`. */
+  /** The object on which the transaction's statements are run. After a plain `BEGIN`, it is the database itself. */
   readonly handle: PgliteHandle
   readonly rollBack: () => Promise<unknown>
 }

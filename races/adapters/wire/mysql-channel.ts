@@ -78,7 +78,9 @@ export class MysqlChannel extends SqlChannel {
     return this.track(send(measure).then(receive))
   }
 
-  /** Returns who an established connection is. The server's greeting has passed before the connection is recognized. */
+  /**
+   * Asks the server for the identity of an established connection. The server's greeting has passed before the connection is recognized.
+   */
   async identify(): Promise<SqlIdentity> {
     const query = this.#encodeQuery(`select connection_id() as ${identityMarker}, user() as user, @@socket as socket`)
     const { results } = await this.request(async (measure) => {

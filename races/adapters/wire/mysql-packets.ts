@@ -121,7 +121,7 @@ export class ResultParser {
     this.#steps.next()
   }
 
-  /** A `Measure`, for one use. */
+  /** Returns the length of the reply in `bytes`, or 0 while it is incomplete. It keeps state, and so serves only one reply. */
   readonly measure = (bytes: Buffer): number => {
     for (let packet = readPacket(bytes, this.#at); packet !== undefined; packet = readPacket(bytes, this.#at)) {
       this.#at = packet.end

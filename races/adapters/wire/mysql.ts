@@ -59,7 +59,7 @@ function isCommand(bytes: Buffer): boolean {
   return payload.length === 1 && (command === commands.ping || command === commands.reset || command === commands.quit)
 }
 
-/** Skips an empty list of query attributes. */
+/** Returns the SQL text of a request, skipping an empty list of query attributes. */
 function readText(payload: Buffer): string {
   return payload.toString('utf8', payload[1] === 0 ? 3 : 1)
 }
@@ -67,7 +67,7 @@ function readText(payload: Buffer): string {
 interface PreparedStatement {
   readonly sql: string
   readonly parameterCount: number
-  /** The server omits the definitions from a result if they have not changed. */
+  /** The latest column definitions of the statement. The server omits the definitions from a result if they have not changed. */
   columns: readonly Buffer[]
 }
 

@@ -66,7 +66,7 @@ export class PostgresChannel extends SqlChannel {
     return Promise.allSettled([rows, undone]).then(async () => (await rows).slice(1))
   }
 
-  /** Returns who an established connection is, and the texts of its named statements. */
+  /** Returns the identity of an established connection, and the texts of its named statements. */
   async identify(): Promise<SqlIdentity & { readonly statements: Readonly<Record<string, string>> | null }> {
     const measure: Measure = (bytes) => measureReady()(bytes)
     const isError = (reply: Buffer): boolean => splitMessages(reply).some(({ type }) => type === 'E')

@@ -50,7 +50,9 @@ function findEnd(bytes: Buffer, start: number): number {
   return end >= start + headerLength && end <= bytes.length ? end : 0
 }
 
-/** Returns a measure, for one use, that ends with the first message that satisfies `isLast`. It sees each message once. */
+/**
+ * Returns a function that finds the end of one reply, which is the first message that satisfies `isLast`. `isLast` sees each message once.
+ */
 export function measureUntil(isLast: (type: string, body: Buffer) => boolean): Measure {
   let at = 0
   return (bytes) => {

@@ -47,7 +47,10 @@ export interface WireRequest {
    * fenced or aborted, the request must be refused unless it only releases something.
    */
   readonly call: RunCall | undefined
-  /** Whether the client has written it while handling the reply to a claimed request. `call` is then that request's, and may be wrong. */
+  /**
+   * Whether the client wrote this request while it handled the reply to an earlier request on which `claim` was called. `call` is then the
+   * earlier request's, and may be wrong.
+   */
   readonly followsReply: boolean
   /** Makes the client handle the reply in the context of a call. */
   claim(call: RunCall): void

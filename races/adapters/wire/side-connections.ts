@@ -17,7 +17,7 @@ interface Lender extends SqlClient {
   readonly identity: SqlIdentity | undefined
   /** Whether a statement has fixed the snapshot of the open transaction, so that a query of ours no longer decides it. */
   readonly hasSnapshot: boolean
-  /** Whether the latest request fixes it when it is sent. */
+  /** Whether the latest request will fix the snapshot of its transaction when it is sent. */
   readonly nextTakesSnapshot: boolean
 }
 

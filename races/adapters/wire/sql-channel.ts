@@ -1,7 +1,7 @@
 /** The server's side of an SQL connection, on which the adapter can run queries of its own. */
 import type { Measure, Wire } from './protocol.ts'
 
-/** Who a connection is, as its handshake or its server says. */
+/** The identity of a connection, as its handshake or its server reports it. */
 export interface SqlIdentity {
   readonly id: number
   readonly user: string
@@ -26,7 +26,7 @@ export abstract class SqlChannel {
 
   abstract get isInTransaction(): boolean
   abstract get isAutocommit(): boolean
-  /** See `SqlQuery`. */
+  /** Runs one of the adapter's own queries, and resolves to the rows of each statement; see `SqlQuery`. */
   abstract query(text: string): Promise<object[][]>
   /** Like `query`, but leaves an open transaction as it was. Returns `undefined` if that is impossible. */
   abstract queryInTransaction(text: string): Promise<object[][]> | undefined

@@ -8,7 +8,7 @@ export class WireBuffer {
     return this.#buffer.subarray(this.#start, this.#end)
   }
 
-  /** Copies the chunk, since its owner may reuse it. */
+  /** Appends a copy of a chunk, since its owner may reuse the original. */
   append(chunk: Uint8Array): void {
     if (this.#end + chunk.length > this.#buffer.length) {
       const { bytes } = this
