@@ -45,7 +45,10 @@ const fieldPatterns: readonly (readonly [FieldKind, RegExp])[] = [
 const successText =
   /^(?:(?:status|err|http|20\d) )?(?:|20\d|0|ok|okay|true|success|successful|succeeded|done|commit|committed|completed?|stored|written|ack|acked|acknowledged|applied|created|updated|deleted|found|hit|none|nil|null|no error)$/
 
-/** The first match applies: "leader not found" is not a missing key, and a lock wait timeout is a definite abort. */
+/**
+ * The patterns that classify the text of a status or an error. The first match applies: "leader not found" is not a missing key, and a lock
+ * wait timeout is a definite abort.
+ */
 const textPatterns: readonly (readonly [OutcomeSignal, RegExp])[] = [
   ['success', successText],
   ['missing', /\bunknown key\b/],
@@ -123,7 +126,7 @@ export function isOutcomeField(name: string): boolean {
   return kindOfField(name) !== null
 }
 
-/** Returns null if the field does not report an outcome, as in `timeout: 5000`. */
+/** Returns the outcome that a field reports, or null if it reports none, as in `timeout: 5000`. */
 export function classifyField(name: string, value: Value): OutcomeSignal | null {
   const kind = kindOfField(name)
   if (kind === null) return null

@@ -8,6 +8,7 @@ import type { HistoryEvent } from './history.ts'
 import type { Operation, Spec } from './spec.ts'
 
 /**
+ * Classifies what an operation's result shows about the history's convention.
  * - `real`: proves that the history records real results.
  * - `echo`: equals the argument, so its meaning depends on the convention.
  * - null: an acknowledgement, or an operation whose result does not depend on the convention.

@@ -12,7 +12,7 @@ import { validateOutcomes } from './outcomes.ts'
 import { acknowledgement, isDone } from './signature.ts'
 import type { Apply, Operation, Shape, Spec } from './spec.ts'
 
-/** The history is valid, but is linearizable only if the results of its writes are ignored. */
+/** The error for a valid history that is linearizable only if the results of its writes are ignored. */
 export class UnexplainedResultsError extends HistoryError {}
 
 /** The result of a delete. Unlike an acknowledgement it may be false, which means that the key was missing. */
@@ -26,7 +26,7 @@ interface Update {
   readonly event: number
 }
 
-/** Updates that are kept to decide what the results are. The check of previous values covers the whole history. */
+/** The most updates that are kept to decide what their results mean. The check of previous values covers the whole history. */
 const sampleLimit = 50_000
 
 export class UpdateResults {
@@ -59,7 +59,10 @@ export class UpdateResults {
     if (isFirstInformative || this.#updates.length < sampleLimit) this.#updates.push(update)
   }
 
-  /** @throws HistoryError `history-operation` for an update that completed with `ok` but returned an error */
+  /**
+   * Checks that no successful update has returned an error as its result.
+   * @throws HistoryError `history-operation` for an update that completed with `ok` but returned an error
+   */
   requireNoFailure(): void {
     if (this.#informative.size === 0) return
     const written = this.#writtenValues()
@@ -152,7 +155,10 @@ export class UpdateResults {
 
 type AppendResult = 'previous' | 'new'
 
-/** Excludes acknowledgements such as "stored" or "APPENDED", and numbers such as versions. */
+/**
+ * Returns whether a result could be a previously stored text. That excludes acknowledgements such as "stored" or "APPENDED", and numbers
+ * such as versions.
+ */
 function mayBeStoredText(value: Value): boolean {
   return typeof value === 'string' && classifyText(value) !== 'success' && !/^(?:[A-Z_]{4,}|\d+)$/.test(value)
 }

@@ -62,7 +62,7 @@ export function isOpen({ return: end }: Operation): boolean {
 interface BandStart {
   readonly events: readonly RankedEvent<Operation>[]
   readonly first: number
-  /** Excludes operations that never return. */
+  /** The operations that are running when the band starts, except those that never return. */
   readonly begun: readonly TimelineOperation<Operation>[]
   readonly barWidth: BarWidth
   readonly eventWidth: number

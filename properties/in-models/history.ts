@@ -153,7 +153,7 @@ function createTransitions(spec: Spec, initial: Plain, fail: NonNullable<History
 
 /** The extra state of the monitor of a map that starts as `""`. It is dropped once the events show that `""` and null differ. */
 interface EmptyTextEvidence {
-  /** The state in which the monitor would be if they were different. */
+  /** The state in which the monitor would be if `""` and null were different. */
   readonly exact: HistoryValue
   readonly storesEmptyText: boolean
   readonly readsNull: boolean

@@ -125,7 +125,10 @@ export function transactions(level: IsolationLevel = 'serializable'): Transactio
 
 const cachedVerdictsMax = 2 ** 14
 
-/** Omits the reads of running transactions, which are not checked, and the running transactions that have written nothing. */
+/**
+ * Returns the key under which the verdict on a monitor state is cached. It omits the reads of running transactions, which are not checked,
+ * and the running transactions that have written nothing.
+ */
 function verdictKeyOf({ running, ended }: TransactionsValue): string {
   const writers = running.map(({ process, steps, began }) => ({ process, began, steps: steps.filter(([f]) => f === 'w') }))
   return JSON.stringify([ended, writers.filter(({ steps }) => steps.length > 0)])

@@ -26,9 +26,9 @@ type CheckTable = (table: TransactionTable, levels: readonly IsolationLevel[], d
 /** The number of transactions in a window. Consecutive windows overlap by half. */
 const windowLength = 128
 
-/** The bounds on staleness that `guideByTime` tries, in events. */
+/** The amounts by which `guideByTime` lets reads be stale, in events. It tries each in turn. */
 const stalenessBounds = [8, 64, 512]
-/** The most windows that may violate a bound. A few are tolerated, because they may hold real anomalies. */
+/** The most windows that may violate one of the `stalenessBounds`. A few are tolerated, because they may hold real anomalies. */
 const failedWindowsMax = 4
 /** The most conflicts after which `guideByTime` gives up on a window. A refutation could need one for every deletion of a key. */
 const guideConflictsMax = 24

@@ -1,4 +1,8 @@
-/** Indexes the slots by their writing transaction. */
+/**
+ * Indexes the slots by their writing transaction.
+ *
+ * A *slot* stands for one transaction's final write to one key; see facts.ts.
+ */
 import type { Facts } from './facts.ts'
 import { groupIndices } from './graph/groups.ts'
 

@@ -22,7 +22,10 @@ const anomalies: Readonly<Record<SessionLevel, string>> = {
   'writes-follow-reads': 'causality violation',
 }
 
-/** The update that began first raises a floor least, and the one that ended first leaves most for later reads. */
+/**
+ * The rankings with which a scan guesses the update that a read observed. The update that began first constrains later reads least, and the
+ * one that ended first leaves the most updates to explain them.
+ */
 const preferences: readonly Preference[] = [({ operation }) => operation.call, ({ confirmation }) => confirmation.return]
 
 export function checkCollectionGuarantee(problem: Problem, options: LevelOptions, level: SessionLevel): Decision {

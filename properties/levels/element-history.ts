@@ -40,9 +40,9 @@ export interface Update extends Step {
 export interface Read extends Step {
   /** The elements that the read found, in its order. */
   readonly listed: Element[]
-  /** The elements whose presence or absence it shows. */
+  /** The elements whose presence or absence the read shows. */
   scope: readonly Element[]
-  /** The updates that it certainly observed, except those that an earlier read of its session did. */
+  /** The updates that the read certainly observed, except those that an earlier read of its session did. */
   readonly sources: Update[]
 }
 

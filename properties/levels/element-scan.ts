@@ -44,7 +44,7 @@ interface Sighting {
   readonly read: Read
   readonly element: Element
   readonly isPresent: boolean
-  /** The updates of which it observed one. It is empty if the initial state can explain the result. */
+  /** The updates that can explain the observation, one of which the read saw. The list is empty if the initial state can explain it. */
   readonly origins: readonly Update[]
   /** The floor that the result is known to meet. */
   floor: readonly Requirement[]

@@ -168,7 +168,7 @@ function findUnreachableState({ spec, initial, budget }: Problem, object: FinalO
     output: undefined,
     return: ignoresRealTime ? Math.max(update.return, lastReturn) : update.return,
   }))
-  /** Returns null if some order explains the reads. */
+  /** Searches for an order of the updates that explains the reads. Returns null if there is one, and otherwise the decision to report. */
   const search = (reads: readonly Operation[]): Decision | null => {
     const whole = { initial, operations: [...relaxed, ...reads] }
     for (const part of spec.operations === set.operations ? splitByElement(whole) : [whole]) {

@@ -5,6 +5,9 @@
  * - in causal order, if a chain of session order and reads-from leads from a to b.
  *
  * A read is stale only if every write that it may have returned is too old, so repeated values cannot cause a false alarm.
+ *
+ * A *floor* is a set of accesses whose values a later read must not fall behind. The *candidates* of a read are the writes that it may have
+ * returned.
  */
 import { firstWhere } from '../../core/bisect.ts'
 import type { Budget } from '../../core/budget.ts'

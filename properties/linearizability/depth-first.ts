@@ -15,6 +15,9 @@
  *
  * The frontier of a configuration is the earliest return among its remaining operations. After a refutation, the greatest frontier is the
  * first return that cannot be linearized.
+ *
+ * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never. A *class* is a group of operations that
+ * the specification cannot tell apart; see machine.ts.
  */
 import { extended } from '../../core/growing-array.ts'
 import { illegal } from './machine.ts'
@@ -55,13 +58,13 @@ export interface DepthFirstOptions {
   /** Tries the most recently called crashed operations first. Most take effect soon after their call, or never. */
   readonly prefersRecent?: boolean
   readonly crashed?: CrashedPolicy
-  /** Records what `statesAt` needs. */
+  /** Whether the search records the states that `statesAt` needs. */
   readonly keepsStates?: boolean
 }
 
 /** The resulting state of a candidate that has not been applied yet. */
 const unapplied = -1
-/** The most states that are kept of those at the greatest frontier. They may include duplicates. */
+/** The most states to keep from the configurations with the greatest frontier. They may include duplicates. */
 const maxLastStates = 64
 
 /**

@@ -12,6 +12,9 @@
  *
  * The first attempt uses a crashed operation whenever it helps. That can waste one that is needed much later, beyond the reach of
  * backtracking, so each further attempt searches longer for an alternative first.
+ *
+ * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never. A *class* is a group of operations that
+ * the specification cannot tell apart; see machine.ts.
  */
 import type { Budget } from '../../core/budget.ts'
 import { Interner } from '../../core/interner.ts'
@@ -25,7 +28,7 @@ const guidedName = 'value-guided search'
 
 /** The value ID for an operation that reads or writes nothing. */
 const none = -1
-/** The steps that each advance to a later return earns, so that a search that advances is not interrupted. */
+/** The number of steps that is added to the budget whenever the search reaches a later return, so that progress is not interrupted. */
 const stepsPerAdvance = 1 << 14
 /** The base number of moves and backtracks to try before a crashed operation. It doubles with each attempt. */
 const firstPatience = 32
@@ -75,7 +78,7 @@ class Link {
 
 interface Move {
   readonly candidate: Candidate
-  /** See rule 3. */
+  /** Whether the move places a write immediately before the latest blind write, so that no read sees it (rule 3). */
   readonly isHidden: boolean
   /** The priority of the move. Lower ranks are tried first. */
   readonly rank: number
@@ -88,7 +91,7 @@ interface Frame {
   readonly value: number
   /** The sum of the hashes of the completed operations on the path. */
   readonly hash: number
-  /** A blind write that was called before this position can be hidden. */
+  /** The position before which a blind write must have been called in order to be hidden (rule 3). */
   readonly hiddenBefore: number
   readonly crashesUsed: number
   /** The earliest return among the remaining operations. */
@@ -122,7 +125,7 @@ export class GuidedSearch {
   readonly #path: Frame[] = []
   /** The fewest crashed operations with which each configuration was reached, by hash. A collision can only hide a linearization. */
   readonly #visited = new Map<number, number>()
-  /** Crashed operations are tried only in frames whose bound is in this set or at most `#crashesUntil`. */
+  /** The bounds of the frames in which crashed operations are tried, besides those up to `#crashesUntil`. */
   readonly #crashesAt = new Set<number>()
   #crashesUntil = 0
   #attempts = 0
@@ -378,7 +381,7 @@ function relink({ links }: Candidate): void {
   }
 }
 
-/** Keeps sums of hashes exact in a double. */
+/** The modulus of hashes. It is small enough that sums of hashes are exact in a double. */
 const hashModulus = 2 ** 50
 
 /** Maps an index to a pseudo-random integer below `hashModulus`. */

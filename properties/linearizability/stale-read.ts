@@ -17,7 +17,10 @@ interface Sighting {
   readonly value: number | string
 }
 
-/** The proof trusts `access` to describe every effect, which is known only for these built-in specifications and operations. */
+/**
+ * The names of the built-in specifications to which the proof applies. It trusts `access` to describe every effect, which is known only for
+ * these.
+ */
 const plainSpecs: ReadonlySet<string> = new Set(['register', 'cas-register', 'key-value'])
 const plainOperations: ReadonlySet<string> = new Set(['read', 'get', 'write', 'put', 'delete', 'cas'])
 

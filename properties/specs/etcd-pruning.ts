@@ -24,7 +24,7 @@ export function prune(operations: readonly Operation[], initial: EtcdStore): (st
   return (state) => constraints.allows(state)
 }
 
-/** Replaces written values that were never observed. */
+/** The placeholder for written values that were never observed. */
 const unobservedValue: Value = { unseen: true }
 
 /**

@@ -50,6 +50,7 @@ export function isZeroValue(value: Value): boolean {
 }
 
 /**
+ * The outcome of a conditional update.
  * - `applied`: the update took effect; `version` is the new version, or null if it was not recorded.
  * - `refused`: its condition did not hold.
  * - `missing`: there was no key.
@@ -72,7 +73,7 @@ export const parseVersionedStatus: (text: string) => VersionedResult | null = me
   return signal === 'success' ? applied : signal === 'conflict' ? refused : signal === 'missing' ? missing : null
 })
 
-/** Returns null if the result of the update has no known meaning. */
+/** Interprets the result of a conditional update. Returns null if the result has no known meaning. */
 export function parseVersionedResult({
   input,
   output,

@@ -1,4 +1,8 @@
-/** Lists the versions that an ambiguous read may have observed, most likely first. The order affects only speed, not the verdict. */
+/**
+ * Lists the versions that an ambiguous read may have observed, most likely first. The order affects only speed, not the verdict.
+ *
+ * A read is *ambiguous* if several versions of its key have the value that it returned.
+ */
 import { firstWhere } from '../../../core/bisect.ts'
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'

@@ -24,7 +24,7 @@ const maxMovesPerTransaction = 100
 
 /** A point of the search, after some transactions have run. */
 interface Frame {
-  /** The transactions that have begun but not run, by their ends. */
+  /** The transactions that have begun but not run, sorted by their end times. */
   readonly pending: readonly number[]
   /** The number of transactions that have begun. */
   readonly begun: number

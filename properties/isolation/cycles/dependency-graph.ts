@@ -1,4 +1,9 @@
-/** Builds Adya's direct serialization graph, and the start/commit graph that characterizes snapshot isolation. */
+/**
+ * Builds Adya's direct serialization graph, and the start/commit graph that characterizes snapshot isolation.
+ *
+ * *Helper nodes* are graph nodes that are not transactions. They represent many dependencies with few edges. edge.ts defines the kinds of
+ * edge.
+ */
 import { rw, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { kindsOfOrder } from '../graph/client-order.ts'

@@ -16,7 +16,7 @@ import {
 /** The default maximum width of a value, in characters. */
 const valueWidth = 30
 
-/** Lists up to this length are shown in full. */
+/** The length of the longest list that is shown in full. */
 const wholeListMax = 8
 
 export function printableValue(value: Value, width: number = valueWidth): string {

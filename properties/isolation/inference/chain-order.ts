@@ -1,3 +1,8 @@
+/**
+ * Checks the order of the appends to each list key. The *chain* of a list key is the longest list that was read from it. A *slot* stands
+ * for one transaction's final write to one key; see facts.ts.
+ */
+
 import { ww } from '../edge.ts'
 import { appendStep, transactionOfStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'

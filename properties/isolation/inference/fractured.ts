@@ -1,3 +1,5 @@
+/** Detects fractured reads. A *slot* stands for one transaction's final write to one key; see facts.ts. */
+
 import { initialSlot } from '../facts.ts'
 import type { InferContext } from './context.ts'
 import type { InferredReads } from './reads.ts'

@@ -1,3 +1,5 @@
+/** Infers which transactions took effect. The *chain* of a list key is the longest list that was read from it. */
+
 import { committed, readListStep, readStep, type TransactionTable, unknownOutcome } from '../table/transaction-table.ts'
 
 /**

@@ -1,3 +1,5 @@
+/** Validates the results of list reads. The *chain* of a list key is the longest list that was read from it. */
+
 import { transactionOfStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
 

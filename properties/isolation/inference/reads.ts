@@ -4,6 +4,9 @@
  * A read is external if it precedes all of its transaction's writes to the key. A later register read must return the transaction's last
  * write. A later list read must end with the transaction's own appends, and the prefix before them counts as an external read unless there
  * already was one.
+ *
+ * A *slot* stands for one transaction's final write to one key; see facts.ts. The *chain* of a list key is the longest list that was read
+ * from it.
  */
 import { rw } from '../edge.ts'
 import { initialSlot } from '../facts.ts'
@@ -16,7 +19,7 @@ import { isSameRead } from './same-read.ts'
 import { precedes } from './slots.ts'
 
 export interface InferredReads {
-  /** See `Facts.readsFrom`, `readSlot` and `readKey`. */
+  /** The offsets that delimit each transaction's reads in `slot` and `key`; see `Facts.readsFrom`, `readSlot` and `readKey`. */
   readonly from: Int32Array
   readonly slot: Int32Array
   readonly key: Int32Array

@@ -5,6 +5,9 @@
  * chain, since the chain was read without it, but other unobserved appends may come between. Its slot therefore has no position, even if
  * earlier appends of the same transaction were observed. chain-order.ts adds the edges for those. Of register slots, only those of
  * the initial rows have a position.
+ *
+ * A *slot* stands for one transaction's final write to one key; see facts.ts. The *chain* of a list key is the longest list that was read
+ * from it.
  */
 import { initialRowsOf } from '../table/scans.ts'
 import { appendStep, type TransactionTable, writeStep } from '../table/transaction-table.ts'
@@ -12,7 +15,7 @@ import type { VersionChains } from './chains.ts'
 
 export interface Slots {
   readonly count: number
-  /** See `Facts.slotsFrom`, `writer` and `place`. */
+  /** The offsets that delimit each key's slots in `writer` and `place`; see `Facts.slotsFrom`. */
   readonly from: Int32Array
   readonly writer: Int32Array
   readonly place: Int32Array

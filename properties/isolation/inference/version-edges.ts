@@ -1,3 +1,5 @@
+/** Turns constraints on the version order into dependencies. A *slot* stands for one transaction's final write to one key; see facts.ts. */
+
 import { rw, ww } from '../edge.ts'
 import { initialSlot } from '../facts.ts'
 import { type BareCsr, BareEdgeList } from '../graph/edge-list.ts'

@@ -9,8 +9,8 @@ import type { KnownGraph } from './known-graph.ts'
 import { sessionsAsChains } from './session-chains.ts'
 
 /**
- * Returns a transaction with such a walk, or -1. The graph must be acyclic. Merging each transaction's nodes turns the walk into a cycle,
- * so only the strongly connected components of the merged graph are searched.
+ * Returns a transaction that has a walk from its node 0 to its node 1, or -1. The graph must be acyclic. Merging each transaction's nodes
+ * turns the walk into a cycle, so only the strongly connected components of the merged graph are searched.
  * @throws LimitReached
  */
 export function findCrossLayerWalk(graph: KnownGraph, budget: Budget): number {

@@ -1,7 +1,14 @@
-/** The solver's variables: pairs of runs of one key, numbered in order of creation. */
+/**
+ * The solver's variables: pairs of runs of one key, numbered in order of creation.
+ *
+ * A *run* is a sequence of writes to one key that must be consecutive in the version order; see runs.ts.
+ */
 import { GrowingArray } from '../../../core/growing-array.ts'
 
-/** Literal `2 * pair` means that the pair's first run precedes its second, and `2 * pair + 1` means the opposite. */
+/**
+ * The pairs of runs whose order the solver decides. Literal `2 * pair` means that the pair's first run precedes its second, and `2 * pair +
+ * 1` means the opposite.
+ */
 export class RunPairs {
   readonly #runs: number
   readonly #first: GrowingArray = new GrowingArray(Int32Array)

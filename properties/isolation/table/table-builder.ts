@@ -231,7 +231,10 @@ export class TableBuilder {
     this.#scans.push({ transaction, predicate, hasResult: rows !== undefined, from, rowsFrom: from, to: this.#kind.length })
   }
 
-  /** @throws HistoryError if scans or initial rows are combined with lists or an initial value, for which absence is not defined */
+  /**
+   * Checks that the keys can be treated as rows that are present or absent.
+   * @throws HistoryError if scans or initial rows are combined with lists or an initial value, for which absence is not defined
+   */
   #requireRows(): void {
     const transaction = this.#scans[0]?.transaction ?? this.#initializer
     if (transaction === null) return

@@ -3,10 +3,13 @@ import { type Integer, minus, plus } from './integer.ts'
 
 type SumInterval = readonly [least: Integer, most: Integer]
 
-/** Bounds the work, which is exponential for large, unrelated amounts. The sums of small amounts merge into a few intervals. */
+/**
+ * The most intervals that `isSubsetSum` visits. Its work is exponential for large, unrelated amounts. The sums of small amounts merge into
+ * a few intervals.
+ */
 const maxIntervalsVisited = 500_000
 
-/** Returns null if there are too many sums to decide. */
+/** Returns whether some subset of `amounts` sums to `target`, or null if there are too many sums to decide. */
 export function isSubsetSum(target: Integer, amounts: readonly Integer[]): boolean | null {
   // Including a negative amount is the same as starting with it and leaving out its magnitude.
   const goal = amounts.filter((amount) => amount < 0).reduce(minus, target)
@@ -27,7 +30,7 @@ export function isSubsetSum(target: Integer, amounts: readonly Integer[]): boole
   return isFound()
 }
 
-/** Bounds the time of each operation of `SubsetSums`. */
+/** The most intervals that `SubsetSums` keeps, which bounds the time of each of its operations. */
 const maxIntervalsKept = 256
 
 /** The sums of the subsets of a growing list. If they are too scattered, gaps are closed, so only a negative answer is certain. */

@@ -132,7 +132,7 @@ const attempts = [
 ] as const
 /** The usual widths of successive searches. A narrow beam can waste indeterminate operations long before it gets stuck. */
 const narrowWidths = [2, 16] as const
-/** The search gives up after expanding `baseSteps` nodes plus `stepsPerOperation` for each operation. */
+/** The base of the search's budget. It gives up after expanding this many nodes plus `stepsPerOperation` for each operation. */
 const baseSteps = 200_000
 const stepsPerOperation = 20
 

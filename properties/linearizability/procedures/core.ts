@@ -2,6 +2,9 @@
  * Minimizes the core of a procedure's violation in two phases. First, whole values and observers are deleted. A linearizable container
  * history stays linearizable after such a deletion, so binary search applies. Second, single operations are relaxed: one is unnecessary if
  * the history is still violated when its timing and result are unknown.
+ *
+ * A *core* is a set of operations that is enough to show the violation. A *helper* is an operation that the others need in order to make
+ * sense, such as the insertion of a value that is removed twice.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import { keyOf, type Value } from '../../../core/value.ts'

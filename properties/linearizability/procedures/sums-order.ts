@@ -2,6 +2,8 @@
  * A beam search for a linearization of additive updates and reads. At each read's return, it enumerates the sets of available updates that
  * sum to the difference from the previous read, using as few crashed updates as possible. Every order is replayed through the
  * specification, so a result is always valid, but the search is incomplete. See sums.ts.
+ *
+ * A *crashed* update is indeterminate: it may take effect at any time after its call, or never.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { sortBy } from '../../../core/collections.ts'

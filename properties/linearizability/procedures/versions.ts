@@ -24,14 +24,14 @@ interface Cause {
 }
 
 interface Version {
-  /** The puts that may have created it, in invocation order. */
+  /** The puts that may have created the version, in invocation order. */
   writers: Operation[]
-  /** The put that is known to have created it. */
+  /** The put that is known to have created the version. */
   creator: Operation | null
   readonly reads: Operation[]
-  /** The puts that expected it, and were refused unless they created the next version. */
+  /** The puts that expected this version, and were refused unless they created the next version. */
   readonly refusals: Operation[]
-  /** The first operation to return among those that prove that it began. */
+  /** Among the operations that prove that the version began, the one that returns first. */
   deadline: Operation | null
   start: number
   cause: Cause | null
