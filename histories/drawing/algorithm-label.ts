@@ -1,4 +1,7 @@
-/** The `algorithm` of a verdict is a stable interface (`--json`, exported results), so it is translated only for display. */
+/**
+ * Maps the names of algorithms to their display labels. The `algorithm` of a verdict is a stable interface (`--json`, exported results), so
+ * it is translated only for display.
+ */
 const labels = new Map([
   ['a look at the times', 'timestamp check'],
   ['likely order of writes', 'heuristic write order'],

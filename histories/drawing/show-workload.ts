@@ -103,5 +103,5 @@ export function eventText({ process, type, f, value, key }: HistoryEvent<Value>)
   return `${processName(process)} ${type} ${f}${key === undefined ? '' : ` of ${showValue(key)}`}${valueText}`
 }
 
-/** Values, such as large sets, are truncated to this many characters. */
+/** The most characters of a value, such as a large set, that are shown. */
 const valueMax = 200

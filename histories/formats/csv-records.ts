@@ -147,7 +147,7 @@ function countDelimiters(text: string, delimiter: string): number {
 
 let csvParser: typeof import('csv-parse/sync') | undefined
 
-/** Returns `open` if the text ends inside a quoted cell. */
+/** Splits a record with quotes into its cells. Returns `open` if the text ends inside a quoted cell. */
 function parseQuoted(record: string, delimiter: string): string[] | 'open' | 'invalid' {
   // The parser takes long to set up, so it gets only the records in which a quote is misplaced.
   const simple = splitSimplyQuoted(record, delimiter)

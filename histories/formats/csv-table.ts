@@ -11,7 +11,10 @@ const sharedTextsMax = 4096
 const bytesPerText = 48
 
 interface PackedCells {
-  /** Each row is its line and then a code for each cell: a natural number stands for its digits, and `~i` for `texts[i]`. */
+  /**
+   * The rows, packed into blocks of integers. Each row is its line and then a code for each cell: a natural number stands for its digits,
+   * and `~i` for `texts[i]`.
+   */
   readonly blocks: readonly Int32Array[]
   readonly texts: readonly string[]
   readonly size: number

@@ -59,7 +59,10 @@ const entryNames = [
   ...choices.keys(),
 ]
 
-/** @throws HistoryError `option` for an entry that would have no meaning */
+/**
+ * Validates the entries of `--map`.
+ * @throws HistoryError `option` for an entry that would have no meaning
+ */
 export function validateFieldMap(map: FieldMap): void {
   if (typeof map !== 'object' || map === null) throw new HistoryError('option', "map: expected an object such as { start: 'sent' }")
   for (const [name, value] of Object.entries(map)) {

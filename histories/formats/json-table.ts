@@ -8,7 +8,7 @@ import { guessField } from './row-names.ts'
 import { type FileRecord, type RowIndex, RowTable } from './row-table.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
-/** Keeps the parsed objects, because each may have different members. */
+/** A table whose rows are JSON objects. It keeps the parsed objects, because each may have different members. */
 class JsonTable extends RowTable {
   readonly isUntyped = false
   readonly #records: readonly FileRecord[]

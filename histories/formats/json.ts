@@ -17,7 +17,7 @@ export class JsonReader {
   /** The numbers of objects and keys in the most recently scanned value, used to detect duplicate keys. */
   #objects = 0
   #keys = 0
-  /** An upper bound on the number of elements in that value. */
+  /** An upper bound on the number of elements in the most recently scanned value. */
   #elements = 0
 
   constructor(source: TextSource) {

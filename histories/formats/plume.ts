@@ -115,7 +115,10 @@ function parseSimpleStep(line: string, numbers: StepFields): 'r' | 'w' | null {
   return at === line.length ? f : null
 }
 
-/** The general path. It must produce the same values as `parseSimpleStep` for lines that both accept. */
+/**
+ * Parses a step in any valid notation into `numbers`, and returns its type. It must produce the same values as `parseSimpleStep` for lines
+ * that both accept.
+ */
 function parseStep(line: string, numbers: StepFields): 'r' | 'w' | null {
   const match = stepLine.exec(line)
   if (match === null) return null

@@ -50,7 +50,7 @@ interface Request {
   readonly argument: Value
 }
 
-/** Programs spell field names in their own way; this is the name in lower case, without underscores. */
+/** Converts a field name to lower case without underscores, because programs spell field names in their own way. */
 export const normalizeName: (name: string) => string = memoizeByText((name) => name.toLowerCase().replaceAll('_', ''))
 
 function normalizeNames(record: Fields): Fields {

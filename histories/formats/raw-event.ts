@@ -5,7 +5,7 @@ import { type Field, suggestField } from './field-names.ts'
 export interface RawEvent {
   /** The process that logged the event. This and the following fields are `undefined` if the event lacks them. */
   process: Value | undefined
-  /** See `HistoryEvent.clientProcess`. */
+  /** The process that identifies the client, if that differs from `process`; see `HistoryEvent.clientProcess`. */
   clientProcess: Value | undefined
   type: Value | undefined
   f: Value | undefined
@@ -16,9 +16,9 @@ export interface RawEvent {
   index: Value | undefined
   /** Maps a standard field to a field of this event whose name is probably a synonym or a typo of it. */
   misnamed: Partial<Record<Field, MisnamedField>> | undefined
-  /** See `HistoryEvent.observed`. */
+  /** Whether the completion reports what the client really observed of the object; see `HistoryEvent.observed`. */
   observed: boolean | undefined
-  /** See `HistoryEvent.final`. */
+  /** Whether the event invokes a read after the system had time to converge; see `HistoryEvent.final`. */
   final: boolean | undefined
   /** All non-standard fields, by name. */
   others: Map<string, Value> | undefined

@@ -1,6 +1,9 @@
 /**
  * Collects what the readers of one history could not use or had to interpret. Every field is used, known to be irrelevant, or
  * reported here.
+ *
+ * A *pass* is one reading of the file. If a reader *raises* an ambiguity, a further pass reads the file with the alternative meaning, to
+ * see whether the verdict changes.
  */
 import type { Spec, Value } from '../../properties/index.ts'
 import { describeIgnoredFields } from '../../properties/verify.ts'
@@ -20,7 +23,7 @@ export interface Ambiguity {
   readonly isAboutObservedFailure?: true
   /** Whether the ambiguity is too common to mention unless the verdict depends on it. */
   readonly isRoutine?: true
-  /** The format defines the first meaning, so a verdict that depends on it stands, with a warning. */
+  /** Whether the format defines the first meaning. A verdict that depends on it then stands, with a warning. */
   readonly isConvention?: boolean
 }
 
@@ -43,7 +46,7 @@ export interface ReadContext {
   readonly hasVersions?: boolean | undefined
 }
 
-/** Bounds memory if every event has new field names. */
+/** The most notes to keep, which bounds memory if every event has new field names. */
 const notesLimit = 100
 
 export class ReadNotes {
@@ -52,7 +55,7 @@ export class ReadNotes {
   map: FieldMap | undefined
   /** A note that a custom specification got values, such as `{"Value": 1}`, that would be unwrapped for a built-in one. */
   wrapping: Pick<Ambiguity, 'place' | 'question' | 'remedy'> | undefined
-  /** Whether that specification never uses the field that wraps a value. */
+  /** Whether the custom specification never uses the field that wraps a value. */
   hasUnnamedWrapper = false
   readonly #ignoredFields = new Set<string>()
   readonly #warnings = new Map<string, string>()
@@ -67,7 +70,7 @@ export class ReadNotes {
     if (this.#ignoredFields.size < notesLimit) this.#ignoredFields.add(name)
   }
 
-  /** Keeps the first sentence for each id. */
+  /** Records a warning, unless one with the same ID has been recorded. */
   warn(id: string, describe: () => string): void {
     if (!this.#warnings.has(id) && this.#warnings.size < notesLimit) this.#warnings.set(id, describe())
   }

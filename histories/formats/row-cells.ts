@@ -78,7 +78,10 @@ function parseNumeral(text: string): Value {
   return typeof shortest === 'string' ? Number(shortest) : shortest
 }
 
-/** Returns whether this pass must compare cells as numbers. */
+/**
+ * Records the ambiguity that differently spelled cells may be the same number, and returns whether this pass over the file must compare
+ * cells as numbers.
+ */
 function raiseNumericCells(table: RowTable, row: RowIndex, question: string, notes: ReadNotes): boolean {
   return notes.raise('numeric cells', () => ({
     place: table.placeOf(row),

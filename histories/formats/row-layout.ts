@@ -124,7 +124,9 @@ function findPath(table: RowTable, entry: string, path: string): string {
   )
 }
 
-/** Bounds the time for a column whose objects are maps, with new members in each row. */
+/**
+ * The most members into which a column of objects is expanded. It bounds the time if the objects are maps, with new members in each row.
+ */
 const membersMax = 100
 
 /** Replaces a column of objects with the paths of their members, unless the objects are themselves values or errors. */

@@ -8,7 +8,7 @@ import { isBlank, type RowIndex, type RowTable } from './row-table.ts'
 import { findEpochUnit, nanosecondsIn, parseTimestamp, type TimeUnit } from './time-unit.ts'
 
 export interface RowTimes {
-  /** One for each row: in nanoseconds if `hasUnit`, otherwise in billionths of the file's unit. */
+  /** The start and end times of each row: in nanoseconds if `hasUnit`, otherwise in billionths of the file's unit. */
   readonly intervals: Intervals
   readonly hasUnit: boolean
 }

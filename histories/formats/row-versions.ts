@@ -16,7 +16,7 @@ interface VersionedRows {
   readonly calls: RowCalls
 }
 
-/** The ambiguity whose alternative is a check against `tagged-key-value`. */
+/** The ID of the ambiguity whose alternative meaning is that the history must be checked against `tagged-key-value`. */
 export const uncheckedTagsId = 'unchecked tags'
 
 /** Joins values with their versions, as the versioned specifications take them. Changes nothing unless the puts are conditional. */

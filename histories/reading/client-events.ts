@@ -283,7 +283,10 @@ export class ClientEvents {
     throw this.#syntaxError(raw, `found the time ${showValue(time, 40)}, expected ${expected}; correct it`)
   }
 
-  /** @throws HistoryError if the event has the field only under a synonym or a typo */
+  /**
+   * Checks that a missing field is not merely misnamed.
+   * @throws HistoryError if the event has the field only under a synonym or a typo
+   */
   #requireName(raw: RawEvent, field: Field): void {
     const name = raw.misnamed?.[field]?.name
     if (name === undefined || raw[field] !== undefined) return

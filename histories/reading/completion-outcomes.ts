@@ -1,6 +1,8 @@
 /**
  * Compares the type and value of a completion with its fields such as `error`, `status` and `found`. A field that refines the type is
  * applied, a contradiction is an error, and anything with two plausible meanings raises an ambiguity.
+ *
+ * An *ambiguity* is a part of the file with two plausible meanings, under both of which the history is checked; see formats/read-notes.ts.
  */
 import { equal, isList, showValue } from '../../core/value.ts'
 import { describeFailedOk } from '../../properties/history.ts'
@@ -69,7 +71,7 @@ export class CompletionOutcomes {
     if (this.#classifyPlaceholder(written) !== null) this.#notes.dismiss(placeholderId(written))
   }
 
-  /** Updates `outcome` in place. */
+  /** Applies a completion's status and error fields to `outcome`, which it updates in place. */
   interpret(raw: RawEvent, f: string, input: Value, outcome: InterpretedCompletion): void {
     if (this.#options.isSaved && raw.others === undefined) return
     const fields = raw.others === undefined ? noFields : this.#findFields(raw.others)

@@ -116,7 +116,10 @@ export function sortByTime(events: readonly IndexedEvent[], ties: TieBreaker): H
   return sorted.map((event, index) => ({ ...event, index, time: (event.time ?? 0) - origin }))
 }
 
-/** Returns null unless the indexes are distinct and agree with the times and with the order of each process. */
+/**
+ * Orders events by their `index` fields. Returns null unless those are distinct and agree with the times and with the order of each
+ * process.
+ */
 function orderByIndex(byTime: readonly IndexedEvent[]): HistoryEvent<Value>[] | null {
   const latest = new Map<number | string, number>()
   for (const { event, fileIndex } of byTime) {

@@ -5,6 +5,8 @@
  * - An *object field* names the object: it occurs on invocations, and no read returns a value written only under another of its values.
  *
  * Both only raise an ambiguity, and a single counterexample in the file dismisses it.
+ *
+ * An *ambiguity* is a part of the file with two plausible meanings, under both of which the history is checked; see formats/read-notes.ts.
  */
 import { isList, keyOf } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
@@ -14,7 +16,10 @@ import type { RawEvent } from '../formats/raw-event.ts'
 import type { ReadNotes } from '../formats/read-notes.ts'
 import { quoted } from '../formats/text-source.ts'
 
-/** A host name behaves like a key in a history with stale replicas, and a latency may equal a written value, so names must exclude them. */
+/**
+ * Matches the words of field names that are only diagnostic. Their values would mislead: a host name behaves like a key in a history with
+ * stale replicas, and a latency may equal a written value.
+ */
 const diagnosticWord =
   /^(?:host\w*|node|server|replica|peer|leader|member|instance|pod|endpoint|addr\w*|ip|port|url|region|zone|az|dc|datacenter|site|client|thread|worker|session|conn\w*|pid|req\w*|trace|span|id|uuid|seq\w*|latency|duration|elapsed|took|rtt|[num]s|\w*time\w*|ts|attempts?|retr\w+|tries|term|version|rev\w*|size|bytes|len\w*|count|level|consistency|mode|phase|msg|message)$/
 export const isDiagnostic: (name: string) => boolean = memoizeByText((name) =>

@@ -32,7 +32,10 @@ export interface HistoryFiles extends OpenHistory {
   readonly ties: TieBreaker
   /** Returns facts about the history. They are final only after all events have been read. */
   readonly found: () => HistoryFileSummary
-  /** @throws HistoryError for a read without its result */
+  /**
+   * Checks that every completed read has a result.
+   * @throws HistoryError for a read without its result
+   */
   readonly requireReads: () => void
   /**
    * Checks that the events have the values and processes that a specification needs.
@@ -94,7 +97,7 @@ export function openHistoryFiles(
       count++
       if (isTimedByConsumer) open.restartClock()
     })
-  /** Reads all events before it yields the first. */
+  /** Yields the events in chronological order. It reads all of them before it yields the first. */
   function* readSorted(): Generator<HistoryEvent<Value>, void, undefined> {
     if (merged !== null) {
       yield* sortByTime(eventsOfParts(parts, opens, eventsOf), first.ties)

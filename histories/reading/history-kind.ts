@@ -50,7 +50,10 @@ export function historyKind(path: string, options: Partial<ReadOptions> = {}): H
 /** The start of a transaction column's name, or of a list that is empty, holds lists, or continues in the next window. */
 const transactionSign = /(?<![a-z\d])(?:transaction|tx|xid)|\[\s*(?:[[\]]|$)/i
 
-/** Searches the text of a table, which is far cheaper than parsing it: its first event is known only after all rows have been read. */
+/**
+ * Returns whether a table may hold transactions. It searches the text, which is far cheaper than parsing it: its first event is known only
+ * after all rows have been read.
+ */
 function mayHoldTransactions(chunks: Iterable<Uint8Array>, file: string): boolean {
   const source = new TextSource(chunks, file)
   try {

@@ -37,7 +37,10 @@ export class MissingValues {
     if (raw.value === undefined && raw.type !== 'fail' && call !== undefined && !this.#arguments.has(f)) this.#arguments.set(f, call)
   }
 
-  /** @throws HistoryError for a completed `read` without a value, which is an error under every specification */
+  /**
+   * Checks that every completed read has a result.
+   * @throws HistoryError for a completed `read` without a value, which is an error under every specification
+   */
   requireReads(): void {
     this.#requireResults((f) => f === 'read')
   }

@@ -42,7 +42,10 @@ import { OtherFields } from './other-fields.ts'
 import type { HistoryRepairs } from './repairs.ts'
 import { TieBreaker } from './ties.ts'
 
-/** The limits bound the time for reading, and the memory for a single line or value. Reaching either throws `LimitReached`. */
+/**
+ * The options for reading a history. The limits bound the time for reading, and the memory for a single line or value. Reaching either
+ * throws `LimitReached`.
+ */
 export interface ReadOptions extends LimitOptions {
   /** The name of the history in error messages, usually its file name. */
   readonly file: string
@@ -481,7 +484,10 @@ function inferDialect(
   }
 }
 
-/** Empties `parser` at the end: a finished generator keeps its arguments, and so a whole table while the file is read a second time. */
+/**
+ * Yields the events in `first`, and then the remaining ones of the parser. It empties `parser` at the end: a finished generator keeps its
+ * arguments, and so a whole table while the file is read a second time.
+ */
 function* concatEvents(first: readonly RawEvent[], parser: { rest: Iterator<RawEvent> | null }): Generator<RawEvent, void, undefined> {
   try {
     yield* first

@@ -62,7 +62,10 @@ export function reviewAmbiguities(
   return { doubts, warnings: [...warnings, ...unclear.map(describeAmbiguity)] }
 }
 
-/** Returns null if the file is not a valid history under the alternatives, which rules them out; no verdicts if it has none. */
+/**
+ * Checks the history under some alternative meanings, and returns its verdicts, which may be none. Returns null if the file is not a valid
+ * history under those meanings, which rules them out.
+ */
 function tryAlternatives(
   { context }: ReadNotes,
   ambiguities: readonly Ambiguity[],
@@ -81,7 +84,7 @@ function tryAlternatives(
 const stricterReadingSeconds = 2
 
 /**
- * Returns the options with the time limit for such a check, or null if the history is too large for one.
+ * Returns the options with the time limit for a repeated check under a stricter reading, or null if the history is too large for one.
  * @param parts the number of checks that will run with the returned options, such as one per level. They share the time equally.
  */
 export function limitRecheck<T extends LimitOptions>(options: T, spentSeconds: number, parts = 1): T | null {

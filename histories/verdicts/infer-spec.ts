@@ -13,7 +13,7 @@ import { suggestOperationMapping } from './unknown-operations.ts'
 
 /** The specifications to prefer if several have all operations of a history. */
 const preferredSpecs = ['register', 'cas-register']
-/** Shares operation names with simpler specifications, so it is chosen only if no other matches. */
+/** The specification that is chosen only if no other matches, because it shares operation names with simpler ones. */
 const lastResortSpec = 'etcd'
 export const versionedSpecs: readonly string[] = ['versioned-key-value', 'tagged-key-value', 'zookeeper']
 /** The specifications that operation names cannot distinguish from `key-value`. */

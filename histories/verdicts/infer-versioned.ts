@@ -9,7 +9,8 @@ import { classifyVersionField, isZeroValue, parseVersioned, parseVersionedResult
 import type { ReadNotes } from '../formats/read-notes.ts'
 
 /**
- * Returns null if the events fit a plain map, whose values may be pairs or have a version field too.
+ * Chooses the specification of a store with versions that the events call for. Returns null if the events fit a plain map, whose values may
+ * be pairs or have a version field too.
  * @throws HistoryError `option` if the puts are conditional, but the events do not show how versions are assigned
  */
 export function inferVersionedSpec(events: readonly HistoryEvent<Value>[], file: string, notes: ReadNotes): Spec | null {

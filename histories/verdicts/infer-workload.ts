@@ -4,10 +4,10 @@ import { isList, isRecord } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadName } from '../../properties/index.ts'
 import { isTransaction } from '../reading/history-kind.ts'
 
-/** A history that was to be checked against a specification is a broadcast workload, which has only an invariant. */
+/** The error for a broadcast history that was to be checked against a specification. That workload has only an invariant. */
 export class BroadcastHistoryError extends HistoryError {}
 
-/** Returns null if the events do not identify a workload. */
+/** Returns the workload that the events belong to, or null if they do not identify one. */
 export function inferWorkload(events: readonly HistoryEvent<Value>[]): WorkloadName | null {
   const names = new Set(events.map(({ f }) => f))
   if (names.has('transfer')) return 'bank'
