@@ -11,7 +11,7 @@ export function classifyMonitor(type: ExecutedSlot['type']): 'operations' | 'tra
 }
 
 export interface MonitorEvent {
-  /** The 1-based number of the step that recorded it. */
+  /** The 1-based number of the step that recorded the event. */
   readonly step: number
   /** The name of the monitor's method, such as `invoke`. */
   readonly operation: string

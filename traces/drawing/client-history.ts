@@ -31,7 +31,7 @@ const completions: ReadonlyMap<string, Completion> = new Map([
   ['abort', 'fail'],
 ])
 
-/** Returns null unless a consistency monitor decides the violation of the trace. */
+/** Builds the clients' history for a timeline. Returns null unless a consistency monitor decides the violation of the trace. */
 export function buildClientHistory({ execution, monitorViolation }: Drawable): ClientHistory | null {
   if (monitorViolation === undefined) return null
   const { slot, event: failingEvent, message } = monitorViolation

@@ -59,7 +59,10 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): D
   return { ...drawn, hidesState: true, spellsOutLanes: roles.length > 0 }
 }
 
-/** Prefers the steps that follow a call or fault, and those that lead up to a result or, if `endsInViolation`, to the end. */
+/**
+ * Selects the steps to draw if there are more than `maxSteps`. It prefers the steps that follow a call or fault, and those that lead up to
+ * a result or, if `endsInViolation`, to the end.
+ */
 function selectSteps(steps: readonly MessageStep[], maxSteps: number, endsInViolation: boolean): Set<MessageStep> {
   const landmarks = [...steps.keys()].filter((i) => steps[i]?.isLandmark)
   const distanceOf = (i: number): number =>

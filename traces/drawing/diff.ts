@@ -61,7 +61,10 @@ export function alignElements(before: readonly Json[], after: readonly Json[]): 
     : alignSequences(keysOf(before), keysOf(after))
 }
 
-/** Additions and removals have the path of the set. Only an object that changes in place is identified by its position. */
+/**
+ * Returns the changes between two versions of a set. Additions and removals have the path of the set. Only an object that changes in place
+ * is identified by its position.
+ */
 function diffSets(before: readonly Json[], after: readonly Json[], path: string): ValueChange[] {
   return alignByContent(keysOf(before), keysOf(after), createSimilarity(before, after, null)).flatMap((edit) =>
     diffMember(before[edit.before ?? -1], after[edit.after ?? -1], isReplacement(edit) ? `${path}[${edit.after}]` : path),
@@ -80,7 +83,10 @@ function isReplacement({ before, after }: ElementEdit | ValueChange): boolean {
   return before !== undefined && after !== undefined
 }
 
-/** Two records that differ in one of these properties are different elements, however much else they have in common. */
+/**
+ * The names of the properties that identify a record. Two records that differ in one of them are different elements, however much else they
+ * have in common.
+ */
 const identifyingKeys: readonly string[] = ['type', 'kind', 'id', 'from', 'to']
 
 /**

@@ -7,7 +7,10 @@ import { findDecisiveSlots, type Replay } from '../document/replay.ts'
 import { classifyMonitor, listMonitorEvents } from './client-events.ts'
 import { isRecord } from './tagged-values.ts'
 
-/** Returns `undefined` unless the violated property depends on a monitor that reports a violation. */
+/**
+ * Returns the monitor and the event that caused a violation. Returns `undefined` unless the violated property depends on a monitor that
+ * reports a violation.
+ */
 export function findMonitorViolation(replayed: Replay, execution: Execution): MonitorViolation | undefined {
   const { program, states, finding } = replayed
   if (finding === null || !(execution.stored ?? execution).slots.some(({ type }) => classifyMonitor(type))) return undefined

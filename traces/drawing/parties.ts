@@ -1,4 +1,8 @@
-/** Display names for lanes. */
+/**
+ * Display names for lanes.
+ *
+ * A *lane* is the vertical line of one party, such as a server or a client, in a sequence diagram.
+ */
 import type { Role } from '../../checker/index.ts'
 import type { LaneName } from './lanes.ts'
 

@@ -7,7 +7,7 @@ import type { ExecutedSlot, Execution, PlainState } from '../document/execution-
 import { copyReferents, removeAliases } from './shared-objects.ts'
 import { isRecord, removeTags } from './tagged-values.ts'
 
-/** Returns `undefined` if the compiled model has no plain fields. */
+/** Returns the metadata needed to draw a model's plain fields, or `undefined` if the compiled model has no plain fields. */
 export function describePlainState({ shape, registry }: Program): PlainState | undefined {
   const fields = shape.slots.flatMap(({ name, slot }) => (slot.kind === 'cell' && slot.isPlain ? [name] : []))
   if (fields.length === 0) return undefined

@@ -10,7 +10,7 @@ export type JsonRecord = Readonly<Record<string, Json>>
 
 export interface ParsedObject {
   readonly kind: 'record' | 'array' | 'set' | 'map'
-  /** The name of its class, or '' for a built-in one. */
+  /** The name of the object's class, or '' for a built-in one. */
   readonly name: string
   /** The elements of a collection. For a map, each is `[key, value]`. */
   readonly elements: readonly Json[]

@@ -2,6 +2,8 @@
  * Builds a trace's timeline: for each message, its sender, its receiver and the step in which it was delivered or lost. Messages are the
  * elements that actions put into or take from a network, plus those declared by the model's `calls`. All other effects are treated as slot
  * changes.
+ *
+ * A *lane* is the vertical line of one party, such as a server or a client, in a sequence diagram.
  */
 import type { Json, State } from '../../checker/index.ts'
 import { pushTo } from '../../core/groups.ts'

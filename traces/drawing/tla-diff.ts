@@ -4,7 +4,7 @@ import { visible } from '../../core/text/text.ts'
 import { alignSequences } from './alignment.ts'
 import { diff, type ValueChange } from './diff.ts'
 
-/** Values up to this length are easier to read whole than part by part. */
+/** The length of the longest value that is shown whole, which is then easier to read than its changed parts. */
 const maxWholeLength = 48
 
 /** A set or a sequence with its elements, or a record or function with its values by path suffix, such as `.term` or `[n1]`. */
@@ -43,7 +43,7 @@ function entriesOf(value: Compound): ReadonlyMap<string, string> {
   return value.kind === 'function' ? value.entries : new Map(value.elements.map((element, i) => [`[${i + 1}]`, element]))
 }
 
-/** Converts an integer, which `literal` would otherwise quote. */
+/** Converts the text of a TLA+ integer to a number, because `literal` would quote a string. Returns other text unchanged. */
 function toJson(text: string): Json {
   return /^-?\d+$/.test(text) ? Number(text) : text
 }

@@ -39,7 +39,7 @@ import type { JsonObject, NodeAnswer, NodeInput, NodeMessage, NodeReply } from '
 export const bookkeeping = '~node'
 
 export interface NodeBookkeeping<Memory> {
-  /** The node state in the `NodeDriver`. */
+  /** The ID of the node's state in the `NodeDriver`. */
   readonly id: number
   readonly timers: readonly string[]
   /** The facts about the node's past that properties need, such as the entries that it has ever reported as committed. */

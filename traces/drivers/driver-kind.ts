@@ -18,7 +18,10 @@ export function findDriverKind(process: DriverProcess): DriverKind {
   })
 }
 
-/** @throws UserError if the driver is of the other kind, naming the commands that accept it */
+/**
+ * Checks that a driver is of the expected kind.
+ * @throws UserError if the driver is of the other kind, naming the commands that accept it
+ */
 export function requireDriverKind(process: DriverProcess, kind: DriverKind): void {
   if (findDriverKind(process) === kind) return
   throw badOption(

@@ -32,7 +32,7 @@ export interface ProtocolFamily {
   readonly simulation: SimulationPreset
   /** Returns a small search for each kind of fault that the default constants omit. Every correct implementation must pass them. */
   readonly listFaultBudgets: (context: CheckContext) => FaultBudgets
-  /** The states after which each of those searches is cut short, if not the default. */
+  /** The number of states after which each search of `listFaultBudgets` is cut short, if it differs from the default. */
   readonly maxFaultStates?: number
   /** Returns the events that a driver of protocol version 1 is spared, as noun phrases. */
   readonly listSparedEvents: (greeting: NodeGreeting, constants: Program['constants']) => readonly string[]

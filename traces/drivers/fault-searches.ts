@@ -20,7 +20,7 @@ export interface FaultSearch {
   readonly isExhaustive: boolean
 }
 
-/** The states after which a search is cut short, so that it cannot keep a check from ending. */
+/** The number of states after which a search is cut short, so that it cannot keep a check from ending. */
 const defaultMaxStates = 50_000
 
 export interface FaultSearchPlan {

@@ -40,7 +40,8 @@ export interface GuidedDivergence {
 const maxComparedStates = 200_000
 
 /**
- * Returns `null` if the real nodes match every step, the family has no projections, the trace's states are unknown, or a limit is reached.
+ * Returns the first step of a model's trace that the real nodes cannot imitate. Returns `null` if the real nodes match every step, the
+ * family has no projections, the trace's states are unknown, or a limit is reached.
  * @throws UserError `bad-driver` if the driver misbehaves
  */
 export async function findGuidedDivergence(

@@ -23,7 +23,10 @@ function complete(recorded: RecordedEvents, process: Process, type: HistoryEvent
   return decision.verdict === 'violated' ? decision.sentence : events
 }
 
-/** Keeps the whole history, so it merges no states. Written values are unique, which makes each check polynomial and always decisive. */
+/**
+ * A linearizability monitor that keeps the whole history, so it merges no states. Written values are unique, which makes each check
+ * polynomial and always decisive.
+ */
 const recordingMonitor: Omit<HistoryMonitor<RecordedEvents>, 'questions'> = {
   name: 'history of register',
   initial: [],

@@ -246,7 +246,10 @@ export class DriverSession {
     }
   }
 
-  /** Shows a property as inconclusive if nothing exercised it. If that leaves none, or no election succeeded, so is the whole check. */
+  /**
+   * Marks a property as inconclusive if nothing exercised it. The whole check is inconclusive if no property was exercised, or no election
+   * succeeded.
+   */
   #markUntested(result: CheckResult, tested: ReadonlySet<string>): CheckResult {
     if (result.verdict !== 'holds') return result
     const wasTaken = (action: string): boolean => Boolean(result.actions[action]?.taken)

@@ -35,7 +35,7 @@ export function findLastMismatch(steps: readonly ReplayedStep[]): StepMismatch |
   return mismatch === undefined ? findLastStepMismatch(steps) : mismatch
 }
 
-/** Returns `undefined` if the step has no `compare`, or no value to apply it to. */
+/** Applies a step's `compare` to its observed value. Returns `undefined` if the step has no `compare`, or no value to apply it to. */
 function compareValue({ planned, outcome }: ReplayedStep): StepMismatch | null | undefined {
   return isCallStep(planned) && outcome.kind === 'ok' ? planned.compare?.(outcome.value) : undefined
 }

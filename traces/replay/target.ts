@@ -82,7 +82,10 @@ export function openInProcess(name: string, { url, keep }: TargetOptions, make: 
   return { adapter: make(), where: 'this process', close: async () => {} }
 }
 
-/** @throws UserError `bad-option` with the reason `why` if `url` is set */
+/**
+ * Rejects the option `url` for a target that needs a private server.
+ * @throws UserError `bad-option` with the reason `why` if `url` is set
+ */
 export function requirePrivate({ url }: TargetOptions, why: string): void {
   if (url !== undefined) throw new UserError('bad-option', `${why}; remove --target`)
 }

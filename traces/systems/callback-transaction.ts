@@ -9,7 +9,10 @@ export interface OpenTransaction {
   rollback(): unknown
 }
 
-/** Resolves once the store has called the body, which then stays pending until the commit or rollback. */
+/**
+ * Starts a transaction through the store's callback interface. Resolves once the store has called the body, which then stays pending until
+ * the commit or rollback.
+ */
 export function openCallbackTransaction(run: (body: (handle: unknown) => Promise<void>) => unknown): Promise<OpenTransaction> {
   return new Promise((resolve, reject) => {
     let attempts = 0

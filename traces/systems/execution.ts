@@ -1,4 +1,8 @@
-/** One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return. */
+/**
+ * One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return.
+ *
+ * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
+ */
 
 import type { Json } from '../../core/json.ts'
 import { redactText } from '../../core/redact.ts'
@@ -14,7 +18,7 @@ import type { SystemCall, SystemStep } from './schedule.ts'
 export interface SystemProfile extends IoUsage {
   /** The longest virtual time that a client's call took without contention. */
   latencyMs: number
-  /** Whether a call of the controls has had a point at which it could be paused. */
+  /** Whether a call of the control runs has had a point at which it could be paused. */
   hasPausePoints?: boolean
   /** Whether a fault had to wait for a paused call, although no server was blocking it. */
   sharesConnection?: boolean
@@ -30,7 +34,7 @@ export interface ExecutionSettings extends Omit<SteppedRunSettings, 'io'> {
 export interface SystemCommand {
   /** The index of the step that had started last. */
   readonly step: number
-  /** The client or hook that sent it. */
+  /** The client or hook that sent the command. */
   readonly client: string
   /** The command and its result. */
   readonly text: string

@@ -1,4 +1,8 @@
-/** Runs schedules on a lock, and checks mutual exclusion and fencing. */
+/**
+ * Runs schedules on a lock, and checks mutual exclusion and fencing.
+ *
+ * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
+ */
 import type { Json } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'

@@ -16,7 +16,7 @@ export interface SavedSchedule {
   readonly hasAdapters: boolean
 }
 
-/** The prefix names the version of the format. */
+/** The prefix of a replay string, which names the version of its format. */
 const prefix = 's1.'
 const maxBytes = 1_000_000
 

@@ -3,6 +3,8 @@
  *
  * Its client libraries are put under the control of the race scheduler. Some systems cannot run that way, such as one behind a connection
  * pooler, or one whose server has a clock that the scheduler does not know. The runner then removes the adapters, and waits in real time.
+ *
+ * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
  */
 import { clock } from '../../core/clock.ts'
 import { thrownText } from '../../core/errors.ts'
@@ -31,11 +33,11 @@ export interface Trial {
   readonly observation: Observation
   /** The reason why the schedule could not be completed, or null. */
   readonly failure: string | null
-  /** See `SystemExecution.deadlock`. */
+  /** A description of a call that can never succeed although nothing is in its way, or null if there is none. */
   readonly deadlock: string | null
   /** The commands, if the run has recorded their locations. */
   readonly commands: readonly SystemCommand[]
-  /** See `SteppedRun.cost`. */
+  /** The work that the run took, as its number of operations and clock ticks; see `SteppedRun.cost`. */
   readonly cost: number
   readonly seconds: number
 }
@@ -52,7 +54,7 @@ export function createKind(spec: SystemSpec): SystemKind {
 export class ScheduleRunner {
   kind: SystemKind
   profile: SystemProfile = { latencyMs: 0 }
-  /** The failure with which the adapters were given up, if they were. */
+  /** The failure that made the runner remove the race scheduler's adapters and wait in real time, if any. */
   fallbackReason: string | undefined
   readonly #spec: SystemSpec
   readonly #signal: AbortSignal | undefined

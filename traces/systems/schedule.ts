@@ -37,7 +37,7 @@ export interface SystemSchedule {
   readonly existingKeys?: readonly string[]
   /** The number of nodes, if the system is a replica set. */
   readonly nodes?: number
-  /** Whether it was generated. If so, a run leaves out the steps whose outcome could not be judged. */
+  /** Whether the schedule was generated at random. If so, a run leaves out the steps whose outcome could not be judged. */
   readonly isRandom?: boolean
 }
 
@@ -65,9 +65,9 @@ export interface SystemCall {
 /** An anomaly of the catalogue or of a trace, with the schedules that may provoke it. */
 export interface KnownAnomaly {
   readonly name: string
-  /** The weakest guarantee that forbids it. */
+  /** The weakest guarantee that forbids the anomaly. */
   readonly violates: string
-  /** The schedules that may provoke it, the most likely first. */
+  /** The schedules that may provoke the anomaly, the most likely first. */
   readonly schedules: readonly SystemSchedule[]
   /** A part of the trace that the schedules cannot express. They may then reproduce the anomaly, but cannot show that it is prevented. */
   readonly omits?: string | undefined
@@ -84,7 +84,7 @@ export interface Observation {
 
 /** A test of the adapter itself, by default a schedule in which a working system refuses nothing. Without it, a broken adapter would prevent every anomaly. */
 export interface Control {
-  /** The hook that it tests, or null for the required operations. */
+  /** The hook that the control tests, or null for the required operations. */
   readonly hook: string | null
   readonly schedule: SystemSchedule
   /** Whether calls may block or be refused, so that only `diagnose` judges the run. */

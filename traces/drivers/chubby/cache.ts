@@ -33,7 +33,7 @@ interface CacheNodeState {
  */
 type CacheCell = NodeCell<CacheNodeState, number>
 
-/** Distinguishes the IDs of reads from those of writes. */
+/** The base of the request IDs of reads, which keeps them distinct from those of writes. */
 const firstReadId = 100
 
 export const cacheFamily: ProtocolFamily = {

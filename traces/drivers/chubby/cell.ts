@@ -16,7 +16,7 @@ interface CellNodeState {
   readonly isMaster: boolean
 }
 
-/** Distinguishes the IDs of reads from those of writes. */
+/** The base of the request IDs of reads, which keeps them distinct from those of writes. */
 const firstReadId = 100
 
 export const cellFamily: ProtocolFamily = {

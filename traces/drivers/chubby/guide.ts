@@ -73,7 +73,10 @@ export function createCellGuide(trace: TraceDocument): Guide {
   return { stages, constants: { replicas, ...copyConstants(trace, ['candidates']), ...clockBudgets(trace), ...budgets } }
 }
 
-/** @throws UserError `bad-trace` if the trace is a counterexample to a property that real nodes cannot show */
+/**
+ * Checks that real nodes can show a violation of the trace's property.
+ * @throws UserError `bad-trace` if the trace is a counterexample to a property that real nodes cannot show
+ */
 function requireProperty({ kind, model, property }: TraceDocument, supported: readonly string[]): void {
   if (kind === 'path' || kind === 'sometimes' || supported.includes(property)) return
   throw new UserError('bad-trace', `drivers of ${model} cannot check ${property}; use a trace that violates ${supported.join(' or ')}`)

@@ -10,7 +10,10 @@ import type { CheckContext } from '../simulation/preset.ts'
 /** The client requests of the Chubby families. One driver may serve all three families, so each accepts the requests of the others. */
 export const chubbyRequests: readonly string[] = ['acquire', 'release', 'use', 'read', 'write']
 
-/** @throws UserError `bad-driver` if the driver lacks a request, because a check without it would pass vacuously */
+/**
+ * Checks that the driver accepts the requests that a check needs.
+ * @throws UserError `bad-driver` if the driver lacks a request, because a check without it would pass vacuously
+ */
 export function requireRequests({ greeting, process }: NodeDriver, family: string, needed: readonly string[]): void {
   const missing = needed.find((f) => !greeting.requests.includes(f))
   if (missing !== undefined)
@@ -55,7 +58,7 @@ interface ClockOptions<L extends AnyCluster> {
   readonly nodes: number
   /** The node to which the action `tick` is attributed. */
   readonly owner: number
-  /** A dead node's clock stops, and messages to it never arrive. */
+  /** Returns whether a node is dead. A dead node's clock stops, and messages to it never arrive. */
   readonly isDead?: (s: StateView<L>, node: number) => boolean
   /** A node whose messages may be delayed even if `instantDelivery` is set. */
   readonly slowNode?: number

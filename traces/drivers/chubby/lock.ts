@@ -18,7 +18,7 @@ import {
   sessionConstants,
 } from './leases.ts'
 
-/** Each role reports one field. */
+/** The state that a node reports. A client, the master and the resource each report one of these fields. */
 interface LockNodeState {
   /** Whether a client would tell its application that it holds the lock. */
   readonly holdsLock?: boolean

@@ -18,7 +18,7 @@ export interface DynamoNodeState {
 export const stateSchema: z.ZodType<DynamoNodeState> = z.looseObject({ values: z.array(z.int()) })
 
 export interface RepairedNode extends DynamoNodeState {
-  /** The node state in the `NodeDriver`. */
+  /** The ID of the node's state in the `NodeDriver`. */
   readonly id: number
   readonly timers: readonly string[]
   readonly suspects: readonly number[]

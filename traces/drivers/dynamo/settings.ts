@@ -59,7 +59,10 @@ export function declareConstants({ requests }: NodeGreeting): typeof declaration
   return { ...declarations, ...Object.fromEntries(changed) }
 }
 
-/** @throws UserError `bad-constant` if the constants contradict each other, or need a request that the driver does not declare */
+/**
+ * Validates the constants against each other and the driver's first line.
+ * @throws UserError `bad-constant` if the constants contradict each other, or need a request that the driver does not declare
+ */
 export function validateConstants(c: DynamoConstants, { name, requests }: NodeGreeting): void {
   const hasSiblings = c.versions === 'vector'
   const conflicts: readonly (readonly [boolean, string])[] = [

@@ -29,7 +29,10 @@ export class DriverTarget implements Target {
   readonly isImplementation = true
   readonly adapter: DriverAdapter
   readonly #model: Model
-  /** The search for another branch plans many paths with a common prefix, so states and the steps that lead to them are cached. */
+  /**
+   * Caches the variables of each state. The search for another branch plans many paths with a common prefix, so states and the steps that
+   * lead to them are cached.
+   */
   readonly #variables: WeakMap<State, ModelVariables> = new WeakMap()
   readonly #steps: WeakMap<Transition, CallStep> = new WeakMap()
   readonly #starts: WeakMap<State, CallStep> = new WeakMap()

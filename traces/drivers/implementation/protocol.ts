@@ -11,7 +11,10 @@ export interface ImplementationGreeting {
   readonly actions: Readonly<Record<string, ActionMapping | null>>
 }
 
-/** Steps that are sent as the same line are alternatives, and the implementation may behave like any of them. */
+/**
+ * The way in which a model's action is sent to the driver. Steps that are sent as the same line are alternatives, and the implementation
+ * may behave like any of them.
+ */
 export interface ActionMapping {
   /** The action to send instead. */
   readonly of?: string

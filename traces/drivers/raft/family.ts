@@ -74,7 +74,10 @@ function projectServers(state: Readonly<Record<string, Json>>): Json {
   return servers.map(({ role, currentTerm, votedFor }) => ({ role: role.is, term: currentTerm, vote: votedFor }))
 }
 
-/** The model counts terms from 0, and a server remains a follower while it collects pre-votes. */
+/**
+ * Reduces a real node's state to the fields that are compared with the model. The model counts terms from 0, and a server remains a
+ * follower while it collects pre-votes.
+ */
 function projectNode(cell: JsonObject): Json {
   const node = cell as unknown as RaftCell
   const { term, vote } = node

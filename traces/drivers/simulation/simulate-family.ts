@@ -222,7 +222,10 @@ class FamilySampler {
     }
   }
 
-  /** Returns `null` if the nodes do not reach the initial state that the constants ask for, such as one with a leader. */
+  /**
+   * Instantiates the cluster's model with the given constants. Returns `null` if the nodes do not reach the initial state that the
+   * constants ask for, such as one with a leader.
+   */
   #tryInstantiate(driver: NodeDriver, constants: Program['constants']): Program | null {
     try {
       return this.#instantiate(driver, constants)

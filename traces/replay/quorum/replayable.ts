@@ -16,7 +16,10 @@ const replayableBugs = [
 
 export type ReplayableBug = (typeof replayableBugs)[number]
 
-/** @throws UserError `bad-option` if the trace's property, bugs or constants are unsupported */
+/**
+ * Checks that a `dynamo` trace can be replayed on independent servers.
+ * @throws UserError `bad-option` if the trace's property, bugs or constants are unsupported
+ */
 export function requireReplayable({ property, kind, constants, bugs }: TraceDocument): void {
   if (kind !== 'path' && !checkableProperties.includes(property))
     throw unsupportedError(`only traces that violate ${checkableProperties.join(', ')} can be replayed; this one violates ${property}`)

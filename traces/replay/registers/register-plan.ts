@@ -176,7 +176,10 @@ class RegisterPlanner {
     this.#planned.push({ step, text: `${from} → ${to}: ${message.kind}`, of, allowed: [{ kind: 'ok' }], facts: Object.fromEntries(facts) })
   }
 
-  /** Returns null for messages that need no step, such as heartbeats, votes and entries that an election has delivered. */
+  /**
+   * Classifies a message that the model delivers by its effect on the real cluster. Returns null for messages that need no step, such as
+   * heartbeats, votes and entries that an election has delivered.
+   */
   #classifyMessage(args: readonly Json[], of: number): RegisterMessage | null {
     const [to] = linkOf(args)
     const [before, after] = [this.#server(of - 1, to), this.#server(of, to)]
@@ -254,7 +257,10 @@ class RegisterPlanner {
     )
   }
 
-  /** @throws UserError `bad-option` if an election has deposed the server on the real cluster */
+  /**
+   * Checks that a server is still the leader of the real cluster.
+   * @throws UserError `bad-option` if an election has deposed the server on the real cluster
+   */
   #requireLeader(server: number, of: number): void {
     if (server !== this.#leader && !this.#cut.has(server))
       throw unsupportedError(

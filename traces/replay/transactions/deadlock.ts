@@ -10,7 +10,10 @@ import { actorOf, expectedOutcome, nextRequest, requestStep } from './requests.t
 
 /** The deadlock error codes of PostgreSQL and MariaDB. */
 const deadlockCodes = ['40P01', '1213']
-/** PostgreSQL rejects the victim's COMMIT. In MariaDB it succeeds, with nothing to commit. */
+/**
+ * The error codes with which the commit of a deadlock's victim may fail. PostgreSQL rejects the victim's COMMIT. In MariaDB it succeeds,
+ * with nothing to commit.
+ */
 const abortedTransactionCodes = ['25P02']
 
 /**

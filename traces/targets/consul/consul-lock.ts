@@ -106,7 +106,7 @@ export class ConsulLock implements LockService {
     this.#sessions.clear()
   }
 
-  /** The private server keeps its data in memory, so there is nothing to remove. */
+  /** Does nothing, because the private server keeps its data in memory. */
   async remove(): Promise<void> {}
 
   async #read(key: string): Promise<Entry | null> {

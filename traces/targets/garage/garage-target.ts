@@ -36,7 +36,10 @@ export const garageTarget: Target = {
     }),
 }
 
-/** Prefers K2V, whose writes can be confined to one replica at any quorum. S3 is needed only if timestamps decide between writes. */
+/**
+ * Chooses the Garage API through which a trace is replayed. It prefers K2V, whose writes can be confined to one replica at any quorum. S3
+ * is needed only if timestamps decide between writes.
+ */
 function chooseApi({ constants: { versions, writers, writes } }: TraceDocument): GarageApi {
   return versions === 'lww' && Number(writers) * Number(writes) > 1 ? 's3' : 'k2v'
 }

@@ -9,7 +9,7 @@ import type { SystemFacts } from '../../document/recorded-run.ts'
 import type { Adapter, Capability, RealStep } from '../../replay/adapter.ts'
 import { type ClientCommand, keys, keysFactName, type MoveOperation } from './redis-cluster-plan.ts'
 
-/** The hash tag in braces puts both keys in the same slot. */
+/** The names of the keys in Redis. The hash tag in braces puts both keys in the same slot. */
 const keyNames = keys.map((key) => `{slot}:${key}`)
 const slotCount = 16_384
 /** The position of the configuration epoch in a line of CLUSTER NODES. */

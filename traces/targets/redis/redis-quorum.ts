@@ -177,7 +177,10 @@ export class RedisQuorum implements Adapter {
     if (wasDown) await this.#crash(server)
   }
 
-  /** The coordinator fails with its server, but messages that it sent remain in flight. */
+  /**
+   * Abandons the requests that a crashed server coordinates. The coordinator fails with its server, but messages that it sent remain in
+   * flight.
+   */
   #abandonRequests(server: number): void {
     for (const { request } of this.#requests) if (request.coordinator === server) request.abandon()
   }
