@@ -5,6 +5,8 @@
  * - A callback is an argument of a function that the addon exports. Those functions are patched.
  * - A promise is created just before or just after the resource. Both neighbours are prepared for a delay, and the one that settles within
  *   the resource's callback is the result. This also covers methods, and functions that were saved before they could be patched.
+ *
+ * A *gate* is a function that decides when a finished result reaches the code under test; see `ResultGate` in computations.ts.
  */
 import { AsyncResource, createHook, executionAsyncResource } from 'node:async_hooks'
 import Module from 'node:module'
@@ -36,7 +38,10 @@ let isCallbackKnown = false
 let completion: { readonly asyncId: number; readonly listener: AddonListener; isGated: boolean } | undefined
 let stopSettledHook: AnyFunction | undefined
 
-/** Runs around every promise too, so it is enabled only once an addon needs it. */
+/**
+ * The async hook that tracks which callback of an addon's resource is running. It runs around every promise too, so it is enabled only once
+ * an addon needs it.
+ */
 const completionHook = createHook({
   before: (asyncId) => {
     preparesNextPromise = false
@@ -78,14 +83,17 @@ export function patchAddons(patches: Patches, isUnderTest: () => boolean): void 
   })
 }
 
-/** Call it whenever a promise is created. */
+/** Records a new promise, which may turn out to carry the result of an addon's work. Call it whenever a promise is created. */
 export function noticePromise(promise: Promise<unknown>): void {
   latestPromise = promise
   if (preparesNextPromise) prepareForDelay(promise)
   preparesNextPromise = false
 }
 
-/** Call it while the addon creates the resource. */
+/**
+ * Reports the callbacks of an addon's resource to a listener, and passes its result through the listener's gate. Call it while the addon
+ * creates the resource.
+ */
 export function followAddonResource(resource: object, listener: AddonListener): void {
   listeners.set(resource, listener)
   completionHook.enable()

@@ -37,8 +37,8 @@ function findClock(): VirtualClock | undefined {
 const dateProxies = new WeakMap<DateConstructor, DateConstructor>()
 
 /**
- * `new Date()` reads the system's clock directly, so the constructor itself must be replaced. A proxy shares the prototype, which keeps
- * `instanceof Date` true for all dates, whenever they were created.
+ * Makes `Date` follow the virtual clock. `new Date()` reads the system's clock directly, so the constructor itself must be replaced. A
+ * proxy shares the prototype, which keeps `instanceof Date` true for all dates, whenever they were created.
  */
 function patchDate(patches: Patches): void {
   const RealDate = Date
@@ -72,7 +72,7 @@ function createDateProxy(RealDate: DateConstructor): DateConstructor {
   return proxy
 }
 
-/** Without an argument, these methods format the current time. */
+/** Makes the methods of `Intl.DateTimeFormat` follow the virtual clock. Without an argument, they format the current time. */
 function patchDateTimeFormat(patches: Patches): void {
   const { prototype } = Intl.DateTimeFormat
   const getFormat = Object.getOwnPropertyDescriptor(prototype, 'format')?.get

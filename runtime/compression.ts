@@ -1,4 +1,8 @@
-/** Notices the work of zlib streams. One resource serves a stream for its whole life, so async hooks cannot tell when it is busy. */
+/**
+ * Notices the work of zlib streams. One resource serves a stream for its whole life, so async hooks cannot tell when it is busy.
+ *
+ * A *gate* is a function that decides when a finished result reaches the code under test; see `ResultGate` in computations.ts.
+ */
 import type { Transform } from 'node:stream'
 import zlib from 'node:zlib'
 import { gateCallback, type ResultGate } from './computations.ts'
@@ -59,7 +63,10 @@ export function isCompressing(stream: Transform): boolean {
   return unfinishedStreams.has(stream) && !stream.destroyed && stream.readableLength < stream.readableHighWaterMark
 }
 
-/** Also covers the streams of HTTP bodies, which often get their input in the context of a connection. */
+/**
+ * Returns whether any compression stream is busy. That includes the streams of HTTP bodies, which often get their input in the context of a
+ * connection.
+ */
 export function isAnyStreamCompressing(): boolean {
   return [...unfinishedStreams].some(isCompressing)
 }

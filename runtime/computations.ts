@@ -5,7 +5,7 @@ import type { AnyFunction } from './patches.ts'
 
 /** Work that goes on in the background, and has one result. */
 export interface Computation {
-  /** A noun phrase for messages. */
+  /** A noun phrase that describes the work in messages. */
   readonly what: string
   /** The files on the stack that started the work, innermost first. */
   readonly callerFiles: readonly string[]
@@ -14,7 +14,7 @@ export interface Computation {
 /** Called when a result is ready. It calls `deliver`, at once or later, to pass the result on. */
 export type ResultGate = (deliver: () => void) => void
 
-/** Enough frames to get past those of async hooks, of Node's module and of a library. */
+/** The number of stack frames to inspect: enough to get past those of async hooks, of Node's module and of a library. */
 const maxCallerFrames = 24
 
 /** Describes the computation that the running code is starting. */

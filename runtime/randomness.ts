@@ -56,7 +56,7 @@ function drawBelow(source: RandomSource, count: number): number {
   return Math.floor((fraction + lowFraction) * count)
 }
 
-/** `offset` and `size` count elements, as in `crypto.randomFillSync`. */
+/** Fills a range of a buffer with seeded random bytes. `offset` and `size` count elements, as in `crypto.randomFillSync`. */
 function fillRandom<T extends Bytes>(source: RandomSource, target: T, offset = 0, size = Number.POSITIVE_INFINITY): T {
   const whole = ArrayBuffer.isView(target) ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength) : new Uint8Array(target)
   const unit = types.isTypedArray(target) ? target.BYTES_PER_ELEMENT : 1

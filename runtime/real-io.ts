@@ -1,6 +1,8 @@
 /**
  * Notices the real timers and I/O that code under test starts. Observers hear of each when it starts and when it ends, so what they learn
  * does not depend on how soon it completes.
+ *
+ * A *gate* is a function that decides when a finished result reaches the code under test; see `ResultGate` in computations.ts.
  */
 import { AsyncLocalStorage, createHook, executionAsyncResource } from 'node:async_hooks'
 import { webcrypto } from 'node:crypto'
@@ -33,14 +35,14 @@ export interface TimerResource {
 
 /** A timer that bypassed the patched functions, or a real immediate. */
 export interface RealTimer {
-  /** 0 for an immediate. */
+  /** The timer's delay in milliseconds, which is 0 for an immediate. */
   readonly delayMs: number
   readonly repeats: boolean
   /** Returns false once the timer has fired or is cancelled. */
   readonly isPending: () => boolean
   /** Returns the file that started the timer. It is slow, and works only within `onTimer`. */
   readonly findCreator: () => string
-  /** Works once the function that started the timer has returned. */
+  /** Cancels the timer. It works only after the function that started the timer has returned. */
   readonly cancel: () => void
   /** The callback of an immediate. */
   readonly onImmediate: (() => unknown) | undefined
@@ -52,7 +54,7 @@ export interface RealTimer {
 
 /** Work that Node does on another thread, and that ends with one callback. */
 export interface RealRequest {
-  /** A noun phrase for messages. */
+  /** A noun phrase that describes the work in messages. */
   readonly what: string
   /** Node's object for the work. */
   readonly resource: object
@@ -63,7 +65,10 @@ export interface RealRequest {
   readonly isPending: () => boolean
 }
 
-/** Each method is called on the stack of the code that starts the work, except that `onUnknown` may also be called when work ends. */
+/**
+ * A listener for the real timers and I/O of the code under test. Each method is called on the stack of the code that starts the work,
+ * except that `onUnknown` may also be called when work ends.
+ */
 export interface RealIoObserver {
   onTimer?(timer: RealTimer): void
   onRequest(request: RealRequest): void
@@ -84,7 +89,7 @@ type ObserverFinder = () => RealIoObserver | undefined
 
 /** The function to call after the next callback of each watched resource. */
 const callbackListeners = new WeakMap<object, () => void>()
-/** Runs after every promise too, so it is enabled only once a resource needs it. */
+/** The async hook that calls `callbackListeners`. It runs after every promise too, so it is enabled only once a resource needs it. */
 const afterHook = createHook({ after: () => callbackListeners.get(executionAsyncResource())?.() })
 const initHook = createHook({ init: noticeResource })
 /** The WebCrypto call that Node is executing. Some, such as `importKey`, make no request, and settle without a turn of the event loop. */
@@ -182,7 +187,10 @@ function noticeRequest(observer: RealIoObserver, type: string, { behaviour, what
   observer.onRequest({ what, resource, isPending: () => !hasEnded && isAsynchronous() })
 }
 
-/** Node assigns the callback of an asynchronous request just after it has created the request. */
+/**
+ * Passes the result of a crypto request through the observer's gate. Node assigns the callback of an asynchronous request just after it has
+ * created the request.
+ */
 function gateCryptoRequest(observer: RealIoObserver, request: object): void {
   const set = (callback: AnyFunction): void => {
     const gate = observer.onComputation?.(describeComputation(cryptoCall))
@@ -224,7 +232,7 @@ function watchWebCrypto(patches: Patches): void {
     })
 }
 
-/** A datagram that can be sent at once creates no resource. */
+/** Reports the sending of UDP datagrams. Async hooks do not suffice, because a datagram that can be sent at once creates no resource. */
 function watchDatagrams(patches: Patches): void {
   patches.replace(dgram.Socket.prototype, 'send', (original) => {
     return function send(this: dgram.Socket, ...args: unknown[]): void {

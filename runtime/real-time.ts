@@ -6,7 +6,10 @@ export const realTimers: typeof timers = { ...timers }
 export const realDateNow: () => number = Date.now
 const { uptime } = process
 
-/** False if a test installed fake timers before this module was loaded. The slower timers of `core/timers.ts` then replace them. */
+/**
+ * Whether the captured timers are Node's own. They are not if a test installed fake timers before this module was loaded. The slower timers
+ * of `core/timers.ts` then replace them.
+ */
 const areTimersNative = String(realTimers.setImmediate).includes('new Immediate') && String(realTimers.setTimeout).includes('new Timeout')
 
 /** Returns the milliseconds since an arbitrary moment. Fake timers replace `process.hrtime`, but not `process.uptime`. */

@@ -6,6 +6,7 @@ import asyncHooks, { AsyncResource } from 'node:async_hooks'
 
 export interface ResourceKind {
   /**
+   * The way in which a resource of this kind completes.
    * - `inert`: it completes in JavaScript, or does its I/O through other resources.
    * - `timer`: a timeout, an interval or an immediate.
    * - `request`: it ends with one callback.
@@ -14,7 +15,7 @@ export interface ResourceKind {
    * - `unknown`: the table lacks it.
    */
   readonly behaviour: 'inert' | 'timer' | 'request' | 'optional-request' | 'unobservable' | 'unknown'
-  /** A noun phrase for messages. */
+  /** A noun phrase that describes the resource in messages. */
   readonly what: string
 }
 
@@ -25,7 +26,7 @@ export const cryptoCall = 'an asynchronous crypto call'
 
 const inert: ResourceKind = { behaviour: 'inert', what: '' }
 
-/** Each row has a kind and its types, separated by white space. */
+/** The known types of asynchronous resource. Each row has a kind and the names of its types, separated by white space. */
 const table: readonly (readonly [ResourceKind, string])[] = [
   [inert, 'PROMISE TickObject BLOBREADER ELDHISTOGRAM SIGNALWRAP SIGINTWATCHDOG TTYWRAP FILEHANDLE DIRHANDLE DNSCHANNEL'],
   // Sockets are noticed when they connect or are written to, and zlib streams when they get input.
@@ -54,7 +55,7 @@ const table: readonly (readonly [ResourceKind, string])[] = [
 
 const kindsByType = new Map(table.flatMap(([kind, types]) => types.split(/\s+/).map((type) => [type, kind] as const)))
 
-/** Takes the arguments that the `init` hook of `node:async_hooks` receives. */
+/** Returns the kind of an asynchronous resource. It takes the arguments that the `init` hook of `node:async_hooks` receives. */
 export function classifyResource(type: string, resource: object): ResourceKind {
   // Such a resource only carries a context, and JavaScript decides when it runs.
   if (resource instanceof AsyncResource) return inert

@@ -7,9 +7,9 @@ import { type AnyFunction, divertMethods, type Patches, SharedPatches } from './
 
 /** A timer that the code under test asks for. */
 export interface TimerRequest {
-  /** Called with the timer as `this`. */
+  /** The function to call when the timer fires. It gets the timer as `this`. */
   readonly callback: () => void
-  /** At least 1, and possibly fractional; 0 for an immediate. */
+  /** The delay in milliseconds. It is 0 for an immediate, and otherwise at least 1 and possibly fractional. */
   readonly delayMs: number
   readonly repeats?: boolean
   /** Whether the timer normally outlives the work that started it, as intervals and `AbortSignal.timeout` do. */
@@ -34,7 +34,7 @@ interface SleepOptions {
   readonly ref?: boolean
 }
 
-/** Node replaces a longer delay with 1. */
+/** The longest delay of a timer. Node replaces a longer delay with 1. */
 const maxDelayMs = 2 ** 31 - 1
 
 /** The pending timers that were converted to numbers, by ID. IDs start far above any that Node reaches. */
@@ -46,7 +46,7 @@ export abstract class VirtualTimer {
   readonly #request: TimerRequest
   /** Carries every `AsyncLocalStorage` to the callback. It costs a fraction of `AsyncResource.bind`. */
   readonly #scope: AsyncResource = new AsyncResource('VirtualTimer', { requireManualDestroy: true })
-  /** Present while the timer is pending. */
+  /** The function that cancels the timer. It is present only while the timer is pending. */
   #cancel: (() => void) | undefined
   #hasRef = true
   #isClosed = false
