@@ -12,7 +12,7 @@ export interface WorkloadContext {
   readonly database: ScratchDatabase
   /** The number of transactions or operations. */
   readonly count: number
-  /** Called before each of them, with the number that have started. Throws if the check is aborted. */
+  /** Called before each transaction or operation, with the number that have started. Throws if the check is aborted. */
   readonly onStart: (started: number) => void
 }
 

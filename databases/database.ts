@@ -20,7 +20,7 @@ export interface DatabaseStatements {
   read(key: string): string
 }
 
-/** Like `append`, but inserts the row if it is missing. */
+/** Returns a statement that appends an element to a key's list, and inserts the row if it is missing. */
 export type UpsertStatement = (key: string, element: number) => string
 
 /** A scratch area on a server. */

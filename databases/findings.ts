@@ -36,7 +36,7 @@ export interface DatabaseWorkload {
   readonly anomalies: readonly DatabaseAnomaly[]
 }
 
-/** Bounds the search for a version order, which can be exponential. */
+/** The time limit for checking a history. The search for a version order can take exponential time. */
 const timeMs = 30_000
 
 export function checkTransactions(

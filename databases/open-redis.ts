@@ -13,7 +13,7 @@ import { requireInstalled } from '../servers/require-installed.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { createKeyNamer, type DatabaseConnection, type DatabaseSetup, type ScratchDatabase } from './database.ts'
 
-/** Redis promises durability only with these settings. */
+/** The server settings without which Redis does not promise durability. */
 const durableSettings: readonly string[] = ['--appendonly', 'yes', '--appendfsync', 'always']
 
 export async function openRedis({ url, replica, name, defer }: DatabaseSetup): Promise<ScratchDatabase> {

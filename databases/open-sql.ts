@@ -24,7 +24,7 @@ const postgresPromises: Readonly<Record<string, IsolationLevel>> = {
   serializable: 'serializable',
 }
 
-/** Ends a wait that the server does not recognize as a deadlock, before the client's own timeout does. */
+/** The lock timeout. It ends a wait that the server does not recognize as a deadlock, before the client's own timeout does. */
 const lockTimeoutMs = 5000
 
 export async function openPostgres(setup: DatabaseSetup): Promise<ScratchDatabase> {

@@ -97,7 +97,7 @@ async function waitForReplica(context: WorkloadContext, connect: () => Promise<D
   })
 }
 
-/** Resolves to null if the key was never written. */
+/** Reads the number that a key holds. Resolves to null if the key was never written. */
 async function readNumber({ database }: WorkloadContext, client: DatabaseClient, key: string): Promise<number | null> {
   return Number(listValues(await client.send(database.statements.read(key)))[0]) || null
 }

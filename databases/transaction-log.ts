@@ -5,7 +5,10 @@ import type { History, Value } from '../properties/index.ts'
 import { type DatabaseClient, StatementError } from './clients.ts'
 import type { DatabaseStatements } from './database.ts'
 
-/** The last two drop the connection: instead of the commit, and without waiting for its reply. */
+/**
+ * The way in which a client ends a transaction. The last two drop the connection: one instead of sending the commit, and the other without
+ * waiting for the commit's reply.
+ */
 export type TransactionEnding = 'commit' | 'rollback' | 'disconnect' | 'commit and disconnect'
 
 export type TransactionBody = (recorded: RecordedTransaction, send: (statement: string) => Promise<Json>) => Promise<TransactionEnding>

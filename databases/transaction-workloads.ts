@@ -11,7 +11,7 @@ import { clientCount, DatabaseClient, listValues, runClients, type WorkloadConte
 import type { UpsertStatement } from './database.ts'
 import type { TransactionBody, TransactionEnding, TransactionLog } from './transaction-log.ts'
 
-/** The workloads move on to new keys after so many transactions, which keeps lists short and proofs small. */
+/** The number of transactions after which a workload moves on to new keys, which keeps lists short and proofs small. */
 const transactionsPerGroup = 20
 /**
  * The number of keys that a group of transactions shares. With fewer keys, most transactions conflict and abort. With more, few of them
@@ -45,7 +45,10 @@ export async function runAppends(context: WorkloadContext, log: TransactionLog):
   await readAllLists(context, log, groups.all)
 }
 
-/** Transfers read two balances and write both, and audits read all. The column `was` identifies the write, as the checker requires. */
+/**
+ * Runs the workload of bank transfers. Transfers read two balances and write both, and audits read all. The column `was` identifies the
+ * write, as the checker requires.
+ */
 export async function runTransfers(context: WorkloadContext, log: TransactionLog, { item }: SqlTables): Promise<void> {
   const groups = await createKeyGroups(context)
   await runClients(context, (client, index) =>
