@@ -34,7 +34,7 @@ export interface DatabaseServer {
   readonly server: PrivateServer
 }
 
-/** A private server failed to start or to reach a required state. */
+/** The error for a private server that failed to start or to reach a required state. */
 export class ServerError extends Error {
   override readonly name = 'ServerError'
 }

@@ -47,7 +47,10 @@ const region = 'garage'
 const contextHeader = 'x-garage-causality-token'
 
 export class GarageNode {
-  /** Carries all calls from other nodes to this one. Nodes gossip their peers' addresses, so they would bypass a link per pair. */
+  /**
+   * The proxy that carries all calls from other nodes to this one. Nodes gossip their peers' addresses, so they would bypass a link per
+   * pair.
+   */
   readonly link: Link
   readonly #ports: Ports
   readonly #secret: string

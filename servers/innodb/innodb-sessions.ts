@@ -7,7 +7,10 @@ import type { OperationResult } from '../operation-result.ts'
 import { type SqlConnection, type SqlRows, type SqlServer, SqlSessions } from '../sql/sql-sessions.ts'
 import { withTimeout } from '../timeout.ts'
 
-/** Overrides the server's `completion_type`, which can make COMMIT start a new transaction or close the connection. */
+/**
+ * The suffix of COMMIT and ROLLBACK that overrides the server's `completion_type`, which can make COMMIT start a new transaction or close
+ * the connection.
+ */
 export const plainEnd = 'and no chain no release'
 
 /**
@@ -86,7 +89,7 @@ async function firstRow(monitor: Connection, statement: string): Promise<readonl
   return (rows as unknown as readonly (readonly Json[])[])[0]
 }
 
-/** Returns 1 if MySQL's `data_lock_waits` table exists, is enabled and is readable. */
+/** A query that returns 1 if MySQL's `data_lock_waits` table exists, is enabled and is readable. */
 const hasLockWaits = `select count(*) from information_schema.tables
   where table_schema = 'performance_schema' and table_name = 'data_lock_waits' and @@performance_schema`
 

@@ -67,7 +67,7 @@ async function deleteKeys(address: RedisAddress, keys: readonly string[]): Promi
   }
 }
 
-/** The keys belong to another node of a cluster, or an ACL excludes them. */
+/** Returns whether an error means that the keys belong to another node of a cluster, or that an ACL excludes them. */
 function isKeyRefused({ code, message }: OperationError): boolean {
   return code === 'MOVED' || code === 'CLUSTERDOWN' || (code === 'NOPERM' && /\bkeys?\b/.test(message))
 }

@@ -14,7 +14,8 @@ export interface RedisEndpoint {
 }
 
 /**
- * Accepts what ioredis accepts (`redis://`, `rediss://`, `host:port`, a port, a socket path), and `valkey://`, `valkeys://` and `unix://`.
+ * Parses the URL of a Redis server. It accepts what ioredis accepts (`redis://`, `rediss://`, `host:port`, a port, a socket path), and
+ * `valkey://`, `valkeys://` and `unix://`.
  * @throws UserError `bad-option`
  */
 export function parseRedisUrl(text: string): RedisEndpoint {

@@ -35,7 +35,7 @@ export interface SqlServer {
 
 interface Session {
   readonly connection: SqlConnection
-  /** The ID of the server connection that runs its statements. Null while a transaction is starting. */
+  /** The ID of the server connection that runs the session's statements. Null while a transaction is starting. */
   id: number | null
   /** The statement that is running, or whose outcome has not been reported yet. */
   open: Statement | null
