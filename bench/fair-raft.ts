@@ -2,7 +2,7 @@
 import type { Model } from 'counterpoint'
 import { raft } from 'counterpoint/models'
 import type { Action } from '../checker/language/actions.ts'
-import { propertyBuilder } from '../checker/language/properties.ts'
+import type { propertyBuilder } from '../checker/language/properties.ts'
 
 const { actions, properties } = raft.spec
 
@@ -15,7 +15,10 @@ export const fairRaft: Model = {
       Object.fromEntries(Object.entries(actions(on, c, bug)).map(([name, action]) => [name, { ...action, fair: 'weak' } satisfies Action])),
     properties: (on, c, bug) => ({
       ...properties(on, c, bug),
-      comesToRest: propertyBuilder.stabilizes('eventually no message is in flight', (s) => (s as { net: { size: number } }).net.size === 0),
+      comesToRest: (on as typeof propertyBuilder).stabilizes(
+        'eventually no message is in flight',
+        (s) => (s as { net: { size: number } }).net.size === 0,
+      ),
     }),
   },
 }

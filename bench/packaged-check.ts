@@ -10,8 +10,8 @@ export interface PackagedCheck {
   readonly root?: string
   /** A folder in `bench/` whose files are copied into the project. */
   readonly folder?: string
-  /** The text of the module to check, which may import those files. */
-  readonly source: string
+  /** The text of the module to check, which may import those files, or the name of a bundled model. */
+  readonly source: string | { readonly bundled: string }
   readonly constants?: CheckOptions['constants']
   readonly flags: readonly string[]
 }
@@ -29,9 +29,10 @@ export async function measurePackagedCheck({ root, folder, source, constants, fl
     mkdirSync(join(project, 'node_modules'))
     symlinkSync(installed, join(project, 'node_modules', 'counterpoint'))
     writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
-    writeFileSync(join(project, 'model.ts'), source)
+    if (typeof source === 'string') writeFileSync(join(project, 'model.ts'), source)
+    const model = typeof source === 'string' ? './model.ts' : source.bundled
     const settings = Object.entries(constants ?? {}).flatMap(([constant, value]) => ['--set', `${constant}=${value}`])
-    const command = [process.execPath, join(installed, 'dist/cli/main.js'), 'check', './model.ts', '--json', ...flags, ...settings]
+    const command = [process.execPath, join(installed, 'dist/cli/main.js'), 'check', model, '--json', ...flags, ...settings]
     const { output, ...usage } = await measureProcess(command, project)
     const printed = JSON.parse(output || '{}') as Partial<CheckResult>
     return { ...usage, result: printed.verdict === undefined ? null : (printed as CheckResult) }

@@ -15,8 +15,10 @@ export interface Workload {
   readonly options: CheckOptions
   /** If set, also runs Spin on two-phase commit with this many resource managers. */
   readonly spin?: number
-  /** Whether to run as with `--disk`. */
+  /** Whether to run with `--disk`. */
   readonly isOnDisk?: boolean
+  /** Whether to call the function `check`, because the comparison needs an option that the command line lacks. */
+  readonly usesLibrary?: boolean
 }
 
 export function workloads(smoke: boolean): Record<string, Workload> {
@@ -86,11 +88,13 @@ export function workloads(smoke: boolean): Record<string, Workload> {
       title: 'every action reads everything',
       model: readsEverything,
       options: { constants: { cells: smoke ? 4 : 6, values: smoke ? 4 : 6 } },
+      usesLibrary: true,
     },
     'reads-everything, never memoizing': {
       title: 'the same, without memoization',
       model: readsEverything,
       options: { constants: { cells: smoke ? 4 : 6, values: smoke ? 4 : 6 }, memoize: false },
+      usesLibrary: true,
     },
   }
 }
