@@ -21,9 +21,13 @@ class TutorialProject {
     return join(this.#folder, file)
   }
 
+  listBlocks(heading: string): CodeBlock[] {
+    return this.blocks.filter((block) => block.heading === heading)
+  }
+
   /** Returns the text of a code block by its position under a heading. */
   readBlock(heading: string, index = 0): string {
-    const block = this.blocks.filter((candidate) => candidate.heading === heading)[index]
+    const block = this.listBlocks(heading)[index]
     return block?.text ?? expect.unreachable(`"${heading}" has no block ${index}`)
   }
 
@@ -33,10 +37,20 @@ class TutorialProject {
 
   /** Runs the `counterpoint` commands under a heading, which must exit with `statuses`. Returns their output. */
   runSection(heading: string, ...statuses: readonly number[]): string {
-    const blocks = this.blocks.filter((block) => block.heading === heading)
-    const commands = blocks.flatMap(({ text }) => text.match(/(?<=^(?:\$ )?counterpoint ).*/gm) ?? [])
+    const commands = this.listBlocks(heading).flatMap(({ text }) => text.match(/(?<=^(?:\$ )?counterpoint ).*/gm) ?? [])
     expect(commands).toHaveLength(statuses.length)
     return commands.map((command, i) => this.runCommand(command, statuses[i] as number)).join('')
+  }
+
+  /** Runs the transcripts under a heading, which must exit with `statuses` and print what they show. An ellipsis matches any text. */
+  compareTranscripts(heading: string, ...statuses: readonly number[]): void {
+    const transcripts = this.listBlocks(heading).flatMap(({ text }) => [...text.matchAll(/^\$ counterpoint (.*?)\n(.*)/gs)])
+    expect(transcripts).toHaveLength(statuses.length)
+    for (const [i, [, command = '', shown = '']] of transcripts.entries()) {
+      const output = this.runCommand(command, statuses[i] as number)
+      // Standard output and standard error are captured separately, so the order of the excerpts is not compared.
+      for (const excerpt of shown.split(/…\n/)) expect(output).toContain(excerpt)
+    }
   }
 
   runCommand(command: string, status: number): string {
@@ -83,10 +97,20 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => void>> = 
   'first-protocol.md': (project) => {
     expect(project.runSection('Find the bug', 1, 0)).toContain('linearizable is violated')
     const model = project.pathOf('primary-backup.ts')
-    applyDiffs(project.blocks, model)
+    applyDiffs(project.listBlocks('Fix it'), model)
     expect(project.runCommand('check ./primary-backup.ts', 0)).toContain(project.readBlock('Fix it', 2))
     replaceInFile(model, 'nodes: 2', 'nodes: 2, duplicates: 1')
     expect(project.runCommand('check ./primary-backup.ts', 2)).toMatch(/step \d+ led to an error/)
+
+    project.save('replica-group.ts', project.readBlock('Grow the protocol'))
+    project.compareTranscripts('See how far a check gets', 3)
+    project.compareTranscripts('Skip ignored messages', 1)
+    project.compareTranscripts('Merge symmetric states', 1)
+    project.compareTranscripts('Sample long executions', 1)
+    project.runCommand('check ./replica-group.ts --set crashes=1 --reduce --no-probe-bounds', 0)
+    applyDiffs(project.listBlocks('Reject old epochs'), project.pathOf('replica-group.ts'))
+    project.compareTranscripts('Reject old epochs', 0)
+    project.compareTranscripts('Add workers and disk', 3, 0)
   },
 
   'first-race.md': (project) => {
