@@ -47,7 +47,7 @@ export class LoopBuilder {
     return this.#shorten(state, this.#buildGreedily(state)).map((edge) => instances[edge] as number)
   }
 
-  /** Repeatedly walks to the nearest edge that meets an open obligation, then returns to `entry`. */
+  /** Builds a fair loop through `entry` and a `wanted` state, by walking to the nearest edge that meets one of the open `Obligations`. */
   #buildGreedily(entry: number): Walk {
     const { targets } = this.#search.graph
     let walk: Walk = []

@@ -54,7 +54,7 @@ export const questions: ModelQuestions<Bounds> = {
   },
 }
 
-/** Spends the states of a search on the bounds that matter for one property. */
+/** Sets the default bounds for one property: raises those that a violation needs, and lowers others to keep the search short. */
 function chooseBounds(question: Question<Bounds>, property: string): void {
   const { servers, drops } = question.constants
   const isSmall = servers <= smallCluster

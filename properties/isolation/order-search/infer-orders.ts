@@ -29,7 +29,7 @@ export interface DerivedOrders {
   readonly firstArc: number[]
 }
 
-/** The reachability data for one range of chains. */
+/** The vector clocks that record reachability for one batch of chains, which are paths in the graph; see graph/chains.ts. */
 interface ClockBlock {
   readonly sources: RunSources
   readonly clocks: Clocks

@@ -17,7 +17,7 @@ export interface SentMessage {
 /** The error code for a message rejected as a duplicate. */
 export const duplicateCode = 'KNOWN'
 
-/** The name of the fact that lists the messages that have taken effect. */
+/** The key under which `Adapter.observe` lists the messages that consumers have processed. */
 export const effectsFact = 'took effect'
 
 export function sendStep(message: number, isNumbered: boolean, isAgain = false): Pick<PlannedStep, 'step' | 'text' | 'allowed'> {
