@@ -63,7 +63,7 @@ export function describeFault(fault: PlannedFault, names: NodeNames): string {
   const silence = fault.isSilent ? ' without closing its connections' : ''
   const what = match(fault.kind)
     .with('crash', () => `${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}${silence}, and is down`)
-    .with('stop', () => `${node} is stopped with SIGTERM, and is then down`)
+    .with('stop', () => `${node} is stopped with SIGTERM, and after its exit is down`)
     .with('pause', () => `${node} ${effects > 0 && lagMs === 0 ? 'finishes its handler, and ' : ''}is paused`)
     .with('skew', () => `the clock of ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
     .with('partition', () => `a partition blocks ${messages.replace('all', 'new')}`)

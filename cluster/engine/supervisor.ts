@@ -26,6 +26,8 @@ interface ExitRecord {
 
 /** The delay before a restart grows, so that five restarts give a slow dependency more than 30 s to start. */
 const backoff = { firstMs: 100, factor: 4, maxMs: 30_000 } as const
+/** The ordinary ends of a shutdown. By convention, a program may exit with 128 plus the number of the signal. */
+const cleanStatuses: readonly ProgramExit['status'][] = [0, 'SIGINT', 130, 'SIGTERM', 143]
 const maxUnexplainedExits = 5
 /** A fault explains exits for this long after its end, since it may have left a lease or a timeout behind. */
 const aftermathMs = 60_000
@@ -62,7 +64,8 @@ export class Supervisor {
       simulator.endProcess(node, text, null)
       return
     }
-    if (status !== 0 && status !== 'SIGTERM') simulator.notes.add(`In some runs, ${simulator.roles?.[node.id]?.program} ${text}.`)
+    const phase = node.isStopping && typeof status === 'number' ? ' while it shuts down' : ''
+    if (!cleanStatuses.includes(status)) simulator.notes.add(`In some runs, ${simulator.roles?.[node.id]?.program} ${text}${phase}.`)
     const steps = [...simulator.effectiveSteps]
     const followsCall = steps.some(({ kind, atMs }) => kind === 'call' && atMs >= node.startMs)
     if (downtimeMs !== undefined || (wasSignalled && followsCall)) {

@@ -72,6 +72,14 @@ it('gives each program its own arguments and host name, and each of its nodes an
   ])
 })
 
+it('shows each node its own network address', async () => {
+  const observe = () => Object.values(os.networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
+  expect((await observeProject(empty, { count: 2, observe })).results).toEqual([
+    ['127.0.0.1', '10.0.0.1'],
+    ['127.0.0.1', '10.0.0.2'],
+  ])
+})
+
 it('gives a property the host name localhost and the real process ID', async () => {
   const { pid } = process
   const isOutside = () => (os.hostname() === 'localhost' && process.pid === pid) || `${os.hostname()} ${process.pid}`

@@ -7,6 +7,7 @@ import { UserError } from '../../core/errors.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
+import { addressOf } from '../sandbox/addresses.ts'
 import { currentNode, simulateMethods } from '../sandbox/context.ts'
 import type { ProgramEnvironment } from './options.ts'
 
@@ -50,9 +51,21 @@ function findFirstHolderOfId({ simulator, id, restarts }: Incarnation): number {
   return life
 }
 
+/** Returns the loopback interface, and one with the address at which other nodes reach this one. */
+function listInterfaces({ id }: Incarnation): Record<string, os.NetworkInterfaceInfo[]> {
+  const describe = (address: string, internal: boolean, mac: string): os.NetworkInterfaceInfo[] => [
+    { address, netmask: '255.255.255.0', family: 'IPv4', mac, internal, cidr: `${address}/24` },
+  ]
+  const mac = `02:00:0a:00:00:${(id + 1).toString(16).padStart(2, '0')}`
+  return { lo: describe('127.0.0.1', true, '00:00:00:00:00:00'), eth0: describe(addressOf(id), false, mac) }
+}
+
 /** Replaces the methods that would act on the real process. */
 function simulateProcessMethods(patches: Patches): void {
-  simulateMethods(patches, os, { hostname: ({ simulator, id }) => simulator.roles?.[id]?.host ?? 'localhost' })
+  simulateMethods(patches, os, {
+    hostname: ({ simulator, id }) => simulator.roles?.[id]?.host ?? 'localhost',
+    networkInterfaces: listInterfaces,
+  })
   simulateMethods(patches, process, {
     chdir: ({ simulator, id }, folder: string) => {
       if (resolve(folder) === process.cwd()) return
