@@ -27,6 +27,7 @@ const faultSchema = z.object({
   rate: amount,
   amountMs: z.number(),
   isSilent: z.boolean().optional(),
+  precedesStart: z.boolean().optional(),
 })
 const planSchema = z
   .object({

@@ -391,7 +391,8 @@ export class ClusterSearch {
   /** Untested properties alone do not make a check empty: one that reads a flag such as `isCorrupt` never sees a change in correct nodes. */
   #requireActivity(untested: ReadonlyMap<string, string>): void {
     const properties = listProperties(this.#test.options)
-    const hasLocalWork = this.#calls.length > 0 || this.#coverage.hasStartedTimer
+    const hasLocalWork =
+      this.#calls.length > 0 || this.#coverage.hasStartedTimer || (this.#test.host.roles !== undefined && this.#coverage.hasStoredData)
     const needsNoNetwork = this.#nodes === 1 || this.#coverage.hasStoredData || properties.length === 0
     if (this.#coverage.sample.messages > 0 || properties.some((name) => !untested.has(name)) || (hasLocalWork && needsNoNetwork)) return
     const reasons = [...untested].map(([name, reason]) => `${name} was not tested (${reason})`).join(', ') || 'there is no call or property'

@@ -12,10 +12,10 @@ import { copyValue, snapshotValue } from './engine/values.ts'
 import { interceptReads } from './intercept-reads.ts'
 import type { NodeHost, RunOutside } from './node-host.ts'
 import { createProgramView } from './node-view.ts'
-import type { AnyClusterOptions, ClusterNodeContext, ClusterProperty } from './options.ts'
+import { type AnyClusterOptions, type ClusterNodeContext, type ClusterProperty, selectNodes } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
 import { runAsNode } from './sandbox/context.ts'
-import { findProcess } from './sandbox/program-process.ts'
+import { findProcess, type ProgramProcess } from './sandbox/program-process.ts'
 import { failNode, type Sandbox } from './sandbox/sandbox.ts'
 
 /** The configuration and resources of a check, shared by its runs. */
@@ -123,6 +123,8 @@ export class UserWorkload implements ClusterWorkload {
       })
     const finish = (instance: unknown): void => {
       running.started = { instance, view: this.#createView(node, instance) }
+      const program = findProcess(node)
+      if (program !== undefined) program.need = this.#findNeed(node, instance)
     }
     const instance = this.#test.host.start(context, node, runOutside, this.#mode.isExact === true)
     if (isThenable(instance)) instance.then(finish, (error) => failNode(node, error))
@@ -190,6 +192,16 @@ export class UserWorkload implements ClusterWorkload {
     const program = findProcess(node)
     if (this.#mode.turnsAfterEvents || work !== undefined || program?.needsRejectionsAtOnce) await nextTurn()
     program?.finishEvent()
+  }
+
+  #findNeed({ id }: Incarnation, exports: unknown): ProgramProcess['need'] {
+    const { options } = this.#test
+    const isClient = options.programs?.[this.simulator.roles?.[id]?.program ?? '']?.entry === undefined
+    const getsCalls = Object.entries(options.calls ?? {}).some(([name, call]) =>
+      selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes).includes(id),
+    )
+    if (isClient || getsCalls) return 'calls'
+    return Object(exports).constructor === Object && Object.keys(Object(exports)).length === 0 ? 'nothing' : 'exports'
   }
 
   #createView(node: Incarnation, instance: unknown): unknown {

@@ -45,6 +45,8 @@ export interface PlannedFault {
   readonly amountMs: number
   /** Whether a crash leaves the node's connections half-open, as a loss of power does. */
   readonly isSilent?: boolean | undefined
+  /** Whether a fault with an `atMs` of 0 already waits for its effect while the nodes first start, instead of just afterwards. */
+  readonly precedesStart?: boolean | undefined
 }
 
 export type CallOrFault = PlannedCall | PlannedFault
@@ -75,6 +77,8 @@ export interface PlanTiming extends Pick<ClusterPlan, 'latencyMs' | 'quietMs'> {
   readonly durationMs: number
   /** Typical delays of the protocol's timers. */
   readonly timersMs: readonly number[]
+  /** The number of effects with which the nodes usually start. */
+  readonly startupEffects?: number
 }
 
 export interface CallChoice {
@@ -118,7 +122,9 @@ export function drawPlan(choices: PlanChoices, timing: PlanTiming, random: Rando
   builder.addFinalCalls()
   let value = 0
   const steps = sortBy(builder.steps, ({ atMs }) => atMs).map((step) => (step.kind === 'call' ? { ...step, value: ++value } : step))
-  return { seed: random.below(2 ** 31), nodes: choices.nodes, latencyMs: timing.latencyMs, quietMs: timing.quietMs, steps }
+  const seed = random.below(2 ** 31)
+  steps.unshift(...builder.drawStartupFaults())
+  return { seed, nodes: choices.nodes, latencyMs: timing.latencyMs, quietMs: timing.quietMs, steps }
 }
 
 /** Repeats each item according to one of its weights. Returns all items if that would leave none. */
@@ -201,6 +207,14 @@ class PlanBuilder {
         atMs += 5 * this.#timing.latencyMs
         this.steps.push({ kind: 'call', name, node, atMs, value: 0 })
       }
+  }
+
+  /** Returns a crash during the first start, for some plans. Work such as a migration happens only then, so other faults rarely meet it. */
+  drawStartupFaults(): PlannedFault[] {
+    const { startupEffects = 0 } = this.#timing
+    const kind = (['crash', 'stop'] as const).find((each) => this.#choices.faults.includes(each))
+    if (kind === undefined || startupEffects === 0 || !this.#random.chance(0.15)) return []
+    return [{ ...this.#drawFault(kind), atMs: 0, effects: 1 + this.#random.below(startupEffects), precedesStart: true }]
   }
 
   /** Crashes the other nodes together. The fault's own node gets any fault at the same time. */

@@ -98,6 +98,8 @@ const patience = { minMs: 60_000, timers: 40 } as const
 const stormEventsPerMs = 100
 /** The least interval at which the simulator looks whether a program has finished shutting down. */
 const shutdownPollMs = 100
+/** The time at the beginning of a run whose effects count as those of starting. */
+const startupMs = 20
 
 /** One life of a node, from a start to the next crash or exit. */
 export class Incarnation implements VirtualClock, RandomSource {
@@ -238,6 +240,8 @@ export class ClusterSimulator {
   isCutShort = false
   eventCount = 0
   deliveryCount = 0
+  /** The number of effects that the nodes made as they first started, before any call or fault. */
+  startupEffects = 0
   /** The number of programs that have exited for good. */
   finishedCount = 0
   /** Sentences about exits that are no violation, but that the summary of a pass must mention. */
@@ -370,7 +374,9 @@ export class ClusterSimulator {
   /** Returns whether a server, a socket or a pending event keeps a node's event loop running. */
   hasWork(node: Incarnation): boolean {
     const isWork = (event: ScheduledEvent | null): boolean => event?.owner === node && event.run !== null && event.hasRef?.() !== false
-    return node.handles.some((isActive) => isActive()) || this.#released.some(isWork) || this.#events.findLastIndex(isWork) >= 0
+    if (node.handles.some((isActive) => isActive())) return true
+    const { held } = this.#machines[node.id] as Machine
+    return [held, this.#released, this.#events].some((events: readonly (ScheduledEvent | null)[]) => events.findLastIndex(isWork) >= 0)
   }
 
   /** Puts a message on the network, and returns whether it is duplicated. */
@@ -440,6 +446,7 @@ export class ClusterSimulator {
   /** Begins the faults that were waiting for this effect of a node. */
   countEffect(node: number): void {
     this.#effectCount++
+    if (this.nowMs < startupMs && this.effectiveSteps.size === 0) this.startupEffects++
     if (this.#armed.size === 0) return
     for (const [fault, due] of this.#armed) {
       if (due > this.#effectCount || node === environment || this.isSpared(node, fault.kind)) continue
@@ -487,6 +494,7 @@ export class ClusterSimulator {
         this.effectiveSteps.add(step)
         this.#workload.call(node, step)
       })
+    else if (step.precedesStart && step.atMs === 0) this.#armed.set(step, step.effects)
     else if (step.effects > 0) this.#at(step.atMs, () => this.#armed.set(step, this.#earlierEffects + step.effects))
     else this.#at(step.atMs, () => this.#beginFault(step))
   }

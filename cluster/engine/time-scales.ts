@@ -4,7 +4,7 @@ import type { RandomStream } from '../../core/random-stream.ts'
 import type { PlanTiming } from './plan.ts'
 import type { ClusterSimulator } from './simulator.ts'
 
-/** Later runs are not learned from: with exponential backoff, longer plans would lead to longer timers without end. */
+/** The first runs, which measure the timers. Later runs do not: with exponential backoff, longer plans would lead to longer timers without end. */
 export const calibration = { runs: 30, firstMs: 500, maxMs: 5000 } as const
 /** Ordinary plans last up to `timers` times the longest timer, and `events` events. A few are long, for deadlines that are not timers. */
 const ordinary = { timers: 40, events: 4000 } as const
@@ -15,6 +15,8 @@ const maxLatencyMs = 10
 export interface ScaleMeasurements {
   /** See `ClusterSimulator.timersMs`. */
   readonly timersMs: Record<number, number>
+  /** The greatest `ClusterSimulator.startupEffects` of any run. */
+  startupEffects: number
   runs: number
   events: number
   elapsedMs: number
@@ -23,15 +25,16 @@ export interface ScaleMeasurements {
 export class TimeScales {
   readonly measured: ScaleMeasurements
 
-  constructor(measured: ScaleMeasurements = { timersMs: {}, runs: 0, events: 0, elapsedMs: 0 }) {
+  constructor(measured: ScaleMeasurements = { timersMs: {}, startupEffects: 0, runs: 0, events: 0, elapsedMs: 0 }) {
     this.measured = measured
   }
 
-  learn({ timersMs, eventCount, nowMs }: ClusterSimulator): void {
+  learn({ timersMs, eventCount, nowMs, startupEffects }: ClusterSimulator): void {
     const { measured } = this
     measured.events += eventCount
     measured.elapsedMs += nowMs
     if (measured.runs++ >= calibration.runs) return
+    measured.startupEffects = Math.max(measured.startupEffects, startupEffects)
     for (const [magnitude, ms] of timersMs.entries()) if (ms > (measured.timersMs[magnitude] ?? 0)) measured.timersMs[magnitude] = ms
   }
 
@@ -53,6 +56,6 @@ export class TimeScales {
       ? random.logUniform(maxMs, limit(Math.max(long.maxMs, ordinary.timers * longestMs), long.events))
       : random.logUniform(shortestMs, maxMs)
     const quietMs = random.chance(0.1) ? Math.max(durationMs, minMs) : limit((1 + random.next()) * longestMs, ordinary.events / 4)
-    return { durationMs, quietMs: Math.ceil(quietMs), latencyMs, timersMs }
+    return { durationMs, quietMs: Math.ceil(quietMs), latencyMs, timersMs, startupEffects: measured.startupEffects }
   }
 }

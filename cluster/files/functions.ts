@@ -127,6 +127,7 @@ function watch({ volume, node }: Mount, path: string, options?: Untyped, listene
   const watcher = volume.watch(path, options, listener)
   const emit = watcher.emit.bind(watcher)
   watcher.once('close', () => watcher.removeAllListeners('change'))
+  node.handles.push(() => options?.persistent !== false && watcher.listenerCount('change') > 0)
   watcher.emit = (name: string, ...args: unknown[]): boolean => {
     if (name !== 'change') return emit(name, ...args)
     node.schedule(0, 'fs.watch', () => emit(name, ...args))

@@ -19,11 +19,11 @@ afterEach(() => {
 const empty = { 'main.cjs': '' }
 
 describe('the process ID', () => {
-  it('is positive, differs between nodes, and is kept by some restarts', async () => {
-    const { results } = await observeProject(empty, { count: 2, starts: 8, observe: () => process.pid })
-    const [first, second] = [0, 1].map((id) => results.filter((_, index) => index % 2 === id)) as [number[], number[]]
-    expect(first.filter((pid) => second.includes(pid))).toEqual([])
-    expect(new Set(first.slice(1).map((pid, index) => pid === first[index]))).toEqual(new Set([true, false]))
+  it('is positive, differs between nodes, and is kept by the restarts of some', async () => {
+    const { results } = await observeProject(empty, { count: 8, starts: 3, observe: () => process.pid })
+    const counts = Array.from({ length: 8 }, (_, id) => new Set(results.filter((_, index) => index % 8 === id)).size)
+    expect(new Set(counts)).toEqual(new Set([1, 3]))
+    expect(new Set(results).size).toBe(counts.reduce((sum, count) => sum + count))
     expect(results.every((pid) => Number.isInteger(pid) && pid > 0)).toBe(true)
   })
 
@@ -34,7 +34,7 @@ describe('the process ID', () => {
       fs.writeFileSync(path + '.new', String(process.pid))
       fs.renameSync(path + '.new', path)`
     const programs = { app: { entry: createProject({ 'main.cjs': main })('main.cjs') } }
-    return checkCluster({ programs, calls: { idle: () => {} }, faults: ['crash'], runs: 5, quiet: true })
+    return checkCluster({ programs, calls: { idle: () => {} }, faults: ['crash'], runs: 30, quiet: true })
   }
 
   it('lets a restart take over a lock file only if it asks whether the owner is another living process', { tags: 'slow' }, async () => {

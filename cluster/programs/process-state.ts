@@ -44,11 +44,9 @@ function isSetByRunner(name: string, value: string | undefined): boolean {
   return process.env['VITEST'] !== undefined && ['TEST', 'MODE', 'BASE_URL', 'DEV', 'PROD', 'SSR'].includes(name)
 }
 
-/** Returns the number of the first life that had the node's process ID. Half of all restarts keep the ID, as those of a container do. */
-function findFirstHolderOfId({ simulator, id, restarts }: Incarnation): number {
-  let life = restarts
-  while (life > 0 && simulator.isSupervised && new RandomStream(simulator.plan.seed, processIdStream, id, life).chance(0.5)) life--
-  return life
+/** Returns whether all lives of a node have the same process ID, as in a container. That is so in half of the runs. */
+function keepsProcessId({ simulator, id }: Incarnation): boolean {
+  return simulator.isSupervised && new RandomStream(simulator.plan.seed, processIdStream, id).chance(0.5)
 }
 
 /** Returns the loopback interface, and one with the address at which other nodes reach this one. */
@@ -105,15 +103,15 @@ export class ProcessStates {
     this.#environments[node.id] = env
     for (const name in env) if (!(name in environment)) delete env[name]
     Object.assign(env, environment)
-    const firstHolder = findFirstHolderOfId(node)
-    let isReuseUnreported = firstHolder < node.restarts
+    const idOffset = keepsProcessId(node) ? 0 : node.restarts
+    let isReuseUnreported = idOffset < node.restarts
     const fields = {
       env,
       argv: [process.execPath, ...args],
       get pid(): number {
         if (isReuseUnreported) node.simulator.logOutput('console', '(process.pid is the same as before the restart)')
         isReuseUnreported = false
-        return 1000 * (node.id + 1) + firstHolder
+        return 1000 * (node.id + 1) + idOffset
       },
       // The real function would reach the test runner's parent process.
       send: undefined,

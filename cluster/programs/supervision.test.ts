@@ -13,7 +13,7 @@ const createEntry = (source: string) => createProject({ 'main.cjs': prelude + so
 const locateNotes = (entry: string) => entry.replace('main.cjs', 'notes')
 
 function check(source: string, options: Partial<ClusterProgramOptions> = {}, settings: ClusterProgram = {}) {
-  const programs = { app: { entry: createEntry(source), ...settings }, client: {}, ...options.programs }
+  const programs = { app: { entry: createEntry(`exports.isUp = true; ${source}`), ...settings }, client: {}, ...options.programs }
   return checkCluster<string>({ runs: 30, quiet: true, calls: { idle: () => {} }, ...options, programs })
 }
 
@@ -38,6 +38,8 @@ describe('a program that ends', () => {
     ['work in a listener for beforeExit', onStop(`process.once('beforeExit', () => setTimeout(note, 5, 'timer'))`)],
     ['a pending file operation', onStop(`fs.readFile(__filename, () => note('read'))`)],
     ['an unreferenced timer', onStop(`setTimeout(note, 20_000, 'late').unref()`)],
+    ['only an unreferenced timer, without a signal', `setTimeout(() => setTimeout(note, 900, 'late').unref(), 5)`],
+    ['a file watcher', `const watcher = fs.watch(__filename, () => {}); ${late('watcher.close()')}`],
     ['an open server', onStop(`const server = net.createServer().listen(0, '127.0.0.1'); ${late('server.close()')}`)],
     ['an unreferenced server', onStop(`net.createServer().unref().listen(0, '127.0.0.1')`)],
     ['an open UDP socket', onStop(`const socket = require('dgram').createSocket('udp4').bind(0, '127.0.0.1'); ${late('socket.close()')}`)],
@@ -83,6 +85,14 @@ describe('a program that ends', () => {
 })
 
 describe('the supervisor', () => {
+  it('fires an unreferenced timer only if other work or calls keep the program running', async () => {
+    const source = 'setTimeout(() => { exports.hasFired = true }, 50).unref()'
+    const eventually = { fired: ([app]: { hasFired?: true }[]) => app?.hasFired === true }
+    await expect(check(source, { eventually })).rejects.toThrow(/fired is violated.*unreferenced timer/s)
+    await check(`${source}; net.createServer().listen(80)`, { eventually })
+    await check(source, { eventually, calls: { idle: { nodes: 'app', run: () => {} } } })
+  })
+
   it('does not restart a job that has succeeded', async () => {
     const { untested } = await check(`setTimeout(() => { fs.appendFileSync('log', 'x'); process.exit(0) }, 5)`, {
       faults: ['pause'],
@@ -107,6 +117,12 @@ describe('the supervisor', () => {
     ['after a crash', `if (fs.existsSync('lock')) process.exit(1); fs.writeFileSync('lock', '')`, 'exits with status 1'],
   ])('reports a program that keeps exiting %s', async (_, source, text) => {
     await expect(check(source)).rejects.toThrow(`noFailure is violated: app ${text} again and again`)
+  })
+
+  it('reports a program that takes its own process ID for that of another', async () => {
+    const source = `if (fs.existsSync('pid') && fs.readFileSync('pid', 'utf8') == process.pid) process.exit(1)
+      fs.writeFileSync('pid', String(process.pid))`
+    await expect(check(source)).rejects.toThrow('again and again')
   })
 
   it('reports a program that exits at some calls', async () => {
@@ -196,6 +212,27 @@ describe('the fault stop', () => {
 
   it('is refused for other nodes than programs', async () => {
     await expect(checkCluster({ start: () => ({}), faults: ['stop'] })).rejects.toThrow('only programs can receive')
+  })
+})
+
+describe('a crash during the first start', () => {
+  it('interrupts the migration of a program, also in a replay', async () => {
+    const migrate = (options: string) => `if (!fs.existsSync('done')) { fs.mkdirSync('data', ${options}); fs.writeFileSync('done', '') }`
+    const { replay } = await check(migrate('{}'), { runs: 200 }).catch((error) => error)
+    await expect(check(migrate('{}'), { replay })).rejects.toThrow('EEXIST')
+    await check(migrate('{ recursive: true }'), { runs: 200, calls: {} })
+  })
+
+  it('interrupts the writes of start', async () => {
+    const search = checkCluster({
+      start: ({ disk }) => {
+        if (disk.get('id') === undefined) for (const key of ['id', 'term']) disk.set(key, 1)
+        return disk
+      },
+      always: { isInitialized: (disks) => disks.every((disk) => disk.get('term') === 1) },
+      runs: 200,
+    })
+    await expect(search).rejects.toThrow('isInitialized is violated')
   })
 })
 

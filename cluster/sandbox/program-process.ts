@@ -25,6 +25,11 @@ export function findProcess(node: Incarnation): ProgramProcess | undefined {
 export class ProgramProcess {
   /** The listeners that the program has added to `process`. */
   readonly listeners: EventEmitter = new EventEmitter().setMaxListeners(0)
+  /**
+   * What the test needs of the program, which decides what happens when its event loop is empty. With `calls`, it goes on running, as it
+   * does while it starts. With `exports`, it stays visible to properties, but its timers stop. With `nothing`, it exits.
+   */
+  need: 'calls' | 'exports' | 'nothing' = 'calls'
   readonly #node: Incarnation
   readonly #graceMs: number
   /** The value of `process.exitCode` between the node's events. */
@@ -46,12 +51,24 @@ export class ProgramProcess {
 
   /** Whether an unhandled rejection must be reported at its step, because the program would survive it or may exit first. */
   get needsRejectionsAtOnce(): boolean {
-    return this.#exitsWhenIdle || this.listeners.listenerCount('unhandledRejection') + this.listeners.listenerCount('uncaughtException') > 0
+    return (
+      this.#node.isStopping ||
+      this.#isIdle ||
+      this.listeners.listenerCount('unhandledRejection') + this.listeners.listenerCount('uncaughtException') > 0
+    )
   }
 
-  /** Whether the program ends when its event loop is empty. Other programs stay up, since calls may still use their exports. */
-  get #exitsWhenIdle(): boolean {
-    return this.#node.isStopping || (Boolean(this.#exitCode) && this.#node.simulator.isSupervised)
+  /** Whether the program's event loop is empty, and the test has no further use for its exports. */
+  get #isIdle(): boolean {
+    const { simulator, isAlive, isStopping } = this.#node
+    const mayExit = this.need === 'nothing' || isStopping || Boolean(this.#exitCode)
+    return mayExit && isAlive && simulator.isSupervised && !simulator.hasWork(this.#node)
+  }
+
+  /** Whether the program would have exited in Node, and is up only so that properties can read its exports. */
+  get isDormant(): boolean {
+    const { simulator } = this.#node
+    return this.need === 'exports' && simulator.isSupervised && !simulator.hasWork(this.#node)
   }
 
   /** Lends `process.exitCode`, which cannot be redefined, to the program for one event. Returns a function that takes it back. */
@@ -141,7 +158,7 @@ export class ProgramProcess {
   finishEvent(): void {
     const node = this.#node
     const { simulator } = node
-    if (!node.isAlive || !this.#exitsWhenIdle || simulator.hasWork(node)) return
+    if (!this.#isIdle) return
     if (this.#beforeExitEvent === simulator.eventCount) node.schedule(0, 'has nothing left to do', () => this.exit())
     else
       node.schedule(0, 'emits beforeExit', () => {

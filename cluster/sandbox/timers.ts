@@ -3,6 +3,7 @@ import type { Patches } from '../../runtime/patches.ts'
 import { installImmediates, installTimers, type TimerRequest, type TimerStarter, VirtualTimer } from '../../runtime/timers.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { currentNode } from './context.ts'
+import { findProcess } from './program-process.ts'
 
 /** After this many immediates without time advancing, the next takes a millisecond, so that a loop that polls a clock ends. */
 const maxImmediatesPerInstant = 16
@@ -36,7 +37,11 @@ class NodeTimer extends VirtualTimer {
   protected schedule(delayMs: number, fire: () => void): () => void {
     const node = this.#node
     const hasRef = (): boolean => this.hasRef()
-    if (delayMs > 0) return node.startTimer(Math.trunc(delayMs), fire, hasRef)
+    const fireUnlessDormant = (): void => {
+      if (this.hasRef() || !findProcess(node)?.isDormant) fire()
+      else node.simulator.logOutput('console', '(this unreferenced timer never fires, because the process has nothing else to wait for)')
+    }
+    if (delayMs > 0) return node.startTimer(Math.trunc(delayMs), fireUnlessDormant, hasRef)
     return node.schedule(countImmediate(node) > maxImmediatesPerInstant ? 1 : 0, 'immediate', fire, hasRef)
   }
 }

@@ -63,7 +63,13 @@ export function observeStarts(programs: ClusterPrograms, options: StartOptions =
     host.install(patches)
     const simulator = new ClusterSimulator(plan, { maxEvents: 1e4, roles: host.roles, keepsLog: true })
     try {
-      await simulator.run(new UserWorkload({ options: { programs, calls: { observe: record } }, host, sandbox }, simulator, { isExact }))
+      await simulator.run(
+        new UserWorkload(
+          { options: { programs, calls: { observe: { run: record, nodes: Object.keys(programs) } } }, host, sandbox },
+          simulator,
+          { isExact },
+        ),
+      )
     } finally {
       simulator.close()
       await host.endRun()
