@@ -1,0 +1,9 @@
+export {
+  controlled,
+  type RaceCalls,
+  type RaceOptions,
+  type RaceResults,
+  type RaceSearchResult,
+  RaceError,
+  checkRaces,
+} from 'counterpoint/races'
