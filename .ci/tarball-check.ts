@@ -7,18 +7,32 @@
  * Usage: tsx .ci/tarball-check.ts [FILE.tgz] [--readme]. Without a file it runs `npm pack` first. With `--readme`, it installs the package
  * once, and stops after checking its contents and the README's examples.
  */
-import { execFile, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { basename, delimiter, dirname, join, resolve } from 'node:path'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { parseArgs, promisify } from 'node:util'
+import { parseArgs } from 'node:util'
 import xor from 'lodash/xor.js'
 import { readCodeBlocks } from '../docs/testing/code-blocks.ts'
 import { findDeadLinks } from '../docs/testing/links.ts'
 import { assertRecipe } from '../docs/testing/recipes.ts'
 import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
-import { addedProgram, addedRemedy } from '../servers/testing/added-servers.ts'
+import {
+  checkJson,
+  counterpoint,
+  createProject,
+  formatPathVariable,
+  installed,
+  localBinary,
+  locateNode,
+  project,
+  root,
+  run,
+  runInstaller,
+  tsc,
+  work,
+} from './tarball-projects.ts'
+import { readReadmeExamples, runners, runReadmeExamples } from './tarball-readme.ts'
+import { expectEqual, expectNone, expectText, step, stepConcurrently } from './tarball-steps.ts'
 
 interface Manifest {
   readonly version: string
@@ -27,51 +41,8 @@ interface Manifest {
   readonly peerDependencies: Readonly<Record<string, string>>
 }
 
-interface TestRunner {
-  /** The shell command that runs `readme.test.js`. It prints the title of each test. */
-  readonly command: string
-  /** The statement that provides `test` and `afterAll`. */
-  readonly imports: string
-  /** The fields that the runner needs in package.json. */
-  readonly settings: object
-}
-
-/** The runners that the README names. Their timeouts are raised, because the machine may be busy. */
-const runners = {
-  'node:test': {
-    command: 'node --test readme.test.js',
-    imports: "import { after as afterAll, test } from 'node:test'",
-    settings: { type: 'module' },
-  },
-  Vitest: {
-    command: 'vitest run --reporter=verbose --testTimeout=250000',
-    imports: "import { afterAll, test } from 'vitest'",
-    settings: { type: 'module' },
-  },
-  Jest: {
-    command: 'jest --verbose --testTimeout=250000 --cacheDirectory=.cache',
-    imports: '',
-    settings: { jest: { transform: { '\\.js$': ['ts-jest', { tsconfig: { allowJs: true, isolatedModules: true, target: 'es2022' } }] } } },
-  },
-  Mocha: {
-    command: 'mocha --timeout 250000 readme.test.js',
-    imports: "import { after as afterAll, it as test } from 'mocha'",
-    settings: { type: 'module' },
-  },
-} satisfies Record<string, TestRunner>
-
 const { values: options, positionals } = parseArgs({ allowPositionals: true, options: { readme: { type: 'boolean' } } })
-const root = resolve(import.meta.dirname, '..')
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
-const work = mkdtempSync(join(tmpdir(), 'counterpoint-tarball-'))
-process.on('exit', () => rmSync(work, { recursive: true, force: true }))
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
-
-const project = join(work, 'project')
-const installed = join(project, 'node_modules/counterpoint')
-const localBinary = 'node_modules/.bin/counterpoint'
-cpSync(join(root, '.ci/consumer'), project, { recursive: true })
-writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n')
 
 step('npm pack reports a missing npm ci in a fresh clone', () => {
   const clone = join(work, 'clone')
@@ -163,7 +134,7 @@ step("the README's commands find a bug in Raft, and reproduce it on a library", 
   expectText(printed.join(''), 'reproduced: server 0 and server 2 both led term 1')
 })
 
-step("the README's examples work in node:test", () => runReadmeExamples(runners['node:test'], project, process.execPath))
+step("the README's examples work in node:test", () => runReadmeExamples(runners['node:test'], project, process.execPath, postgres.url))
 
 if (options.readme) {
   await postgres.stop()
@@ -367,7 +338,7 @@ step('a race search intercepts postgres.js at its socket', () => {
 })
 
 for (const name of ['Jest', 'Mocha'] as const)
-  step(`the README's examples work in ${name}`, () => runReadmeExamples(runners[name], commonJs, process.execPath))
+  step(`the README's examples work in ${name}`, () => runReadmeExamples(runners[name], commonJs, process.execPath, postgres.url))
 
 step('the Jest recipe fails until it is fixed', () => {
   const folder = join(commonJs, 'recipe')
@@ -391,7 +362,7 @@ for (const { age, node, folder } of peerProjects) {
     run('env', [path, 'node_modules/.bin/vitest', 'run', '--testTimeout=250000'], 0, folder)
   })
 
-  step(`the README's examples work in the ${age} Vitest`, () => runReadmeExamples(runners.Vitest, folder, node))
+  step(`the README's examples work in the ${age} Vitest`, () => runReadmeExamples(runners.Vitest, folder, node, postgres.url))
 }
 
 for (const name of ['node22', 'node24', 'node-latest'] as const) {
@@ -428,41 +399,6 @@ for (const { name } of examples) {
   if (name !== 'races') step(`the example ${name} passes its tests`, () => run('npm', ['test', '--', '--testTimeout=600000'], 0, cwd))
 }
 
-function step(claim: string, check: () => unknown): void {
-  const started = performance.now()
-  try {
-    check()
-    reportSuccess(claim, started)
-  } catch (error) {
-    reportFailure(claim, error)
-  }
-}
-
-/** Waits for all the checks even if one fails, because they write to files that are deleted on exit. */
-async function stepConcurrently(claim: string, checks: readonly Promise<void>[]): Promise<void> {
-  const started = performance.now()
-  for (const result of await Promise.allSettled(checks)) if (result.status === 'rejected') reportFailure(claim, result.reason)
-  reportSuccess(claim, started)
-}
-
-function reportSuccess(claim: string, started: number): void {
-  console.log(`ok: ${claim} (${Math.round((performance.now() - started) / 1000)} s)`)
-}
-
-function reportFailure(claim: string, error: unknown): never {
-  console.error(`not ok: ${claim}\n${error instanceof Error ? error.message : error}`)
-  process.exit(1)
-}
-
-async function runInstaller(command: string, args: readonly string[], cwd: string): Promise<void> {
-  try {
-    await promisify(execFile)(command, args, { cwd })
-  } catch (error) {
-    // The message has the command and its stderr, but pnpm prints its errors to stdout.
-    throw new Error(`${(error as Error).message}${(error as { stdout?: string }).stdout ?? ''}`)
-  }
-}
-
 /** Installs the CommonJS project, which has the test runners and pnpm, and then the project that uses pnpm. */
 async function installTools(): Promise<void> {
   const tools = ['jest@30', 'ts-jest@29', 'typescript@5.9', '@types/jest@30', '@types/node@20', 'fast-check@4', 'pnpm@10', 'mocha@11']
@@ -482,48 +418,11 @@ function commitWorkingTree(): string {
   return repository
 }
 
-/** Returns the code blocks of the installed README. Throws if it has others, which would go untested. */
-function readReadmeExamples(): { readonly model: string; readonly race: string } {
-  const blocks = readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/^```[jt]s\b[^\n]*\n(.*?)^```$/gms)
-  const [model, race, ...others] = [...blocks].map(([, code]) => code)
-  if (model === undefined || race === undefined || others.length > 0) throw new Error('expected a model and a race test in README.md')
-  return { model, race }
-}
-
-/** Runs the README's examples inside the project `parent`. The race test must pass on correct code, and report the race in faulty code. */
-function runReadmeExamples({ command, imports, settings }: TestRunner, parent: string, node: string): void {
-  const folder = join(parent, 'readme')
-  cpSync(join(root, '.ci/readme'), folder, { recursive: true })
-  const { model, race } = readReadmeExamples()
-  const prelude = readFileSync(join(folder, 'prelude.js'), 'utf8')
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...settings, scripts: { test: `${command} 2>&1` } }))
-  writeFileSync(join(folder, 'seats.js'), model)
-  writeFileSync(join(folder, 'readme.test.js'), [imports, prelude, race].join('\n'))
-
-  const environment = [formatPathVariable(node), `DATABASE_URL=${postgres.url}`]
-  expectText(run('env', [...environment, 'BOOKING=atomic', 'npm', 'test'], 0, folder), 'no seat is sold twice')
-  const report = run('env', [...environment, 'BOOKING=racy', 'npm', 'test'], 1, folder)
-  expectText(report, 'no serial order has these results')
-  expectText(report, 'bookings.js:')
-  rmSync(folder, { recursive: true })
-}
-
 /** Returns the oldest version in an ascending range such as `^3.0.0 || ^4.0.0`. */
 function findLowerBound(range: string): string {
   const version = /^\^(\d+\.\d+\.\d+)/.exec(range)?.[1]
   if (version === undefined) throw new Error(`cannot find the lower bound of ${range}`)
   return version
-}
-
-function locateNode(name: `node${number}` | 'node-latest'): string {
-  const node = addedProgram(name, 'node')
-  if (node === null) throw new Error(`${name} is not installed; ${addedRemedy}`)
-  return node
-}
-
-/** Returns the argument for `env` that makes commands run with the given executable of Node. */
-function formatPathVariable(node: string): string {
-  return `PATH=${dirname(node)}${delimiter}${process.env['PATH']}`
 }
 
 function readLicence(name: string): string {
@@ -539,41 +438,6 @@ function pack(): string {
   return join(work, name)
 }
 
-function checkJson(args: readonly string[], status = 0): { readonly verdict: string; readonly distinct: number } {
-  return JSON.parse(counterpoint(['check', ...args, '--json'], status)) as { verdict: string; distinct: number }
-}
-
-function counterpoint(args: readonly string[], status = 0): string {
-  return run(localBinary, args, status)
-}
-
-function tsc(args: readonly string[], cwd = project): void {
-  run(join(root, 'node_modules/.bin/tsc'), args, 0, cwd)
-}
-
-/** Runs a command and returns its stdout. Throws unless it exits with `status`. */
-function run(command: string, args: readonly string[], status = 0, cwd = project): string {
-  // Node 20 parses extra certificates whenever it starts, and only installations need them.
-  const isInstallation = /(?:^| )(?:install|add) /.test(args.join(' '))
-  const env = isInstallation ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: undefined, COUNTERPOINT_PROGRESS: '0' }
-  const ended = spawnSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
-  if (ended.status === status) return ended.stdout
-  const reason = ended.error?.message ?? `expected exit status ${status}, got ${ended.status ?? ended.signal}`
-  throw new Error(`${[command, ...args].join(' ')}: ${reason}\n${ended.stdout}${ended.stderr}`)
-}
-
-function expectNone(what: string, found: readonly string[]): void {
-  if (found.length > 0) throw new Error(`${what}: ${found.join(', ')}`)
-}
-
-function expectText(printed: string, expected: string): void {
-  if (!printed.includes(expected)) throw new Error(`expected "${expected}" in\n${printed}`)
-}
-
-function expectEqual(what: string, actual: unknown, expected: unknown): void {
-  if (actual !== expected) throw new Error(`${what}: expected ${String(expected)}, got ${String(actual)}`)
-}
-
 /** Returns the names of the `devDependencies` of the project in `folder`. */
 function readDevDependencies(folder: string): string[] {
   const { devDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> }
@@ -584,15 +448,6 @@ function readDevDependencies(folder: string): string[] {
 function measureDiskUsage(folder: string): number {
   const sizes = listFiles(folder).map((file) => statSync(join(folder, file)).size)
   return sizes.reduce((total, size) => total + Math.ceil(size / 4096) * 4096, 0)
-}
-
-/** Creates a project from the folder `name` in .ci/ and the given files of the ES module project. */
-function createProject(name: string, settings: object, shared: readonly string[]): string {
-  const folder = mkdtempSync(join(work, `${name}-`))
-  cpSync(join(root, '.ci', name), folder, { recursive: true })
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ private: true, ...settings }))
-  for (const file of shared) cpSync(join(project, file), join(folder, basename(file)), { recursive: true })
-  return folder
 }
 
 /** Lists a package's own files, without the dependencies that npm has nested in it. */
