@@ -38,6 +38,8 @@ export interface NodeHost {
    * @param isExact whether the node must reuse nothing of earlier starts
    */
   start(context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside, isExact: boolean): unknown
+  /** Returns the ID of the node whose code is on the stack, if any. */
+  findCaller?(): number | undefined
   /** The default of the option `inspect`. */
   inspect?(node: unknown): unknown
   /** Returns complete sentences about what the host could not simulate. */

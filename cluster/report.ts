@@ -3,7 +3,7 @@ import { plural } from '../core/text/quantities.ts'
 import { visible } from '../core/text/text.ts'
 import { describeFault, formatMs } from './engine/log.ts'
 import { listEffectiveSteps } from './engine/shrink.ts'
-import type { ClusterViolation } from './engine/simulator.ts'
+import type { ClusterViolation } from './engine/violation.ts'
 import { encodePlan } from './replay-string.ts'
 import type { FailedRun } from './search.ts'
 

@@ -7,14 +7,15 @@ import { CallHistory, isAssertionError } from './call-history.ts'
 import { DiskDevice, FrozenReads } from './disk.ts'
 import type { OrderedChannel } from './engine/network.ts'
 import type { PlannedCall } from './engine/plan.ts'
-import type { ClusterSimulator, ClusterViolation, ClusterWorkload, Incarnation, NodeRole } from './engine/simulator.ts'
+import type { ClusterSimulator, ClusterWorkload, Incarnation, NodeRole } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
+import type { ClusterViolation } from './engine/violation.ts'
 import { interceptReads } from './intercept-reads.ts'
 import type { NodeHost, RunOutside } from './node-host.ts'
 import { createProgramView } from './node-view.ts'
 import { type AnyClusterOptions, type ClusterNodeContext, type ClusterProperty, selectNodes } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
-import { runAsNode } from './sandbox/context.ts'
+import { attributeNestedCalls, runAsNode } from './sandbox/context.ts'
 import { findProcess, type ProgramProcess } from './sandbox/program-process.ts'
 import { failNode, type Sandbox } from './sandbox/sandbox.ts'
 
@@ -83,6 +84,11 @@ export class UserWorkload implements ClusterWorkload {
     this.#awaited = new Map(
       Object.entries(eventually).map((entry) => [entry, { property: entry[0], message: 'its promise never settles' }]),
     )
+    // Inspecting the stack is slow, and a property cannot call into programs that export nothing.
+    if (test.host.findCaller !== undefined)
+      attributeNestedCalls(simulator.observer, () =>
+        this.#nodes.some(({ started }) => hasExports(started?.instance)) ? test.host.findCaller?.() : undefined,
+      )
   }
 
   get hasStoredData(): boolean {
@@ -201,7 +207,7 @@ export class UserWorkload implements ClusterWorkload {
       selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes).includes(id),
     )
     if (isClient || getsCalls) return 'calls'
-    return Object(exports).constructor === Object && Object.keys(Object(exports)).length === 0 ? 'nothing' : 'exports'
+    return hasExports(exports) ? 'exports' : 'nothing'
   }
 
   #createView(node: Incarnation, instance: unknown): unknown {
@@ -322,4 +328,9 @@ function isServing(running: RunningNode): boolean {
 
 function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as PromiseLike<unknown> | null | undefined)?.then === 'function'
+}
+
+/** Returns whether a program's `module.exports` is more than the empty object that it starts as. */
+function hasExports(exports: unknown): boolean {
+  return Object(exports).constructor !== Object || Object.keys(Object(exports)).length > 0
 }

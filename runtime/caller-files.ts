@@ -1,13 +1,19 @@
-/** Returns the files of the frames that called `callee`, innermost first. It skips source maps, which are slow. */
-export function listCallerFiles(callee: (...args: never[]) => unknown, limit: number): string[] {
+/** Returns the frames that called `callee`, innermost first. It skips source maps, which are slow. */
+export function listCallSites(callee: (...args: never[]) => unknown, limit: number): NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error
-  const holder: { stack?: string[] } = {}
+  const holder: { stack?: NodeJS.CallSite[] | string } = {}
   Error.stackTraceLimit = limit
-  Error.prepareStackTrace = (_, sites) => sites.flatMap((site) => site.getFileName() ?? [])
+  Error.prepareStackTrace = (_, sites) => sites
   try {
     Error.captureStackTrace(holder, callee)
-    return holder.stack ?? []
+    // V8 ignores `prepareStackTrace` while it is formatting another stack.
+    return Array.isArray(holder.stack) ? holder.stack : []
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   }
+}
+
+/** Returns the files of the frames that called `callee`, innermost first. */
+export function listCallerFiles(callee: (...args: never[]) => unknown, limit: number): string[] {
+  return listCallSites(callee, limit).flatMap((site) => site.getFileName() ?? [])
 }

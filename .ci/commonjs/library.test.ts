@@ -85,6 +85,15 @@ test('a program loses its file in a crash, unless it replaces the file atomicall
   expect(await checkService({ ATOMIC: '1' }, 20)).toMatchObject({ warnings: [] })
 })
 
+test('a method that a property calls runs as its node', async () => {
+  const result = await checkCluster({
+    programs: { notes: { entry: './notes-service.ts', count: 2 } },
+    eventually: { named: ({ notes }) => notes.map((node) => node.settings.readHost()).join() === 'notes-0,notes-1' },
+    runs: 5,
+  })
+  expect(result.runs).toBe(5)
+})
+
 test('fast-check shrinks a race in a cache', async () => {
   const commands = { read: fc.constant(null), write: fc.integer({ min: 1, max: 9 }) }
   const property = linearizable(register, { initial: 0, commands, system: (schedule) => new RacingCache(schedule(new Map([['x', 0]]))) })

@@ -5,6 +5,8 @@ import { createServer } from 'node:http'
 const notes: unknown[] = existsSync('notes.json') ? JSON.parse(readFileSync('notes.json', 'utf8')) : []
 const target = process.env['ATOMIC'] ? 'notes.tmp' : 'notes.json'
 
+export const settings = { readHost: () => process.env['HOSTNAME'] }
+
 createServer((request, response) => {
   notes.push(request.url)
   writeFileSync(target, JSON.stringify(notes))

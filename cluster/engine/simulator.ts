@@ -14,16 +14,9 @@ import type { RandomSource } from '../../runtime/randomness.ts'
 import { describeFault, formatMs, type LoggedMessage, type LoggedSegment, type LoggedStep } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
 import { type CallOrFault, type ClusterFaultKind, type ClusterPlan, endOf, type PlannedCall, type PlannedFault } from './plan.ts'
+import { RecoveryWatch } from './recovery.ts'
 import { snapshotValue } from './values.ts'
-
-export interface ClusterViolation {
-  readonly property: string
-  /** The property's explanation, or an empty string if it gave none. */
-  readonly message: string
-  readonly cause?: unknown
-  /** Further lines for the report. */
-  readonly evidence?: () => string
-}
+import type { ClusterViolation } from './violation.ts'
 
 /** The system under test in one run. It reports violations with `ClusterSimulator.fail`. */
 export interface ClusterWorkload {
@@ -92,12 +85,8 @@ const environment = -1
 const sources = { local: -1, client: -2 } as const
 /** The value of `Date.now()` at the start of every run: 2024-01-01T00:00:00Z. */
 const epochMs = 1_704_067_200_000
-/** Recovery may take this long, and this many times the longest timer. Deadlines that are compared with a clock never appear as timers. */
-const patience = { minMs: 60_000, timers: 40 } as const
 /** Sustained rates above this come only from messages that multiply. */
 const stormEventsPerMs = 100
-/** The least interval at which the simulator looks whether a program has finished shutting down. */
-const shutdownPollMs = 100
 /** The time at the beginning of a run whose effects count as those of starting. */
 const startupMs = 20
 
@@ -168,7 +157,8 @@ export class Incarnation implements VirtualClock, RandomSource {
    * recovery may have to wait for it.
    */
   startSystemTimer(delayMs: number, text: string, fire: () => void): () => void {
-    const { systemTimers, nowMs } = this.simulator
+    const { nowMs, recovery } = this.simulator
+    const { systemTimers } = recovery
     const timer = { owner: this, startMs: nowMs, dueMs: nowMs + delayMs }
     let hasFired = false
     const run = (): void => {
@@ -250,8 +240,7 @@ export class ClusterSimulator {
   readonly effectiveSteps: Set<CallOrFault> = new Set()
   /** The longest timer of each order of magnitude that a node has started, indexed by the binary logarithm of its delay. */
   readonly timersMs: number[] = []
-  /** The timers of `startSystemTimer` that are pending or have fired. */
-  readonly systemTimers: Set<{ readonly owner: Incarnation; readonly startMs: number; readonly dueMs: number }> = new Set()
+  readonly recovery: RecoveryWatch
   readonly #settings: SimulatorSettings
   readonly #machines: readonly Machine[]
   readonly #links: LinkFaults
@@ -266,10 +255,6 @@ export class ClusterSimulator {
   #effectCount = 0
   /** The value of `#effectCount` when time last advanced. */
   #earlierEffects = 0
-  /** The time at which the last step ends and the last delayed message arrives, as far as it is known. */
-  #healedMs: number
-  #unrecovered: ClusterViolation | null = null
-  #isOver = false
   #usesSockets = false
   /** The time at which half of `maxEvents` had run. */
   #halfLimitMs = 0
@@ -289,7 +274,12 @@ export class ClusterSimulator {
       held: [],
     }))
     this.#links = new LinkFaults(plan, this.isSpared.bind(this), (fault) => this.effectiveSteps.add(fault))
-    this.#healedMs = Math.max(0, ...plan.steps.map(endOf))
+    this.recovery = new RecoveryWatch(this, settings.settleMs, {
+      schedule: (atMs, run) => this.#at(atMs, run),
+      isShuttingDown: () => this.#machines.some(({ incarnation }) => incarnation.isAlive && incarnation.isStopping),
+      checkRecovery: () => this.#workload.checkRecovery(),
+      onQuiet: () => this.#armed.clear(),
+    })
   }
 
   /** The number of events that have been scheduled so far. */
@@ -319,8 +309,8 @@ export class ClusterSimulator {
     for (const { incarnation } of this.#machines) this.#boot(incarnation)
     // A fault is armed before a call of the same time, so that it can strike at that call's effects.
     for (const step of sortBy(this.plan.steps, ({ kind }) => kind === 'call')) this.#scheduleStep(step)
-    this.#awaitQuiet()
-    while (this.violation === null && !this.#isOver) {
+    this.recovery.awaitQuiet()
+    while (this.violation === null && !this.recovery.isComplete && !this.isCutShort) {
       const event = this.#released.pop() ?? this.#dequeue()
       const { run, owner } = event
       if (run === null || owner?.isAlive === false) continue
@@ -332,7 +322,7 @@ export class ClusterSimulator {
       const node = machine?.incarnation.isAlive ? machine.incarnation : undefined
       await workload.execute(node ?? this.observer, () => run(node))
       if (2 * ++this.eventCount <= this.#settings.maxEvents) this.#halfLimitMs = this.nowMs
-      if (this.eventCount >= this.#settings.maxEvents && !this.#isOver) this.#stopAtEventLimit()
+      if (this.eventCount >= this.#settings.maxEvents && !this.recovery.isComplete) this.#stopAtEventLimit()
     }
   }
 
@@ -363,12 +353,7 @@ export class ClusterSimulator {
     // A pause may have begun in the handler that exits.
     const restartMs = Math.max(this.nowMs + downtimeMs, machine.resumeMs)
     this.#at(restartMs, () => this.#restart(machine))
-    this.postponeRecovery(restartMs - this.nowMs)
-  }
-
-  /** Treats the cluster as disturbed for the next `delayMs`, as if a fault lasted until then. */
-  postponeRecovery(delayMs: number): void {
-    this.#healedMs = Math.max(this.#healedMs, this.nowMs + delayMs)
+    this.recovery.postponeUntil(restartMs)
   }
 
   /** Returns whether a server, a socket or a pending event keeps a node's event loop running. */
@@ -383,7 +368,7 @@ export class ClusterSimulator {
   transmit(transmission: Transmission): boolean {
     const { from, to, channel, vanish } = transmission
     const { arrivalMs, duplicateMs, lostTo, isDisturbed } = this.#links.decide(from, to, this.nowMs, channel, vanish !== undefined)
-    if (isDisturbed) this.#healedMs = Math.max(this.#healedMs, arrivalMs, duplicateMs ?? 0)
+    if (isDisturbed) this.recovery.postponeUntil(Math.max(arrivalMs, duplicateMs ?? 0))
     this.#scheduleArrival(transmission, arrivalMs, lostTo)
     if (duplicateMs !== null) this.#scheduleArrival(transmission, duplicateMs, null)
     return duplicateMs !== null
@@ -434,6 +419,11 @@ export class ClusterSimulator {
     return this.roles?.[node]?.spared.includes(kind) === true
   }
 
+  /** Returns a node's latest life, which has ended if the node is down. */
+  incarnationOf(node: number): Incarnation {
+    return (this.#machines[node] as Machine).incarnation
+  }
+
   skewOf(node: number): number {
     return node === environment ? 0 : (this.#machines[node] as Machine).skewMs
   }
@@ -454,7 +444,7 @@ export class ClusterSimulator {
       // In this form, the fault strikes at the same effect even if shrinking removes earlier ones.
       if (fault.lagMs === 0) this.#beginFault({ ...fault, node, atMs: this.nowMs, effects: this.#effectCount - this.#earlierEffects })
       else this.#scheduleStep({ ...fault, node, atMs: this.nowMs + fault.lagMs, effects: 0, lagMs: 0 })
-      this.#healedMs = Math.max(this.#healedMs, this.nowMs + fault.lagMs + fault.durationMs)
+      this.recovery.postponeUntil(this.nowMs + fault.lagMs + fault.durationMs)
     }
   }
 
@@ -570,66 +560,14 @@ export class ClusterSimulator {
     }
   }
 
-  /** Waits until no fault has been active for the plan's quiet period, so that a condition that holds only briefly is not accepted. */
-  #awaitQuiet(): void {
-    const healedMs = this.#healedMs
-    const { settleMs } = this.#settings
-    // At least half of the time remains for polling, since an asynchronous condition never holds at the first poll.
-    const quietMs = Math.min(this.plan.quietMs, (settleMs ?? Number.POSITIVE_INFINITY) / 2)
-    this.#at(Math.max(this.nowMs, healedMs + quietMs), () => {
-      this.#armed.clear()
-      const limitMs = settleMs ?? Math.max(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? 0), 4 * healedMs, 2 * quietMs)
-      this.#pollRecovery(healedMs, limitMs)
-    })
-  }
-
-  /**
-   * Polls the workload until it has recovered. If the cluster has been disturbed since `healedMs`, it waits for quiet again.
-   * @param graceMs the time by which system timers extend the limit. It is fixed when the limit is reached, so that retries end.
-   */
-  #pollRecovery(healedMs: number, limitMs: number, graceMs?: number): void {
-    if (this.#machines.some(({ incarnation }) => incarnation.isAlive && incarnation.isStopping)) this.postponeRecovery(shutdownPollMs)
-    if (this.#healedMs > healedMs) {
-      this.#unrecovered = null
-      this.#awaitQuiet()
-      return
-    }
-    this.#unrecovered = this.#workload.checkRecovery()
-    const waitedMs = this.nowMs - this.#healedMs
-    const extensionMs = graceMs ?? (waitedMs >= limitMs ? this.#measureGrace() : undefined)
-    const leftMs = limitMs + (extensionMs ?? 0) - waitedMs
-    if (this.#unrecovered === null) this.#isOver = true
-    else if (leftMs <= 0) this.#failRecovery(this.#unrecovered)
-    // The intervals grow slowly and share no period with the nodes, so a condition that holds only part of the time is seen.
-    else this.#at(this.nowMs + Math.min(Math.ceil(waitedMs / 16), leftMs), () => this.#pollRecovery(healedMs, limitMs, extensionMs))
-  }
-
-  /** Returns the time from the last call and fault to the last system timer, unless the user has limited the time for recovery. */
-  #measureGrace(): number {
-    if (this.#settings.settleMs !== undefined) return 0
-    let graceMs = 0
-    for (const { owner, startMs, dueMs } of this.systemTimers) {
-      // A recent timer belongs to a request that is merely in progress.
-      const isStalled = dueMs <= this.nowMs || startMs <= (this.#healedMs + this.nowMs) / 2
-      if (owner.isAlive && isStalled) graceMs = Math.max(graceMs, dueMs - this.#healedMs)
-    }
-    return graceMs
-  }
-
-  #failRecovery(violation: ClusterViolation): void {
-    const waited = `it does not hold ${formatMs(this.nowMs - this.#healedMs)} after the last call and fault`
-    this.fail({ ...violation, message: violation.message === '' ? waited : `${violation.message}; ${waited}` })
-  }
-
   /** Many events alone are no fault of the nodes: a long plan can cause hours of ordinary retries. */
   #stopAtEventLimit(): void {
-    const enoughMs = this.#settings.settleMs ?? Math.min(patience.minMs, patience.timers * (this.timersMs.at(-1) ?? patience.minMs))
     const recentMs = this.nowMs - this.#halfLimitMs
-    if (this.#unrecovered !== null && this.nowMs - this.#healedMs >= enoughMs + this.#measureGrace()) this.#failRecovery(this.#unrecovered)
-    else if (recentMs * stormEventsPerMs < this.eventCount / 2) {
+    this.recovery.failIfOverdue()
+    if (recentMs * stormEventsPerMs < this.eventCount / 2) {
       const load = `the nodes handled ${formatCount(this.eventCount / 2)} events within ${formatMs(recentMs + 1)}`
       this.fail({ property: 'maxEvents', message: `${load}; look for a message storm, or raise maxEvents` })
     }
-    this.isCutShort = this.#isOver = true
+    this.isCutShort = true
   }
 }

@@ -85,6 +85,6 @@ export class Supervisor {
     const delayMs = Math.min(backoff.firstMs * backoff.factor ** record.retries++, backoff.maxMs)
     simulator.endProcess(node, text, delayMs)
     // A program that exits some time after each start has recovered only once it has outlived its previous life.
-    simulator.postponeRecovery(delayMs + nowMs - node.startMs)
+    simulator.recovery.postponeUntil(nowMs + delayMs + (nowMs - node.startMs))
   }
 }

@@ -2,12 +2,12 @@
 import type { SourceMap } from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runInThisContext } from 'node:vm'
 import { createPathsMatcher, getTsconfig, type TsConfigJson } from 'get-tsconfig'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { reportFileRead } from '../file-reads.ts'
 import { runAsNode } from '../sandbox/context.ts'
+import { NodeScripts } from './node-scripts.ts'
 import { findPackageName } from './package-name.ts'
 import { type AliasMatcher, type RequestKind, realModule, resolveModule } from './resolve.ts'
 import { awaitImports, type TransformedModule, transformModule } from './transform.ts'
@@ -32,8 +32,12 @@ export interface CompiledModule extends Pick<TransformedModule, 'hasModuleSyntax
   readonly packageName: string | undefined
   /** Whether the module, or one that it imports statically, has a top-level `await`. Its body then returns a promise. */
   readonly isAsync: boolean
-  readonly bind: (scope: ModuleScope, boundVariables: object) => () => unknown
+  /** Returns a node's copy of the module's code. The first call for a node throws if the code has a syntax error. */
+  readonly copyFor: (nodeId: number) => ModuleFactory
 }
+
+/** Returns the body of a module with the given free variables. */
+type ModuleFactory = (scope: ModuleScope) => () => unknown
 
 interface ProjectSettings {
   readonly compilerOptions: TsConfigJson.CompilerOptions
@@ -41,6 +45,7 @@ interface ProjectSettings {
 }
 
 export class ModuleCompiler {
+  readonly scripts: NodeScripts = new NodeScripts()
   /** The settings that apply in each folder. */
   readonly #settings: Map<string, ProjectSettings> = new Map()
   /** The resolved files, keyed by importer and then by specifier. */
@@ -92,11 +97,12 @@ export class ModuleCompiler {
     // The body has a function of its own, so that it may declare names such as `__dirname`. It starts on the first line.
     const body = isAsync ? `async function () {${awaitImports(code)}\n}` : `function () {${code}\n}`
     const mapUrl = map && `data:application/json;base64,${Buffer.from(JSON.stringify(map)).toString('base64')}`
-    const packageName = findPackageName(file)
-    // `with` slows down every use of a global variable, so only the project's modules get the variables of their `NodeBinding`.
-    const statement = `${packageName === undefined ? 'with (__bound) ' : ''}return ${body}`
-    const script = `(({${scopeNames.join()}}, __bound) => { ${statement} })${mapUrl ? `\n//# sourceMappingURL=${mapUrl}` : ''}`
-    return { hasModuleSyntax, importsAsNode, isAsync, packageName, bind: evaluateScript(script, file) }
+    const expression = `(({${scopeNames.join()}}) => ${body})${mapUrl ? `\n//# sourceMappingURL=${mapUrl}` : ''}`
+    const copies = new Map<number, ModuleFactory>()
+    const evaluate = (nodeId: number): ModuleFactory =>
+      runAsNode(undefined, () => this.scripts.evaluate(expression, file, nodeId) as ModuleFactory)
+    const copyFor = (nodeId: number): ModuleFactory => getOrMake(copies, nodeId, () => evaluate(nodeId))
+    return { hasModuleSyntax, importsAsNode, isAsync, packageName: findPackageName(file), copyFor }
   }
 
   #reachesAwait(file: string, visited: Set<string>): boolean {
@@ -123,11 +129,4 @@ export class ModuleCompiler {
       }
     })
   }
-}
-
-/** Evaluates code with the globals that the sandbox has patched. */
-function evaluateScript(script: string, filename: string): CompiledModule['bind'] {
-  if (runInThisContext('Object') === Object) return runInThisContext(script, { filename })
-  // biome-ignore lint/security/noGlobalEval: Jest runs tests in a context of its own, which node:vm cannot reach.
-  return globalThis.eval(`${script}\n//# sourceURL=${filename}`)
 }

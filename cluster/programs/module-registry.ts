@@ -13,7 +13,6 @@ import { realProcess } from '../sandbox/process.ts'
 import { findProcess } from '../sandbox/program-process.ts'
 import { ConsoleTransport } from './console-transport.ts'
 import type { CompiledModule, ModuleCompiler, ModuleScope } from './module-compiler.ts'
-import { boundModules, NodeBinding } from './node-binding.ts'
 import { findPackageName } from './package-name.ts'
 import { type RequestKind, realModule } from './resolve.ts'
 
@@ -34,6 +33,7 @@ interface ModuleInstance {
 
 export interface RegistrySettings {
   readonly compiler: ModuleCompiler
+  readonly nodeId: number
   readonly entry: string
   /** The packages to discard at each start, or `all` for a registry that serves only one start. */
   readonly isolated: readonly string[] | 'all'
@@ -55,7 +55,6 @@ export class ModuleRegistry {
   /** Each package's stand-in for `globalThis`. */
   readonly #globalObjects: Map<string | undefined, object> = new Map()
   readonly #settings: RegistrySettings
-  readonly #binding: NodeBinding = new NodeBinding()
   /** The evaluated modules, keyed by path. Programs know this object as `require.cache`. */
   readonly #instances: Record<string, ModuleInstance> = Object.create(null)
   /** The packages that import each loaded package. */
@@ -106,7 +105,6 @@ export class ModuleRegistry {
       if (owner === undefined || this.#discarded.has(owner)) delete this.globals[name]
     }
     this.#awaited.clear()
-    this.#binding.node = currentNode()
     this.#globalObjects.set(signalExit, { process })
     const instance = this.#evaluate(entry, null)
     return instance.evaluation ?? instance.exports
@@ -141,7 +139,6 @@ export class ModuleRegistry {
   #loadBuiltin(specifier: string): unknown {
     const name = specifier.replace(/^node:/, '')
     if (name === 'process') return process
-    if (boundModules.includes(name)) return this.#binding.bind(realProcess.getBuiltinModule(specifier) as object)
     if (name !== 'module') return realProcess.getBuiltinModule(specifier)
     const createRequire = (location: string | URL): unknown =>
       this.#createRequire(String(location).startsWith('file:') ? fileURLToPath(location) : String(location))
@@ -162,7 +159,7 @@ export class ModuleRegistry {
     }
     this.#instances[file] = instance
     try {
-      const result = compiled.bind(this.#createScope(instance, compiled), this.#binding.variables).call(instance.exports)
+      const result = compiled.copyFor(this.#settings.nodeId)(this.#createScope(instance, compiled)).call(instance.exports)
       if (compiled.isAsync) instance.evaluation = (result as Promise<void>).then(finish)
       else finish()
     } catch (error) {

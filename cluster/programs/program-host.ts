@@ -70,7 +70,7 @@ export class ProgramHost implements NodeHost {
 
   install(patches: Patches): void {
     // A missing import or a syntax error is not a failure of the system under test.
-    for (const { entry } of this.#nodes) if (entry !== undefined) this.#compiler.compile(entry)
+    for (const [id, { entry }] of this.#nodes.entries()) if (entry !== undefined) this.#compiler.compile(entry).copyFor(id)
     this.#compiler.mapStacks(patches)
     this.#processes = new ProcessStates(patches)
     confineSubscriptions(patches)
@@ -86,10 +86,14 @@ export class ProgramHost implements NodeHost {
       this.#processes.start(node, environment, [])
       return {}
     }
-    settings.registry ??= this.#createRegistry(entry, isolate)
-    const registry = isExact ? this.#createRegistry(entry, 'all') : settings.registry
+    settings.registry ??= this.#createRegistry(node.id, entry, isolate)
+    const registry = isExact ? this.#createRegistry(node.id, entry, 'all') : settings.registry
     this.#processes.start(node, environment, [entry, ...args], registry.globals)
     return registry.start()
+  }
+
+  findCaller(): number | undefined {
+    return this.#compiler.scripts.findCaller()
   }
 
   finishEvent(): Promise<unknown> | undefined {
@@ -115,9 +119,9 @@ export class ProgramHost implements NodeHost {
     return [...this.#warnings]
   }
 
-  #createRegistry(entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {
+  #createRegistry(nodeId: number, entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {
     const divideGlobal = (name: PropertyKey): void => this.#processes.divideGlobal(name)
-    return new ModuleRegistry({ compiler: this.#compiler, entry, isolated, divideGlobal })
+    return new ModuleRegistry({ compiler: this.#compiler, nodeId, entry, isolated, divideGlobal })
   }
 }
 

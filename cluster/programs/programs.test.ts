@@ -126,6 +126,60 @@ describe('a program', () => {
     expect(untested).toEqual(['named'])
   })
 
+  it('shows its clock and environment to packages and saved functions in a nested method', async () => {
+    const hostOfTest = process.env['HOSTNAME']
+    const locate = createProject({
+      'main.mjs': `import process from 'node:process'
+        export { default as library } from 'library'
+        export const describe = () => Date.now() + process.env.HOSTNAME
+        export const store = Object.freeze({ get description() { return describe() } })`,
+      'node_modules/library/index.js': `// Sources need not be ASCII: é, 🕑.
+        const { now } = Date
+        exports.describe = () => now() + process.env.HOSTNAME
+        exports.isDate = (value) => value.constructor === Date`,
+    })
+    const { faults } = await check({
+      programs: { b: { entry: locate('main.mjs'), count: 2 } },
+      faults: ['crash'],
+      clockSkewMs: 100,
+      always: {
+        described: ({ b }) => {
+          const expected = b.map((node) => node.describe())
+          const libraries = b.map((node) => node.library)
+          expect(libraries.map((library) => library.describe())).toEqual(expected)
+          expect(b.map((node) => node.store.description)).toEqual(expected)
+          return process.env['HOSTNAME'] === hostOfTest
+        },
+        sameClass: ({ b }) => b.every((node) => node.library.isDate(new Date())),
+      },
+    })
+    expect(faults.skew).toBeGreaterThan(0)
+  })
+
+  it('uses its own sockets, timers and global variables in a nested method', async () => {
+    const main = `import { createServer } from 'node:http'
+      globalThis.ownName = process.env.HOSTNAME
+      createServer((_, response) => response.end(ownName)).listen(3000)
+      export const client = {
+        async readNames() {
+          const later = await new Promise((resolve) => setTimeout(() => resolve(ownName), 1))
+          return [later, await (await fetch('http://localhost:3000')).text()]
+        },
+      }`
+    const seen = new Set<string>()
+    await check({
+      programs: { b: { entry: createProject({ 'main.mjs': main })('main.mjs'), count: 2 } },
+      faults: ['crash'],
+      eventually: {
+        named: async ({ b }) => {
+          seen.add((await Promise.all(b.map(({ client }) => client.readNames()))).join())
+          return true
+        },
+      },
+    })
+    expect([...seen]).toEqual(['b-0,b-0,b-1,b-1'])
+  })
+
   it('sees its own files, environment and clock in a nested method that a property calls', async () => {
     const main = `import { promises, readFileSync, writeFileSync } from 'node:fs'
       writeFileSync('name', process.env.HOSTNAME)

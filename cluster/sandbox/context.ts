@@ -7,9 +7,24 @@ import { type DivertedMethods, divertMethods, type Patches } from '../../runtime
 import type { Incarnation } from '../engine/simulator.ts'
 
 let current: Incarnation | undefined
+/** For the observer of a run, a function that returns the ID of the node whose code is on the stack. */
+const callerFinders = new WeakMap<Incarnation, () => number | undefined>()
 
+/** Returns the node whose code is running. In a property, this may inspect the stack, which takes some microseconds. */
 export function currentNode(): Incarnation | undefined {
+  if (current === undefined || current !== current.simulator.observer) return current
+  const id = callerFinders.get(current)?.()
+  return id === undefined ? current : current.simulator.incarnationOf(id)
+}
+
+/** Returns the node that was last set. Unlike `currentNode`, it remains the observer while a property calls a nested method. */
+export function getEnteredNode(): Incarnation | undefined {
   return current
+}
+
+/** Makes a nested method that a property calls, such as `node.store.load()`, run as the node that `findCaller` identifies. */
+export function attributeNestedCalls(observer: Incarnation, findCaller: () => number | undefined): void {
+  callerFinders.set(observer, findCaller)
 }
 
 export function setCurrentNode(node: Incarnation | undefined): void {

@@ -8,7 +8,7 @@
 import { createHook, executionAsyncResource } from 'node:async_hooks'
 import { types } from 'node:util'
 import { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
-import { currentNode, setCurrentNode } from './context.ts'
+import { currentNode, getEnteredNode, setCurrentNode } from './context.ts'
 
 /** Prepares the process for a stray callback, and returns a function to call after it. */
 export type StrayGuard = (detached: Incarnation) => () => void
@@ -46,12 +46,12 @@ export function findCreator(resource: object | undefined): Incarnation | undefin
 
 /** Returns whether the running code is a stray callback. It may belong to an earlier check. */
 export function isStrayCallback(): boolean {
-  return detachedNodes.has(currentNode() as Incarnation)
+  return detachedNodes.has(getEnteredNode() as Incarnation)
 }
 
 /** Leaves the current node until the next callback begins, so that the promises with which the simulator awaits an event belong to no node. */
 export function suspendUntilCallback(): void {
-  suspended = currentNode()
+  suspended = getEnteredNode()
   setCurrentNode(undefined)
 }
 
@@ -63,7 +63,7 @@ function tagResource(_asyncId: number, _type: string, _triggerId: number, resour
 function enterCallback(asyncId: number): void {
   if (suspended !== undefined) setCurrentNode(suspended)
   suspended = undefined
-  const interrupted = currentNode()
+  const interrupted = getEnteredNode()
   if (interrupted !== undefined && interrupted.simulator.roles === undefined) return
   const resource = executionAsyncResource()
   const owner = findCreator(resource)

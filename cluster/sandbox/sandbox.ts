@@ -9,7 +9,7 @@ import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
-import { currentNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
+import { currentNode, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
 import { findCreator, followCallbacks, isStrayCallback, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
 import { simulateIdleProcess } from './idle-process.ts'
@@ -63,7 +63,7 @@ function handleUncaught(node: Incarnation, error: unknown, promise?: object): vo
 function runGuarded(node: Incarnation, body: () => void): void {
   try {
     // The nodes differ only if a property has called into a program.
-    if (node === currentNode()) body()
+    if (node === getEnteredNode()) body()
     else runAsNode(node, body)
   } catch (error) {
     handleUncaught(node, error)
@@ -162,7 +162,7 @@ export class Sandbox {
 
   #watchResources(patches: Patches): void {
     const init = (_id: number, type: string, _trigger: number, resource: AsyncResource): void => {
-      const node = currentNode()
+      const node = type === 'PROMISE' ? undefined : currentNode()
       if (node === undefined) return
       if (type === 'TickObject') this.#guardTick(node, resource)
       else if (type === 'HTTP2SESSION') this.#recordEscape(describeEscape(node, http2Session.what, http2Session.remedy))
@@ -184,7 +184,7 @@ export class Sandbox {
   }
 
   #findObserver(): RealIoObserver | undefined {
-    const node = currentNode()
+    const node = getEnteredNode()
     if (node === undefined || isStrayCallback()) return undefined
     const refuse = (what: string): void => {
       this.#escape ??= describeEscape(node, what)

@@ -1,6 +1,7 @@
 /** Converts the log of a simulated cluster to a trace that the text diagram and the HTML report can draw. */
 import { formatMs, type LoggedMessage } from '../../cluster/engine/log.ts'
-import type { ClusterSimulator, ClusterViolation } from '../../cluster/engine/simulator.ts'
+import type { ClusterSimulator } from '../../cluster/engine/simulator.ts'
+import type { ClusterViolation } from '../../cluster/engine/violation.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { Json } from '../../core/json.ts'
 import { plural } from '../../core/text/quantities.ts'

@@ -1,0 +1,121 @@
+/** Decides when a run ends. It waits until every fault is over, and then polls until the cluster has recovered or has had enough time. */
+import { formatMs } from './log.ts'
+import { type ClusterPlan, endOf } from './plan.ts'
+import type { ClusterViolation } from './violation.ts'
+
+/** The members of `ClusterSimulator` that the watch uses. */
+interface WatchedRun {
+  readonly plan: ClusterPlan
+  readonly nowMs: number
+  readonly timersMs: readonly number[]
+  fail(violation: ClusterViolation): void
+}
+
+interface RecoveryHooks {
+  /** Schedules an event that belongs to no node. */
+  schedule(atMs: number, run: () => void): void
+  /** Returns whether a program has been asked to stop, and has not yet exited. */
+  isShuttingDown(): boolean
+  /** Returns what is still wrong, or `null` once the cluster has recovered. */
+  checkRecovery(): ClusterViolation | null
+  /** Called when the quiet period ends. No further fault may begin. */
+  onQuiet(): void
+}
+
+/** A timeout of Node or the kernel; see `Incarnation.startSystemTimer`. */
+interface SystemTimer {
+  readonly owner: { readonly isAlive: boolean }
+  readonly startMs: number
+  readonly dueMs: number
+}
+
+/** Recovery may take this long, and this many times the longest timer. Deadlines that are compared with a clock never appear as timers. */
+const patience = { minMs: 60_000, timers: 40 } as const
+/** The least interval at which the simulator looks whether a program has finished shutting down. */
+const shutdownPollMs = 100
+
+export class RecoveryWatch {
+  /** Whether the cluster has recovered. */
+  isComplete = false
+  /** The system timers that are pending or have fired. */
+  readonly systemTimers: Set<SystemTimer> = new Set()
+  readonly #run: WatchedRun
+  /** The time that the user allows for recovery. By default it follows the nodes' timers. */
+  readonly #settleMs: number | undefined
+  readonly #hooks: RecoveryHooks
+  /** The time at which the last step ends and the last delayed message arrives, as far as it is known. */
+  #healedMs: number
+  /** What was wrong at the latest poll. */
+  #unrecovered: ClusterViolation | null = null
+
+  constructor(run: WatchedRun, settleMs: number | undefined, hooks: RecoveryHooks) {
+    this.#run = run
+    this.#settleMs = settleMs
+    this.#hooks = hooks
+    this.#healedMs = Math.max(0, ...run.plan.steps.map(endOf))
+  }
+
+  /** Treats the cluster as disturbed until `atMs`, as if a fault lasted until then. */
+  postponeUntil(atMs: number): void {
+    this.#healedMs = Math.max(this.#healedMs, atMs)
+  }
+
+  /** Fails a run that is being cut short, if the cluster has already had a reasonable time to recover. */
+  failIfOverdue(): void {
+    const { nowMs, timersMs } = this.#run
+    const enoughMs = this.#settleMs ?? Math.min(patience.minMs, patience.timers * (timersMs.at(-1) ?? patience.minMs))
+    if (this.#unrecovered !== null && nowMs - this.#healedMs >= enoughMs + this.#measureGrace()) this.#fail(this.#unrecovered)
+  }
+
+  /** Waits until no fault has been active for the plan's quiet period, so that a condition that holds only briefly is not accepted. */
+  awaitQuiet(): void {
+    const healedMs = this.#healedMs
+    const settleMs = this.#settleMs
+    // At least half of the time remains for polling, since an asynchronous condition never holds at the first poll.
+    const quietMs = Math.min(this.#run.plan.quietMs, (settleMs ?? Number.POSITIVE_INFINITY) / 2)
+    this.#hooks.schedule(Math.max(this.#run.nowMs, healedMs + quietMs), () => {
+      this.#hooks.onQuiet()
+      const limitMs = settleMs ?? Math.max(patience.minMs, patience.timers * (this.#run.timersMs.at(-1) ?? 0), 4 * healedMs, 2 * quietMs)
+      this.#poll(healedMs, limitMs)
+    })
+  }
+
+  /**
+   * Polls the workload until it has recovered. If the cluster has been disturbed since `healedMs`, it waits for quiet again.
+   * @param graceMs the time by which system timers extend the limit. It is fixed when the limit is reached, so that retries end.
+   */
+  #poll(healedMs: number, limitMs: number, graceMs?: number): void {
+    if (this.#hooks.isShuttingDown()) this.postponeUntil(this.#run.nowMs + shutdownPollMs)
+    if (this.#healedMs > healedMs) {
+      this.#unrecovered = null
+      this.awaitQuiet()
+      return
+    }
+    this.#unrecovered = this.#hooks.checkRecovery()
+    const waitedMs = this.#run.nowMs - this.#healedMs
+    const extensionMs = graceMs ?? (waitedMs >= limitMs ? this.#measureGrace() : undefined)
+    const leftMs = limitMs + (extensionMs ?? 0) - waitedMs
+    if (this.#unrecovered === null) this.isComplete = true
+    else if (leftMs <= 0) this.#fail(this.#unrecovered)
+    // The intervals grow slowly and share no period with the nodes, so a condition that holds only part of the time is seen.
+    else
+      this.#hooks.schedule(this.#run.nowMs + Math.min(Math.ceil(waitedMs / 16), leftMs), () => this.#poll(healedMs, limitMs, extensionMs))
+  }
+
+  /** Returns the time from the last call and fault to the last system timer, unless the user has limited the time for recovery. */
+  #measureGrace(): number {
+    if (this.#settleMs !== undefined) return 0
+    let graceMs = 0
+    for (const { owner, startMs, dueMs } of this.systemTimers) {
+      // A recent timer belongs to a request that is merely in progress.
+      const isStalled = dueMs <= this.#run.nowMs || startMs <= (this.#healedMs + this.#run.nowMs) / 2
+      if (owner.isAlive && isStalled) graceMs = Math.max(graceMs, dueMs - this.#healedMs)
+    }
+    return graceMs
+  }
+
+  #fail(violation: ClusterViolation): void {
+    const waited = `it does not hold ${formatMs(this.#run.nowMs - this.#healedMs)} after the last call and fault`
+    this.#run.fail({ ...violation, message: violation.message === '' ? waited : `${violation.message}; ${waited}` })
+  }
+}
