@@ -57,7 +57,10 @@ const shareMin = 0.25
  */
 const freeLengthMax = 1000
 
-/** The time limit for the probes of a check that has none. It matters if steps beyond the bounds cost far more than the budget assumes. */
+/**
+ * The time that the probes get if the check has no time limit. If the check itself took longer, they get as long as it took. The limit
+ * matters if single steps beyond the bounds cost far more than the budget assumes.
+ */
 const defaultTimeMs = 60_000
 
 /**

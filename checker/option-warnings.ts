@@ -91,8 +91,8 @@ function rulesOfPlan({ plan, result }: CheckUse): readonly Rule[] {
 }
 
 /**
- * The number of states from which a search with one thread must have been unable to start more. It is well above the 50,000 states for
- * which a breadth-first search adds a worker.
+ * The number of states from which a search with one thread must have been unable to start more. A breadth-first search adds a worker for
+ * every 50,000 states, and this number is well above that.
  */
 const parallelFromStates = 200_000
 

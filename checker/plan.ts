@@ -27,7 +27,10 @@ export interface SearchPlan {
   /** Whether the search skips idle steps. This combines with symmetry. */
   readonly reduce: ReducePlan
   readonly storage: StoragePlan
-  /** The maximum number of worker threads. At run time, BFS also limits its workers by cores, memory and the number of states. */
+  /**
+   * The maximum number of threads that search, where 1 means a single-threaded search. At run time, BFS also limits them by cores, memory
+   * and the number of states.
+   */
   readonly workers: number
   readonly downgrades: readonly Downgrade[]
 }

@@ -100,7 +100,10 @@ export class OrdinaryState {
     for (const { read, write } of this.#bindings) write?.(visit(read()))
   }
 
-  /** Finishes a step: takes over the check's values for the slots that hold only copies, and saves snapshots of the other objects. */
+  /**
+   * Prepares for the calls of model functions in a new state. It takes over the check's values for the slots that hold only copies, and
+   * saves snapshots of the other objects.
+   */
   settle(values: SlotRecord): void {
     for (const { flat, adopt } of this.#bindings) adopt?.(values[flat.name] as Json)
     const objects = this.#snapshots.save(this.#bindings.map(({ read, adopt }) => (adopt ? null : read())))

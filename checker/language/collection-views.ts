@@ -83,7 +83,7 @@ abstract class ListHandle extends View {
     this.#queries = queries
   }
 
-  /** The names of the collection's methods and properties that arrays do not have. */
+  /** The names of the methods and properties that `member` implements. They take precedence over those of arrays, such as `push`. */
   protected abstract readonly members: readonly string[]
   /** Describes how the collection can be changed. */
   protected abstract readonly remedy: string

@@ -13,7 +13,7 @@ export interface ValueIds {
   /** The decoded values, indexed by slot and then by value ID. The inner arrays grow as values are interned. */
   readonly decodedValues: readonly (readonly unknown[])[]
   internDecoded(slot: number, value: unknown): number
-  /** Returns the first of the consecutive boolean slots that store a set's declared elements. */
+  /** Returns the first of the consecutive boolean slots that store a set's declared elements, or -1 if the set is not stored that way. */
   firstElementSlot(slot: number): number
 }
 

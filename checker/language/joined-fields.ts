@@ -26,7 +26,7 @@ export class FieldJoiner {
 
   /**
    * Moves the plain fields that share objects into one slot, so that they are permuted together.
-   * @param state by slot. Only the values of plain fields are read.
+   * @param state the value of each slot. Only the values of plain fields are read.
    */
   join(state: readonly Json[]): readonly Json[] {
     const linked = [...this.#slotsByName].filter(([name, slot]) => isLinked(name, state[slot] as Json))

@@ -36,8 +36,8 @@ function mapFirstArgument(replace: (value: unknown) => unknown): (original: Buil
 }
 
 /**
- * Returns a deep copy of a value that contains no proxies.
- * @param copies by original, so that shared and circular references survive as they do in a structured clone
+ * Returns a deep copy of a value, with ordinary objects in place of its proxies.
+ * @param copies maps each original to its copy, so that shared and circular references survive as they do in a structured clone
  */
 function copyWithoutProxies(value: unknown, copies: Map<object, unknown>): unknown {
   if (typeof value !== 'object' || value === null) return value

@@ -47,7 +47,10 @@ export class LoopBuilder {
     return this.#shorten(state, this.#buildGreedily(state)).map((edge) => instances[edge] as number)
   }
 
-  /** Builds a fair loop through `entry` and a `wanted` state, by walking to the nearest edge that meets one of the open `Obligations`. */
+  /**
+   * Builds a fair loop through `entry` and a `wanted` state. It repeatedly walks to the nearest edge that meets one of the open
+   * `Obligations`, and then returns to `entry`.
+   */
   #buildGreedily(entry: number): Walk {
     const { targets } = this.#search.graph
     let walk: Walk = []

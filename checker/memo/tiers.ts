@@ -151,10 +151,10 @@ export class Tier {
   #untilTrial = Number.POSITIVE_INFINITY
   #patience = patienceMin
   #calls = 0
-  /** The number of calls at the last review of the miss rate. */
+  /** The number of calls at the last review of the miss rate. `#lookupsBefore` is the number of lookups at that time. */
   #callsBefore = 0
   #lookupsBefore: number
-  /** The number of cache misses since the last review of the miss rate. */
+  /** The number of cache misses since the last review of the miss rate. `#emptyHits` and `#samples` cover the same period. */
   #misses = 0
   #emptyHits = 0
   #samples = 0

@@ -20,7 +20,8 @@ export type ReducePlan = 'applied' | 'possible' | 'off'
 export class NetworkReadError extends MismatchError {}
 
 /**
- * The number of first states on which the advice to use `reduce` rests. It is fixed, so the advice does not depend on when it is computed.
+ * The most states on which the advice to use `reduce` rests. They are the first states of the search, so the advice does not depend on when
+ * it is computed.
  */
 const advisedFromStates = 10_000
 

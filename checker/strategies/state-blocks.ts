@@ -18,7 +18,7 @@ import { copyPackedStates } from '../store/visited-set.ts'
 
 /** The maximum number of states per block. */
 const blockStatesMax = 2 ** 16
-/** The words of values and their terms at which a block is full. This bounds the memory that writing a block needs. */
+/** The size in words of values and their terms at which a block is full. This bounds the memory that writing a block needs. */
 const blockValueWordsMax = 2 ** 18
 
 interface Block {

@@ -132,8 +132,9 @@ export class StoragePolicy {
   }
 
   /**
-   * Returns whether the states should move to disk. That makes the search single-threaded, so a parallel search waits, but only until a
-   * quarter of the memory limit, because the workers' shared memory may not be freed promptly.
+   * Returns whether the states should move to disk. That makes the search single-threaded, so a parallel search stays in memory until its
+   * states take `sharedBytesMax` or a quarter of the memory limit. The share is that small because the workers' shared memory may not be
+   * freed promptly.
    */
   #shouldSpill(totalWords: number): boolean {
     if (this.#disk === null) return false

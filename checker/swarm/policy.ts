@@ -18,7 +18,7 @@ export type Fractions = () => number
 /** The weight of a step that is held back. That of an ordinary delivery is 1. */
 const heldWeight = 2 ** -14
 
-/** The lowest rate of an action. At this rate, it runs only if nothing else can, not even a step that is held back. */
+/** The lowest rate of an action. It is well below `heldWeight`, so such an action rarely runs while any other step is enabled. */
 const omittedRate = 2 ** -18
 
 /**

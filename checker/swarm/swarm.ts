@@ -31,7 +31,10 @@ export function* swarm(search: Search, options: WalkSearchOptions): Generator<Pr
   return walks.simulator.close()
 }
 
-/** The maximum number of steps in most walks. Half as many walks get twice this length, and so on, so each length gets as many steps. */
+/**
+ * The maximum number of steps in half of the walks. A quarter get twice this length, and so on up to `maxDepth`, so that each length gets
+ * about as many steps.
+ */
 const usualLength = 100
 
 /**
@@ -73,7 +76,7 @@ export class Swarm {
   readonly #stepCost: number
   #stream: RandomStream = new RandomStream()
   readonly #random: Fractions = () => this.#stream.next()
-  /** The walker on ordinary objects. It is `undefined` until they have been tried, and `null` if the walks run on the engine instead. */
+  /** The walker on ordinary objects. It is `undefined` before `#tryOrdinaryObjects` has run, and `null` if the walks run on the engine. */
   #live: LiveWalker | null | undefined
   #guide: PolicyGuide | null = null
 

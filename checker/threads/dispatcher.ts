@@ -17,7 +17,7 @@ const leadMax = 8192
 const chunksPerLead = 32
 /** The greatest distance, in states, by which a chunk may end ahead of the search. It bounds the memory of the records. */
 const windowStates = 8 * leadMax
-/** The most unanswered requests per thread. Having several keeps it from idling while the search is busy. */
+/** The most unanswered orders per thread. Having several keeps a thread from idling while the search is busy. */
 const ordersMax = 4
 
 /** A thread and what it has been told. */
@@ -25,7 +25,7 @@ export interface Connection {
   readonly thread: ExpansionThread
   /** The chunks that have no receipt yet, oldest first. */
   readonly unanswered: Chunk[]
-  /** The channel through which values are exchanged with the thread, or `null` until the first request. */
+  /** The channel through which values are exchanged with the thread, or `null` until the first order. */
   channel: ValueChannel | null
   /** The number of states sent through the current channel, and the number of registering steps sent in all. */
   states: number

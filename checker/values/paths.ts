@@ -72,7 +72,7 @@ export class Anchor {
   readonly path: string
   /** The other fields that refer to the object, in the order of the state. */
   readonly referrers: readonly string[]
-  /** The target that references to this anchor name. All anchors with the same path share it. */
+  /** Holds the decoded object to which references to this anchor resolve. All anchors with the same path share it. */
   readonly target: AnchorTarget
   readonly #extensions: Map<string, Anchor> = new Map()
 

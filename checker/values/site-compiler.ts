@@ -147,7 +147,7 @@ function formatCandidateTest({ id, shape, anchor }: ObjectForm, { registry }: Fo
 
 /** The code for one form. */
 interface FormSource {
-  /** The code that declares an empty `object` for `term`, and then gives it its members. */
+  /** The code that declares an empty `object` for `term`. The code in `filling` then gives it its members. */
   readonly creation: string
   readonly filling: string
   /** The code that leaves the block `form` unless `object` has the form's class and keys. */

@@ -68,7 +68,7 @@ export class LabelledArguments {
   }
 
   /**
-   * Returns the element that has a label.
+   * Returns the element with the given label.
    * @param label from an earlier listing in the same state
    */
   find(label: unknown): unknown {

@@ -23,8 +23,8 @@ const entryBits = { most: 128, least: 24, distance: 6 }
 /** A resize aims at `bytesPerState`, but allocates between `least` and `most` times the minimum, so that resizes stay rare. */
 const growth = { least: 1.2, most: 2, bytesPerState: 5.5 }
 /**
- * The number of shards that a set starts with. The initial shards grow together until they are full. Later ones are added at full size,
- * which wastes at most an eighth.
+ * The minimum number of shards. These shards grow together until they are full. Later ones are added at full size, which wastes at most an
+ * eighth.
  */
 const minShards = 8
 

@@ -1,8 +1,8 @@
 /**
  * The threads of the parallel WebAssembly search. A workspace is the memory for the results of one round.
  *
- * A round is a batch of states that is expanded by one thread. In a parallel phase, all threads expand a range of states. The coordinator
- * is the thread that runs the search.
+ * A round is a batch of states that is expanded by one thread. In a parallel phase, all threads share one task, such as expanding a range
+ * of states or moving bytes. The coordinator is the thread that runs the search.
  */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'

@@ -168,8 +168,8 @@ const trustWarning =
   'SYMMETRY was trusted without verification (--trust-symmetry). If the specification is not symmetric, states and violations may have been missed.'
 
 /**
- * Returns the swaps of two processes, as operations on slots. Returns `null` if the symmetry does not allow every swap, or if only some
- * processes have a slot.
+ * Returns the swaps of two processes, as operations on slots. Returns `null` for a symmetry of values that does not allow every swap, or in
+ * which only some processes have a slot. Throws for any other symmetry that the slots cannot express.
  */
 function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositions | null {
   if (symmetry.ofValues?.isProduct === false) return null
@@ -181,7 +181,10 @@ function findTranspositions({ machine }: Space, symmetry: Symmetry): Transpositi
   }
 }
 
-/** The largest symmetry group whose permutations are all tried on each state. From six processes on, sorting the processes is faster. */
+/**
+ * The largest group for which a symmetry of values tries all permutations although it could sort the processes. From six processes on,
+ * sorting is faster. If sorting is not possible, the limit is `orbitSizeMax` instead.
+ */
 const hashedMax = 719
 
 /**
