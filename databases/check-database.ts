@@ -202,8 +202,8 @@ const isolationLevels: readonly IsolationLevel[] = [
 ]
 const replicaLevels: readonly LevelName[] = ['monotonic-reads', 'read-your-writes', 'linearizable']
 /**
- * The isolation level at which atomicity is checked. With real-time order, the final read must see every acknowledged commit, and all or
- * nothing of the others.
+ * The isolation level at which atomicity and durability are checked. With real-time order, the final read must see every acknowledged
+ * commit, and all or nothing of the others.
  */
 const allOrNothing: IsolationLevel = 'strong-read-atomic'
 

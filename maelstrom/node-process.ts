@@ -31,7 +31,7 @@ export interface NodeProgram {
    * one sequence.
    */
   readonly chance?: 'in-order' | 'by-time'
-  /** The virtual time at which the process starts, so that `Date` does not go back in a restart. */
+  /** The virtual time at which the process starts, so that `Date` does not go back in a restart. The real clock ignores it. */
   readonly startMs?: number
   /** Receives sentences about work of the program that escapes the virtual clock. */
   readonly warnings?: Set<string>

@@ -28,7 +28,7 @@ interface ModuleLoader {
 }
 
 const listeners = new WeakMap<object, AddonListener>()
-/** Maps each prepared promise to the promise for which its reactions also wait, if any. */
+/** Maps each promise that `prepareForDelay` has patched to the promise for which its reactions also wait, if any. */
 const delays = new WeakMap<Promise<unknown>, Promise<void> | undefined>()
 let latestPromise: Promise<unknown> | undefined
 let preparesNextPromise = false

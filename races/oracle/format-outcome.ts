@@ -143,7 +143,10 @@ function abridge(value: Json, counterparts: readonly Json[], path: string, isGen
   return Object.fromEntries(kept.map(({ name, shown }) => [name, shown]))
 }
 
-/** Reduces a row to the columns in which it differs from the most similar row of each table. */
+/**
+ * Reduces a row to the columns in which it differs from the most similar row of each table. With `identifies`, it also keeps some columns
+ * by which the reader can recognize the row.
+ */
 function abridgeRow(row: Json, tables: readonly (readonly Json[])[], path: string, isGenerated: GeneratedTest, identifies: boolean): Json {
   const closest = tables.flatMap((table) => sortBy(table, (other) => countDifferences(row, other, path, isGenerated)).slice(0, 1))
   return abridge(row, closest, path, isGenerated, identifies)

@@ -1,8 +1,8 @@
 /**
- * Looks for the damage that a late unlock can do: a call deletes a lock that has already expired and passed to another call, the successor.
- * That takes three calls, several preemptions, and often a pause before the successor reads the clock, which is beyond the budget of the
- * systematic search. The late unlock itself shows early, so it triggers random schedules that all begin with the lock passing from its
- * holder to the successor. Code that releases only its own lock runs none.
+ * Looks for the damage that a late unlock can do. In a late unlock, a call deletes a lock that has already expired and passed to another
+ * call, the successor. The damage takes three calls, several preemptions, and often a pause before the successor reads the clock, which is
+ * beyond the budget of the systematic search. The late unlock itself shows early, so it triggers random schedules that all begin with the
+ * lock passing from its holder to the successor. Code that releases only its own lock runs none.
  */
 import { type Random, seeded } from '../../core/random.ts'
 import { formatCount } from '../../core/text/quantities.ts'

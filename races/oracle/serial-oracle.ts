@@ -122,8 +122,9 @@ export class SerialOracle {
   readonly #logs: Map<string, readonly RaceLogEntry[]> = new Map()
   /** The effects and files whose contents differ between runs of one serial order, so that only their number can be compared. */
   readonly #counted: Set<string> = new Set()
-  /** The variants of serial runs that have yet to run. This map and `#sleeps` have the same keys as `#samples`. */
+  /** The variants of serial runs that have yet to run. The key of each is its order and answers as JSON, as in `#samples`. */
   readonly #deferred: Map<string, SerialVariant> = new Map()
+  /** The sleeps of the calls in each serial run, keyed by its order, answers and repeated call as JSON. */
   readonly #sleeps: Map<string, CallSleeps> = new Map()
   /** The sets of calls, as JSON, without which the orders have run since the last `runSerialOrders`. */
   readonly #omissions: Set<string> = new Set()

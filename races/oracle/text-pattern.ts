@@ -36,11 +36,14 @@ const wholeUuid = new RegExp(`^${uuid}$`)
 const wholeStreamId = new RegExp(`^${streamId}$`)
 
 /**
- * The minimum length of a value that counts as generated. A shorter value that differs between runs is more likely a counter that `setup`
- * does not reset.
+ * The minimum length at which a value counts as generated, unless it is known to be an ID. A shorter value that differs between runs is
+ * more likely a counter that `setup` does not reset.
  */
 const minGeneratedLength = 6
-/** The least difference between runs at which a number counts as a generated ID. A closer one is more likely a counter. */
+/**
+ * The least difference between runs at which a number counts as generated, unless it is known to be an ID. A closer one is more likely a
+ * counter that `setup` does not reset.
+ */
 const minIdDistance = 1000
 /** The number of characters by which the lengths of two tokens from one generator may differ. */
 const lengthSlack = 3

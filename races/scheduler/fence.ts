@@ -1,7 +1,7 @@
 /**
  * Refuses the requests of code that outlives its run.
  *
- * A run is *fenced* once its search has been aborted, because another test may then own the data.
+ * A run is *fenced* if its search is aborted while it is under way. Its requests are refused, because another test may then own the data.
  */
 import { rawContext } from './context.ts'
 import type { Run } from './run.ts'

@@ -26,8 +26,8 @@ export const controlledRequests: WeakSet<object> = new WeakSet()
 export const logWrites: WeakSet<object> = new WeakSet()
 
 /**
- * The most uses of `setImmediate` that a run waits for within one step. A call that uses more is assumed to poll for the effect of another
- * step.
+ * The number of uses of `setImmediate` within one step above which a call is assumed to poll for the effect of another step. The run then
+ * waits for further immediates only while it has no pending step.
  */
 const maxImmediatesPerStep = 100
 /** The limits for a run that its creator drives. Its steps are whole operations, and each millisecond of a real timer counts as a callback. */

@@ -136,7 +136,7 @@ class ExploringStrategy implements SchedulingStrategy {
     return this.#exit === 'diverged' || this.#depth < this.#prefixLength
   }
 
-  /** Queues a schedule that starts to reverse each race of this run, unless such a schedule is already covered. */
+  /** Queues, for each race of this run, a schedule that starts to reverse it, unless such a schedule is already covered. */
   queueReversals(): void {
     if (!this.#isReduced) return
     for (const { position, initials } of findRaces(this.#executed.map(({ step }) => step))) {

@@ -44,7 +44,7 @@ const recordingMonitor: Omit<HistoryMonitor<RecordedEvents>, 'questions'> = {
 }
 
 /**
- * Creates the linearizability monitor of a register. With many requests, it records the history instead of tracking it.
+ * Creates the linearizability monitor of a register. Above `maxTrackedRequests`, it keeps the whole history, and so merges no states.
  * @param requests the most reads and writes in one path, each with a process ID of its own
  */
 export function createRegisterMonitor(requests: number): HistoryMonitor {

@@ -40,9 +40,9 @@ export interface AnomalyResult {
   readonly schedules: number
   /** The run that shows the verdict, with its steps and history. Null if there is none. */
   readonly run: RealRun | null
-  /** The value of the option `replay` that runs only the violating schedule. Only a reproduced anomaly of the catalogue has one. */
+  /** The value of the option `replay` that runs only the violating schedule. It is absent for a trace, or if no claim is violated. */
   readonly replay?: string
-  /** The commands that the violating run sent to servers. Only a reproduced anomaly of the catalogue has them. */
+  /** The commands that the violating run sent to servers. They are absent for a trace, or if no claim is violated. */
   readonly commands?: readonly SystemCommand[]
 }
 

@@ -9,7 +9,7 @@ import type { FieldReader, Mismatch } from './pattern.ts'
 
 export type TlaFormat = Required<Pick<TlcFormat, 'inputs' | 'notation'>>
 
-/** Returns `null` unless the compiled model is a TLA+ specification. */
+/** Returns the helpers for a compiled model's TLA+ values, or `null` unless the model is a TLA+ specification. */
 export function tlaFormatOf({ tlc }: Program): TlaFormat | null {
   return tlc?.inputs === undefined || tlc.notation === undefined ? null : { inputs: tlc.inputs, notation: tlc.notation }
 }

@@ -21,8 +21,8 @@ export function adaptResp(environment: AdapterEnvironment): WireProtocol {
 }
 
 /**
- * Handles the connections that speak RESP during one search. The scheduler's own session is that of the ioredis adapter, which every search
- * has.
+ * Handles the connections that speak RESP during one search. It shares its scheduler with the ioredis adapter, which every search has, and
+ * which registers the scheduler as its session.
  */
 class RespProtocol implements WireProtocol {
   readonly recognize: (bytes: Buffer) => boolean = isRequest
@@ -68,8 +68,8 @@ class RespConnection implements WireHandler {
   /** The requests with which the client has logged in, if it did so during the search. */
   readonly #logins: Buffer[] = []
   /**
-   * The result of inspecting the connection. The state of a connection may be older than the search, so it is read before the first command
-   * that needs it.
+   * Resolves to the server's key specifications, or to a noun phrase if the connection cannot be controlled. The state of a connection may
+   * be older than the search, so it is read before the first command that needs it.
    */
   #inspection: Promise<KeySpecs | string> | undefined
   #databaseIndex: number | undefined

@@ -30,8 +30,8 @@ const catalogQueries = {
 }
 
 /**
- * The query for the connections that wait for row locks. MySQL's status text omits read-only transactions, so this table is needed there.
- * MariaDB does not have it.
+ * The query for the connections that wait for row locks. MySQL's status text omits read-only transactions, so `data_lock_waits` is needed
+ * there. MariaDB does not have that table.
  */
 const lockWaitsQuery = `select processlist_id as id from performance_schema.data_lock_waits
   join performance_schema.threads on thread_id = requesting_thread_id`

@@ -20,7 +20,7 @@ export interface ParsedSql {
   readonly targets: readonly TableName[]
   /** Whether the statement changes rows or locks them. */
   readonly locksRows: boolean
-  /** Whether the statement can access tables that its text does not name, as `CALL` can. */
+  /** Whether the statement's verb can hide any access, as `CALL` does. Views, triggers and functions do not make a statement opaque. */
   readonly isOpaque: boolean
   /** Whether the statement uses state of the server other than tables, such as an advisory lock or a sequence. */
   readonly usesServerState: boolean

@@ -38,7 +38,7 @@ export class StoredTables {
 
   /**
    * Records the tables that a statement uses and changes, and reads their initial rows if needed. It must finish before the statement is
-   * sent, because no call can then hold a lock on a table that it reads.
+   * sent, so that no call can hold a lock on a table that this method reads.
    */
   async prepare(view: ConnectionView, sql: ParsedSql, access: ResolvedAccess): Promise<void> {
     this.#hasScratchTables ||= access.createsTemporaryTable

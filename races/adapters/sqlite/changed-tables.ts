@@ -58,8 +58,8 @@ export class ChangedTables {
   }
 
   /**
-   * Starts to track the changes of a connection. It must finish before a statement that can write or lock is sent, because no call then
-   * holds a lock on a database that it reads.
+   * Starts to track the changes of a connection. It must finish before a statement that can write or lock is sent, so that no call holds a
+   * lock on a database that this method reads.
    */
   async prepare(run: Run, connection: SqliteConnection, sql: ParsedSql): Promise<void> {
     if (sql.changesRows) this.#inserts.push(sql)
@@ -111,8 +111,9 @@ export class ChangedTables {
   }
 
   /**
-   * Records that a connection has changed rows. If two connections write to one file and either lacks a busy timeout, it reports their
-   * writes as uncontrolled I/O: the search runs statements one at a time, but in separate threads or processes they can overlap and fail.
+   * Records that a connection is about to change rows. If two connections write to one file and either lacks a busy timeout, it reports
+   * their writes as uncontrolled I/O: the search runs statements one at a time, but in separate threads or processes they can overlap and
+   * fail.
    */
   async #addWriter(run: Run, connection: SqliteConnection): Promise<void> {
     const waits = (await readBusyTimeout(connection)) > 0

@@ -86,8 +86,8 @@ function makeCall(cluster: PresetCluster, action: string, node: number): void {
 }
 
 /**
- * Fires the timers of all nodes, and then starts an election. A driver's own timers are typically leases, during which a node ignores
- * candidates.
+ * Fires one of the driver's own timers on each node, and then starts an election. Such timers are typically leases, during which a node
+ * ignores candidates.
  */
 function elect(cluster: PresetCluster, node: number): void {
   for (const other of cluster.nodes) cluster.take('timer', other)

@@ -20,7 +20,7 @@ export interface RecoveringNodes {
 /** The most rounds that a recovery may take. They suffice for a library that backs up by one entry per heartbeat. */
 const maxRounds = 60
 const maxInputsPerRound = 100
-/** The number of rounds between retries, in which a leader that makes no progress gets its other timers, and a refused write again. */
+/** The number of rounds between retries. In a retry, a leader that makes no progress gets its other timers, and a refused write again. */
 const retryRounds = 8
 /** The ID and value of the first write, above those of the clients. */
 const firstWrite = 1001

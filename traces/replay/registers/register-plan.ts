@@ -258,7 +258,7 @@ class RegisterPlanner {
   }
 
   /**
-   * Checks that a server is still the leader of the real cluster.
+   * Checks that a server can still act as the leader on the real cluster: it is the leader, or is cut off from the others.
    * @throws UserError `bad-option` if an election has deposed the server on the real cluster
    */
   #requireLeader(server: number, of: number): void {
