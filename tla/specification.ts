@@ -214,8 +214,8 @@ export class Specification {
   }
 
   /**
-   * Reports each constant whose replacement depends on the search. TLC evaluates constants before the search starts, when registers and
-   * statistics have no values.
+   * Reports each constant whose replacement depends on the search, and cannot be evaluated without it. TLC evaluates constants before the
+   * search starts, when registers and statistics have no values.
    */
   #checkConstants(): void {
     for (const { name, place, value } of this.#configuration.constants) {

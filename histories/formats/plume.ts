@@ -89,7 +89,7 @@ const comma = 44
 const closeParenthesis = 41
 const zero = 48
 
-/** The most digits that are parsed as a number. A longer one may not be exact as a double. */
+/** The most digits that the fast path and `parseId` convert to a number. A longer number may not be exact as a double. */
 const digitsMax = 15
 
 /**

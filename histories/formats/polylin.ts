@@ -62,7 +62,7 @@ export function* polylinEvents(
   }
 }
 
-/** Decides what the result -1 means. The result -1 means "empty", which is ambiguous if -1 is also inserted. */
+/** Decides what the result -1 means. It normally means "empty", which is ambiguous if -1 is also inserted. */
 function resolveMinusOne(intervals: readonly Interval[], source: TextSource, notes: ReadNotes): readonly Interval[] {
   const isEmptyResult = ({ input, output }: Interval): boolean => input === null && output === null
   const first = intervals.find(isEmptyResult)

@@ -11,7 +11,8 @@ export const nanosecondsIn: Readonly<Record<TimeUnit, number>> = { ns: 1, us: 1e
 export interface InferredTimeUnit {
   readonly unit: TimeUnit
   /**
-   * The unit that the times would have as Unix timestamps, or null if they cannot be such timestamps. They are still read as nanoseconds.
+   * The unit that the times would have as Unix timestamps, if they are read as nanoseconds but could be either. It is null if `unit` is not
+   * in doubt.
    */
   readonly doubtful: TimeUnit | null
   /** Whether the first event has no time. */

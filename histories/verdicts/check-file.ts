@@ -35,7 +35,7 @@ const allReadsUnknownWarning =
 const stalledStreamWarning = 'The history was checked in memory despite --stream, because the streamed search stalled.'
 
 /**
- * Reads a history file once, and checks it at each requested level.
+ * Reads a history file, and checks it at each requested level.
  * @param notes receives what the readers had to interpret, and selects the meaning of each ambiguity
  */
 export function checkFile(path: string, options: VerifyFileOptions, streams: boolean, notes: ReadNotes): CheckedFile {

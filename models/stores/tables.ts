@@ -13,7 +13,10 @@ function column(property: string, labels: string, ...variants: NonNullable<Varia
 }
 
 const scope = 'without faults'
-/** A caveat for the table. In the model dynamo, by contrast, a node that reaches no other node cannot fill a sloppy quorum. */
+/**
+ * The caveat on the availability column. In the model dynamo, a node that reaches no other node cannot fill a sloppy quorum. This model
+ * assumes that it reaches some.
+ */
 const standInsReached = 'a store with sloppy quorums is assumed to reach stand-ins on both sides'
 
 /** The column names and cell values appear in JSON output. cli/output/table-labels.ts has their display labels. */

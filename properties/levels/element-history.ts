@@ -195,7 +195,8 @@ export class ElementHistory {
   }
 
   /**
-   * Works out which updates can explain the presence or absence of each element in a read.
+   * Works out which updates can explain the presence or absence of each element in a read. An update that is the only explanation joins
+   * `read.sources`, unless the session had already observed it.
    * @param known for each update that the session has observed, the first read that did
    */
   #findSources(read: Read, known: Map<Update, Read>): void {

@@ -24,7 +24,7 @@ import {
 import type { LevelOptions, Problem } from './problem.ts'
 import { precedesInSession } from './session-order.ts'
 
-/** Evidence that a read returned an older value than its session had already written or seen. */
+/** Evidence that a read returned an older value than that of an access in its floor. Another session may have made that access. */
 export interface Staleness {
   /** The access in the floor whose value is newer. */
   readonly newer: AccessNode

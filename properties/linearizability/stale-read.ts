@@ -19,7 +19,7 @@ interface Sighting {
 
 /**
  * The names of the built-in specifications to which the proof applies. It trusts `access` to describe every effect, which is known only for
- * these.
+ * these specifications and for `plainOperations`.
  */
 const plainSpecs: ReadonlySet<string> = new Set(['register', 'cas-register', 'key-value'])
 const plainOperations: ReadonlySet<string> = new Set(['read', 'get', 'write', 'put', 'delete', 'cas'])

@@ -72,5 +72,5 @@ export class MemoTable {
   }
 }
 
-/** The longest pause of an ineffective memo table. It is small enough for V8 to store unboxed. */
+/** The longest pause of an ineffective memo table, in calls. It is small enough for V8 to store unboxed. */
 const pauseMax = 2 ** 29

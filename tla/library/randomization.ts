@@ -11,7 +11,7 @@ import { sampling } from './effects.ts'
 import { asymmetric, type BuiltinModule, defineModule } from './module.ts'
 import { asNatural, fingerprintOf } from './operands.ts'
 
-/** The largest set that is enumerated before it is sampled, so that the sample does not depend on how the set was written. */
+/** The size up to which a set is always enumerated before it is sampled, so that the sample does not depend on how the set was written. */
 const enumeratedMax = 4096
 
 function sizeOfFinite(set: Operand): number {

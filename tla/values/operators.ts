@@ -32,7 +32,7 @@ import {
 
 export { materialize, sizeOf } from './value.ts'
 
-/** The largest lazy set that operations enumerate, because interned results are faster to compare and to cache. */
+/** The size up to which operations enumerate a lazy set, because interned results are faster to compare and to cache. */
 const smallMax = 4096
 
 /** Returns true if a value is interned, or is a lazy set that is cheap to enumerate. */

@@ -10,7 +10,7 @@ export interface StartEdgeQuery {
   readonly part: CyclicSubgraph
   /** A mask of the kinds that a start edge may have. */
   readonly first: number
-  /** The kinds of edge that a component must all contain to be eligible. */
+  /** The kinds of edge that a component needs. It is eligible only if it contains an edge of each kind. */
   readonly required: readonly number[]
   /** Returns the component that contains the edge, or -1 if it crosses components. */
   inside(node: number, edge: number): number

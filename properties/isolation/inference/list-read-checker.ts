@@ -1,4 +1,7 @@
-/** Validates the results of list reads. The *chain* of a list key is the longest list that was read from it. */
+/**
+ * Validates the results of list reads. The *chain* of a list key is the longest list read from it by a transaction that took effect; see
+ * chains.ts.
+ */
 
 import { transactionOfStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'

@@ -6,8 +6,8 @@
  * earlier appends of the same transaction were observed. chain-order.ts adds the edges for those. Of register slots, only those of
  * the initial rows have a position.
  *
- * A *slot* stands for one transaction's final write to one key; see facts.ts. The *chain* of a list key is the longest list that was read
- * from it.
+ * A *slot* stands for one transaction's final write to one key; see facts.ts. The *chain* of a list key is the longest list read from it by
+ * a transaction that took effect; see chains.ts.
  */
 import { initialRowsOf } from '../table/scans.ts'
 import { appendStep, type TransactionTable, writeStep } from '../table/transaction-table.ts'
@@ -19,7 +19,7 @@ export interface Slots {
   readonly from: Int32Array
   readonly writer: Int32Array
   readonly place: Int32Array
-  /** The step of each slot's final write. A slot stands for one transaction's writes to one key. */
+  /** The step of the write that each slot stands for. */
   readonly lastStep: Int32Array
   /** The slot that each step writes, or -1 for a read or a write that did not take effect. */
   readonly ofStep: Int32Array

@@ -6,8 +6,8 @@
 import { GrowingArray } from '../../../core/growing-array.ts'
 
 /**
- * The pairs of runs whose order the solver decides. Literal `2 * pair` means that the pair's first run precedes its second, and `2 * pair +
- * 1` means the opposite.
+ * The pairs of runs whose order the solver decides. Literal `2 * pair` means that the pair's first run precedes its second, and
+ * `2 * pair + 1` means the opposite.
  */
 export class RunPairs {
   readonly #runs: number

@@ -63,8 +63,8 @@ function allowsPhantoms(level: IsolationLevel): boolean {
 }
 
 /**
- * Rechecks a pass at repeatable read that ignored the unprotected omissions (rows that a scan did not return), this time with those that
- * have a read dependency. The verdict may become a violation, or undecided.
+ * Rechecks a pass at repeatable read that ignored the unprotected omissions (rows that a scan did not return, and that its transaction had
+ * not read or written), this time with those that have a read dependency. The verdict may become a violation, or undecided.
  */
 function confirmRepeatableRead(result: LevelResult, { table, unprotected, dependent }: ExpandedScans, check: CheckLevels): LevelResult {
   const { level, verdict } = result

@@ -8,7 +8,7 @@ export interface PlacedState {
 
 const gapX = 26
 const gapY = 54
-/** The number of passes that reorder the rows. Further sweeps change the layout little. */
+/** The number of sweeps that reorder the states within each row. Further sweeps change the layout little. */
 const sweeps = 6
 
 /** Returns the position of each node, by index. */
