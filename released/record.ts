@@ -10,6 +10,7 @@ import { pathToFileURL } from 'node:url'
 import { recorder, transactionRecorder } from '../api/histories.ts'
 import { checkRaces } from '../api/races.ts'
 import { runCli } from '../cli/testing/io.ts'
+import { type ProcessResult, start } from '../cli/testing/process.ts'
 import { models } from '../models/index.ts'
 import { racePrograms } from '../races/programs/testing/programs.ts'
 import { ProgramServers } from '../races/programs/testing/servers.ts'
@@ -185,8 +186,13 @@ const commands = [
   `fuzz ./inputs/drivers/implementation/jobs.ts --driver '${queueDriver} --lossy' --out driver-fuzz.json --json`,
   `replay driver-fuzz.json --driver '${queueDriver} --lossy' --json`,
 ]
-const runs = await recordRuns(commands)
-const serverRuns = await recordRuns(['database redis --transactions 50 --json'])
+const runs = await recordRuns(commands, (argv) => runCli(argv, { cwd: folder }))
+const serverCommands = [
+  'database redis --transactions 50 --json',
+  'check inputs/campaign.mjs --runs 100 --seed 1 --workers 1 --json',
+  'check inputs/campaign-without-faults.mjs --runs 20 --workers 1 --json',
+]
+const serverRuns = await recordRuns(serverCommands, (argv) => start(argv, folder))
 
 // A trace that an earlier release has recorded is tested there.
 const earlier = readReleases()
@@ -252,10 +258,13 @@ writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, null, 1)}
 // This comes last, because the commands above need all inputs.
 removeSharedInputs(folder, earlier.at(-1)?.inputs ?? new Map())
 
-async function recordRuns(commands: readonly string[]): Promise<CommandRun[]> {
+async function recordRuns(
+  commands: readonly string[],
+  run: (argv: readonly string[]) => Promise<Omit<ProcessResult, 'signal'>>,
+): Promise<CommandRun[]> {
   const runs: CommandRun[] = []
   for (const command of commands) {
-    const { status, stdout, stderr } = await runCli(splitCommand(command), { cwd: folder })
+    const { status, stdout, stderr } = await run(splitCommand(command))
     reportRun(command, status, stderr)
     const isJson = stdout.startsWith('{') && command.endsWith('--json')
     runs.push({ command, status, fields: isJson ? collectFieldTypes(JSON.parse(stdout)) : {} })
@@ -264,7 +273,7 @@ async function recordRuns(commands: readonly string[]): Promise<CommandRun[]> {
 }
 
 /** @throws Error if a command fails by accident, because later versions would have to keep failing */
-function reportRun(command: string, status: number | null, stderr: string): void {
+function reportRun(command: string, status: number | null, stderr: string): asserts status is number {
   console.log(`${command}: ${status}`)
   const expected = /no-such-|invalid-json/.test(command) ? [2] : [0, 1, 3]
   if (status === null || !expected.includes(status)) throw new Error(`${command}: unexpected exit status ${status}\n${stderr}`)

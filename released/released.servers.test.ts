@@ -1,10 +1,14 @@
 /** Tests the records that need servers. The race programs must keep their operations, so that replay strings select the same schedules. */
-import { afterAll, assert, expect, it } from 'vitest'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, assert, expect, it, onTestFinished } from 'vitest'
 import { checkRaces } from '../api/races.ts'
-import { runCli } from '../cli/testing/io.ts'
+import { start } from '../cli/testing/process.ts'
 import { racePrograms } from '../races/programs/testing/programs.ts'
 import { formatSkipNote, ProgramServers } from '../races/programs/testing/servers.ts'
 import { redisSkipNote } from '../races/testing/redis.ts'
+import { copyRelease } from './inputs.ts'
 import { collectFieldTypes, findBrokenFields, readReleases, splitCommand } from './surface.ts'
 
 const servers = new ProgramServers()
@@ -22,9 +26,12 @@ for (const { version, surface } of readReleases())
     })
   }
 
-for (const { version, surface } of readReleases())
+for (const { version, surface, folder, inputs } of readReleases())
   for (const { command, status, fields } of surface.serverRuns ?? [])
     it.skipIf(redisSkipNote !== '')(`${command} exits with ${status} and keeps the JSON fields of ${version}${redisSkipNote}`, async () => {
-      const ran = await runCli(splitCommand(command))
+      const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-released-'))
+      onTestFinished(() => rmSync(cwd, { recursive: true }))
+      copyRelease({ folder, inputs }, cwd)
+      const ran = await start(splitCommand(command), cwd)
       expect([ran.status, findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout)))]).toEqual([status, []])
     })

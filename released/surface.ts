@@ -16,7 +16,7 @@ export interface Surface {
   readonly races?: Readonly<Record<string, string>>
   /** The replay string of each program in programs.ts, by name. Absent before 0.2.0. */
   readonly replays?: Readonly<Record<string, string>>
-  /** Commands that start a private Redis server. Absent before 0.2.0. */
+  /** Commands that start other processes: a private Redis server, or the workers of a campaign. Absent before 0.2.0. */
   readonly serverRuns?: readonly CommandRun[]
 }
 

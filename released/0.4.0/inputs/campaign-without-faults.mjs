@@ -1,0 +1,3 @@
+import options from './campaign.mjs'
+
+export default { ...options, faults: [] }
