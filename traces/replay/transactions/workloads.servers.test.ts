@@ -72,6 +72,7 @@ const generator = seeded(seed)
 const workloads = [
   'r[__proto__] w[__PROTO__] c | r[__PROTO__] w[__proto__] c',
   'r[none] w[none] c | w[none] u[none] u[none] c',
+  'r[P] c | r[P] w[q] w[p] c | u[p] r[P] r[P] c',
   ...ids(effort(1)).map(() => generateWorkload(generator)),
 ]
 
@@ -95,7 +96,9 @@ for (const [database, controls] of databases) {
         for (const plan of found.length > 0 ? found : attempts) {
           const { verdict, reason } = await run(workload, level, plan)
           const context = `${level}: ${plan.steps.map(({ text }) => text).join('; ')}: ${reason}`
-          expect(found.length > 0 ? ['reproduced'] : ['prevented'], context).toContain(verdict)
+          // InnoDB's update waits for an uncommitted insert of its row. The model, like PostgreSQL, does not see that row.
+          const waitsForInsert = database === mariadb && /update p .*waits for a lock/.test(reason)
+          expect(found.length > 0 && !waitsForInsert ? ['reproduced'] : ['prevented'], context).toContain(verdict)
         }
         attempts.push(...found)
       }
