@@ -292,6 +292,10 @@ export class ClusterSimulator {
     return this.roles !== undefined && this.plan.isSupervised !== false
   }
 
+  get hasSkewedClock(): boolean {
+    return this.#machines.some(({ skewMs }) => skewMs !== 0)
+  }
+
   /** The plan to store in a replay string. It names the versions of the simulation on which the run depends. */
   get replayPlan(): ClusterPlan {
     return { ...this.plan, ...(this.#usesSockets && { sockets: this.useSockets() }), isSupervised: this.isSupervised }

@@ -133,7 +133,8 @@ describe('a program', () => {
         export { default as library } from 'library'
         export const describe = () => Date.now() + process.env.HOSTNAME
         export const store = Object.freeze({ get description() { return describe() } })`,
-      'node_modules/library/index.js': `// Sources need not be ASCII: é, 🕑.
+      'node_modules/library/index.js': `// A source may contain any character: é, \0.
+        globalThis.Error = Error
         const { now } = Date
         exports.describe = () => now() + process.env.HOSTNAME
         exports.isDate = (value) => value.constructor === Date`,

@@ -13,13 +13,20 @@ const callerFinders = new WeakMap<Incarnation, () => number | undefined>()
 /** Returns the node whose code is running. In a property, this may inspect the stack, which takes some microseconds. */
 export function currentNode(): Incarnation | undefined {
   if (current === undefined || current !== current.simulator.observer) return current
-  const id = callerFinders.get(current)?.()
+  const findCaller = callerFinders.get(current)
+  // The search may itself use something that depends on the current node.
+  const id = findCaller && runAsNode(undefined, findCaller)
   return id === undefined ? current : current.simulator.incarnationOf(id)
 }
 
 /** Returns the node that was last set. Unlike `currentNode`, it remains the observer while a property calls a nested method. */
 export function getEnteredNode(): Incarnation | undefined {
   return current
+}
+
+/** Returns a node with the clock of the running code. Unless a clock is skewed, all nodes agree, and the stack need not be inspected. */
+export function findCurrentClock(): Incarnation | undefined {
+  return current?.simulator.hasSkewedClock ? currentNode() : current
 }
 
 /** Makes a nested method that a property calls, such as `node.store.load()`, run as the node that `findCaller` identifies. */

@@ -9,7 +9,7 @@ import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
-import { currentNode, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
+import { currentNode, findCurrentClock, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
 import { findCreator, followCallbacks, isStrayCallback, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
 import { simulateIdleProcess } from './idle-process.ts'
@@ -93,7 +93,7 @@ export class Sandbox {
     patches.onRestore(() => {
       isInstalled = false
     })
-    installClocks(patches, currentNode)
+    installClocks(patches, findCurrentClock)
     installRandomness(patches, currentNode)
     watchRealIo(patches, () => this.#findObserver())
     patches.onRestore(syncBuiltinESMExports)
