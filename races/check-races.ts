@@ -138,6 +138,8 @@ class RaceSearch {
       const limit = elapsedMs() > this.#deadlineMs && schedules < this.#maxSchedules ? timeOption : 'schedules'
       const { sentence, isNormal } = describeRemainder(parts, schedules, limit)
       this.#coverage[isNormal ? 'untested' : 'assumptions'].add(sentence)
+      // A test that passes shows no result, and this bound leaves even some orders at the servers untried.
+      if (isNormal && !ordered?.isExhausted) console.log(`checkRaces: not tested: ${sentence}`)
     }
     const serverOrders = ordered && { schedules: ordered.schedules, exhausted: ordered.isExhausted || isExhausted }
     return this.#coverage.conclude({ schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }, this.#oracle)

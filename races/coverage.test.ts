@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { checkRaces, RaceError } from '../api/races.ts'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { checkRaces, controlled, RaceError } from '../api/races.ts'
 
 interface Service {
   starts: number
@@ -12,6 +12,21 @@ const twice = (call: (service: Service) => unknown) => ({ setup: (): Service => 
 const start = async (service: Service) => ({ number: ++service.starts })
 const racy = async (service: Service) => (service.instance ??= await start(service))
 const fixed = (service: Service) => (service.instance ??= start(service))
+
+it.each([
+  ['nothing after an exhaustive search', 1, []],
+  ['what the bound on context switches leaves untested', 4, [[expect.stringContaining('not tested: Schedules with 2 or more')]]],
+])('prints %s', { tags: 'slow' }, async (_, steps, lines) => {
+  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+  onTestFinished(() => log.mockRestore())
+  const read = controlled(async () => 0)
+  const call = async (service: Service) => {
+    for (let i = 0; i < steps; i++) await read()
+    return ++service.starts
+  }
+  expect((await checkRaces(twice(call))).warnings).toEqual([])
+  expect(log.mock.calls).toEqual(lines)
+})
 
 describe('calls that reach no scheduling point', () => {
   it('pass with a warning if they return an object', async () => {
