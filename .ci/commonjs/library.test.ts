@@ -88,6 +88,8 @@ test('a program loses its file in a crash, unless it replaces the file atomicall
 test('a method that a property calls runs as its node', async () => {
   const result = await checkCluster({
     programs: { notes: { entry: './notes-service.ts', count: 2 } },
+    calls: { add: async (_, note) => (await fetch(`http://notes:3000/${note}`)).status },
+    faults: [],
     eventually: { named: ({ notes }) => notes.map((node) => node.settings.readHost()).join() === 'notes-0,notes-1' },
     runs: 5,
   })
