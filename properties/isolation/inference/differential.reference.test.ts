@@ -41,7 +41,8 @@ describe('non-cycle anomalies', () => {
       1500,
       ['internal', 'incompatible-order', 'non-repeatable-read', 'fractured-read', 'lost-update'],
     ],
-    ['with unconstrained reads', unconstrainedHistories, 3000, [...same, 'G1b', 'dirty-update', 'fractured-read', 'cyclic-versions']],
+    // Only a few histories in a thousand have a changed prefix, and every seed must find several.
+    ['with unconstrained reads', unconstrainedHistories, 9000, [...same, 'G1b', 'dirty-update', 'fractured-read', 'cyclic-versions']],
   ] as const)('match the reference in histories %s', (_, arbitrary, numRuns, common) => {
     const found = new Map<AnomalyName, number>()
     fc.assert(
