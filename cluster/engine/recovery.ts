@@ -45,7 +45,7 @@ export class RecoveryWatch {
   readonly #hooks: RecoveryHooks
   /** The time at which the last step ends and the last delayed message arrives, as far as it is known. */
   #healedMs: number
-  /** What was wrong at the latest poll. */
+  /** The violation that the latest poll found, or `null` if it found none. */
   #unrecovered: ClusterViolation | null = null
 
   constructor(run: WatchedRun, settleMs: number | undefined, hooks: RecoveryHooks) {

@@ -11,6 +11,7 @@ import { SimulatedFiles } from '../files/simulated-files.ts'
 import type { NodeHost, RunOutside } from '../node-host.ts'
 import type { ClusterNodeContext } from '../options.ts'
 import { simulateSqlite } from '../sqlite/simulated-sqlite.ts'
+import { bindBuiltinFunctions } from './builtin-functions.ts'
 import { Computations } from './computations.ts'
 import { ModuleCompiler } from './module-compiler.ts'
 import { ModuleRegistry } from './module-registry.ts'
@@ -76,6 +77,7 @@ export class ProgramHost implements NodeHost {
     confineSubscriptions(patches)
     simulateSqlite(patches, this.files, this.#warnings)
     this.files.install(patches)
+    bindBuiltinFunctions(patches)
     this.#computations = new Computations(patches)
   }
 

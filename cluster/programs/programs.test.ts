@@ -157,6 +157,54 @@ describe('a program', () => {
     expect(faults.skew).toBeGreaterThan(0)
   })
 
+  it('uses its own clock, host and files in a nested method that is only a built-in function', async () => {
+    const main = `import fs from 'node:fs'; import { readFile } from 'node:fs/promises'
+      import { hostname } from 'node:os'; import { promisify } from 'node:util'
+      export { default as library } from 'library'
+      fs.writeFileSync('name', hostname())
+      export const readTime = () => Date.now()
+      export const store = { now: Date.now, hostname, readFile, read: promisify(fs.readFile), load: fs.readFileSync.bind(fs, 'name') }`
+    const locate = createProject({ 'main.mjs': main, 'node_modules/library/index.js': 'exports.now = Date.now' })
+    const seen = new Set<string>()
+    const { faults } = await check({
+      programs: { b: { entry: locate('main.mjs'), count: 2 } },
+      faults: ['crash'],
+      clockSkewMs: 100,
+      always: { timed: ({ b }) => b.every(({ store, library, readTime }) => store.now() === readTime() && library.now() === readTime()) },
+      eventually: {
+        named: async ({ b }) => {
+          for (const { store } of b)
+            seen.add([store.hostname(), store.load(), await store.read('name'), await store.readFile('name')].join())
+          return true
+        },
+      },
+    })
+    expect(faults.skew).toBeGreaterThan(0)
+    expect([...seen].sort()).toEqual(['b-0,b-0,b-0,b-0', 'b-1,b-1,b-1,b-1'])
+    expect(Object.getOwnPropertyDescriptor(Date, 'now')).toHaveProperty('writable', true)
+  })
+
+  it('uses its own files in a nested method after another node has wrapped a function of fs', async () => {
+    const main = `const fs = require('node:fs'); const assert = require('node:assert')
+      fs.writeFileSync('name', process.env.HOSTNAME)
+      const { readFileSync } = fs
+      if (!readFileSync.isWrapper) {
+        const wrapper = Object.assign((...args) => readFileSync(...args), { isWrapper: true })
+        fs.readFileSync = wrapper
+        assert.equal(fs.readFileSync, wrapper)
+      }
+      const clone = Object.create(null, Object.getOwnPropertyDescriptors(fs))
+      clone.readFileSync = () => 'clone'
+      exports.store = { load: () => fs.readFileSync('name', 'utf8') }`
+    const seen = new Set<string>()
+    await check({
+      programs: { b: { entry: createProject({ 'main.cjs': main })('main.cjs'), count: 2 } },
+      faults: ['crash'],
+      eventually: { named: ({ b }) => seen.add(b.map(({ store }) => store.load()).join()).size > 0 },
+    })
+    expect([...seen]).toEqual(['b-0,b-1'])
+  })
+
   it('uses its own sockets, timers and global variables in a nested method', async () => {
     const main = `import { createServer } from 'node:http'
       globalThis.ownName = process.env.HOSTNAME
