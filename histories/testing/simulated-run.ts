@@ -62,6 +62,12 @@ export const simulatedRuns: fc.Arbitrary<readonly SimulatedOperation[]> = fc
       timedOut,
     }))
   })
+  .filter(hasAdvancingClock)
+
+/** Returns whether a run has two different times. The reader may reject a constant time, which is usually a placeholder. */
+function hasAdvancingClock(run: readonly SimulatedOperation[]): boolean {
+  return new Set(run.flatMap(({ start, end, timedOut }) => (timedOut ? [start] : [start, end]))).size > 1
+}
 
 /** @param ordersClients whether touching operations of one client keep their order; those of different clients never do */
 export function isLinearizable(run: readonly SimulatedOperation[], ordersClients: boolean): boolean {
