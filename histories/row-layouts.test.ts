@@ -76,19 +76,20 @@ function writeRows(rows: readonly Cells[], container: (typeof containers)[number
   return rows.map((row) => JSON.stringify(container === 'nested' ? nest(row) : row)).join('\n')
 }
 
-/** Checks a table, and again with the first option that an error suggests. */
+/** Checks a table, and again with an option that an error suggests: the true meaning of `applied`, or else the first. */
 function checkWithHint(check: (map?: FieldMap) => string | undefined, text: string, counts: { questions: number }): string | undefined {
   try {
     return check()
   } catch (error) {
-    const entries = isHistoryError(error) ? /add --map (\S+)/.exec(error.message)?.[1] : undefined
+    const message = isHistoryError(error) ? error.message : ''
+    const entries = (/--map (flag\.applied=put) /.exec(message) ?? /add --map (\S+)/.exec(message))?.[1]
     if (entries === undefined) throw new Error(text, { cause: error })
     counts.questions++
     return check(parseFieldMap(entries))
   }
 }
 
-it('gets the right verdict in every layout, after at most the first option that an error suggests', { tags: 'slow' }, () => {
+it('gets the right verdict in every layout, after at most one option that an error suggests', { tags: 'slow' }, () => {
   const counts = { holds: 0, violated: 0, questions: 0 }
   const path = join(folder, 'table')
   const runs = simulatedRuns.filter((run) => run.some(({ f, value }) => f === 'get' && value !== null))
@@ -114,6 +115,13 @@ it('gets the right verdict in every layout, after at most the first option that 
   )
   expect(Math.min(counts.holds, counts.violated)).toBeGreaterThan(0)
   expect(counts.questions).toBeLessThan((counts.holds + counts.violated) / 4)
+})
+
+it('offers to apply a flag that is never true only to updates', () => {
+  const path = join(folder, 'refused.csv')
+  writeFileSync(path, 'client,op,key,value,applied,start,end\n0,put,x,a,false,1,2\n1,get,x,a,false,3,4\n')
+  expect(() => verifyFile(path)).toThrow('--map flag.applied=put if it applies only to updates')
+  expect(verifyFile(path, { map: parseFieldMap('flag.applied=put,failures=fail') }).results[0]?.verdict).toBe('violated')
 })
 
 const versionLayouts = fc.record({

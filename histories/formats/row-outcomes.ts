@@ -103,11 +103,16 @@ export class RowOutcomes {
     return this.#notes.raise(`flag ${path}`, () => {
       const all = this.#distinctNames
       const some = all.filter((other) => other === 'cas' || flagged.has(other))
-      const narrow = formatMapOption(some.length === 0 ? { ignore: path } : { [`flag.${path}`]: some.join('+') })
+      const updates = all.filter((other) => !isLookupName(other))
+      const formatScope = (names: readonly string[]): string =>
+        formatMapOption(names.length === 0 ? { ignore: path } : { [`flag.${path}`]: names.join('+') })
+      // Every update may have failed, although the flag is false in lookups only because they do not use it.
+      const mayExcludeLookups = flagged.size === 0 && updates.length > some.length && updates.length < all.length
+      const forUpdates = mayExcludeLookups ? ` ${formatScope(updates)} if it applies only to updates,` : ''
       return {
         place: this.#table.placeOf(row),
         question: `whether every ${f} failed, or the field ${path} does not apply to it`,
-        remedy: `add ${narrow} if it does not apply, otherwise ${formatMapOption({ [`flag.${path}`]: all.join('+') })}`,
+        remedy: `add ${formatScope(some)} if it does not apply,${forUpdates} otherwise ${formatScope(all)}`,
         threatens: 'both',
         isRoutine: true,
       }
