@@ -115,6 +115,10 @@ describe('the reduced search', () => {
   const [lock, unlock] = [{ kind: 'lock', lock: 0, key: 1 } as const, { kind: 'unlock', lock: 0 } as const]
   it.each<[string, SimulatedProgram['calls']]>([
     ['two calls set timers for the same moment', [[{ kind: 'timeout', ms: 10, request: get(0) }], [{ kind: 'sleep', ms: 10 }, set(0)]]],
+    [
+      'a long timeout expires before another call sets a short one',
+      [[{ kind: 'timeout', ms: 10, request: set(0) }], [{ kind: 'timeout', ms: 20, request: get(0) }]],
+    ],
     ['a waiter reads a key when it gets a lock', [[lock, unlock], [lock], [set(1)]]],
     [
       'a waiter has another request under way',

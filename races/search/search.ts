@@ -99,8 +99,8 @@ class ExploringStrategy implements SchedulingStrategy {
   readonly #prefixLength: number
   readonly #isReduced: boolean
   readonly #enqueue: (depth: number, edge: ScheduleEdge) => void
-  /** The steps that this run has executed on the path, each with its index in `path`. */
-  readonly #executed: { readonly step: StepChoice; readonly depth: number }[] = []
+  /** The steps that this run has executed on the path, each with its index in `path`, and whether a timer was near before it. */
+  readonly #executed: { readonly step: StepChoice; readonly depth: number; readonly isTimerNear: boolean }[] = []
   #depth = 0
   /** Why the run has left the tree. It is still completed, so that no transaction stays open. */
   #exit: 'diverged' | 'redundant' | null = null
@@ -120,7 +120,7 @@ class ExploringStrategy implements SchedulingStrategy {
       return { steps, tried: [], asleep }
     })
     if (this.#exit !== null) return 0
-    this.#executed.push({ step: steps[choice] as StepChoice, depth })
+    this.#executed.push({ step: steps[choice] as StepChoice, depth, isTimerNear })
     if (depth >= this.#prefixLength && (!this.#isReduced || isTimerNear)) this.#branchAll(depth)
     return choice
   }
@@ -148,6 +148,8 @@ class ExploringStrategy implements SchedulingStrategy {
       if (choice < 0) this.#branchAll(depth)
       else this.#branch(depth, choice)
     }
+    // Only the earliest timer can fire, so a step that sets a timer may disable that of another call. No footprint shows this race.
+    for (const [position, { depth }] of this.#executed.entries()) if (this.#executed[position + 1]?.isTimerNear) this.#branchAll(depth)
   }
 
   /** Returns the choice at the current depth, from the prefix or from a new point. Returns 0 once the run has left the tree. */
