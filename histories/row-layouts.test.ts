@@ -99,11 +99,17 @@ it('gets the right verdict in every layout, after at most one option that an err
       writeFileSync(path, text)
       const isJson = layout.container !== 'csv' && layout.container !== 'tsv'
       const hasFoundFlag = layout.flag === 'found' && layout.times !== 'events'
-      const check = (map?: FieldMap): string | undefined =>
-        verifyFile(path, {
+      const check = (map?: FieldMap): string | undefined => {
+        const options = {
           ...((map !== undefined || layout.times === 'events') && { map: { ...map, ...(layout.times === 'events' && { type: 'type' }) } }),
           ...(isJson && layout.hasZeroValues && !hasFoundFlag && { initial: '' }),
-        }).results[0]?.verdict
+        }
+        const [result] = verifyFile(path, options).results
+        // A violation may depend on the assumption that keys start without a value.
+        if (result?.verdict !== 'unknown' || !JSON.stringify(result).includes('started with')) return result?.verdict
+        counts.questions++
+        return verifyFile(path, { initial: null, ...options }).results[0]?.verdict
+      }
       const right = isLinearizable(run, true) ? 'holds' : 'violated'
       const verdict = checkWithHint(check, text, counts)
       // Equal times can leave the order of a client's operations among the others open.
@@ -201,7 +207,10 @@ it('gets the right verdict for conditional puts in every layout, or says that ve
         const options = { ...(map && { map }) }
         try {
           const { results, warnings } = verifyFile(path, layout.isModelGiven ? { ...options, spec } : options)
-          if (layout.isModelGiven || showsTags || !warnings.join().includes('Versions were not checked')) return results[0]?.verdict
+          const verdict = results[0]?.verdict
+          // Without the model, the zero value of a missing key may be an initial value, which makes the verdict unknown.
+          const mayNeedModel = !layout.isModelGiven && (!showsTags || (layout.hasZeroValues && verdict === 'unknown'))
+          if (!mayNeedModel || !warnings.join().includes('Versions were not checked')) return verdict
         } catch (error) {
           if (!isHistoryError(error) || !error.message.includes(`--model ${spec.name}`)) throw error
         }
