@@ -28,13 +28,19 @@ describe('the JSON reader', () => {
         return 'refused'
       }
     }
+    // A mutation may make two keys equal. JSON.parse then drops a member, whereas the reader refuses the text.
+    const countMembers = (text: string): number => text.replace(/"(?:[^"\\]|\\.)*"/g, '').split(':').length - 1
+    const parseStrictly = (text: string): unknown => {
+      const value = JSON.parse(text)
+      return countMembers(JSON.stringify(value)) === countMembers(text) ? value : fail()
+    }
     const mutated = fc
       .tuple(fc.json(), fc.nat(), fc.constantFrom('', ',', '}', ']', '"', '{', '[', ':', '1', ' ', '\\', 'tru', '\n'))
       .map(([text, at, insert]) => text.slice(0, at % (text.length + 1)) + insert + text.slice((at % (text.length + 1)) + 1))
     fc.assert(
       fc.property(fc.oneof(fc.json(), mutated), (text) => {
         fc.pre(!longInteger.test(text))
-        expect(attempt(() => parseJson(text, fail))).toBe(attempt(() => JSON.parse(text)))
+        expect(attempt(() => parseJson(text, fail))).toBe(attempt(() => parseStrictly(text)))
       }),
       { numRuns: effort(5000) },
     )
