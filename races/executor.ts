@@ -81,6 +81,7 @@ export class RaceExecutor {
   readonly #options: AnyRaceOptions
   readonly #adapters: AdapterSet
   readonly #extendedSteps: ReplayMark
+  readonly #refinedSteps: ReplayMark
   readonly #backgroundRounds: ReplayMark
   readonly #clock: SearchClock
   /** Whether the first run has shown a poller that works for the calls; see `RunSettings.pollsEarly`. */
@@ -100,6 +101,7 @@ export class RaceExecutor {
     this.#options = options
     this.tracksIds = options.check === undefined
     this.#extendedSteps = new ReplayMark('^', options.replay)
+    this.#refinedSteps = new ReplayMark('%', options.replay)
     this.movingTime = new ReplayMark('@', options.replay)
     this.#backgroundRounds = new ReplayMark('*', options.replay)
     this.#clock = new SearchClock(this.movingTime)
@@ -189,6 +191,7 @@ export class RaceExecutor {
       knownWaits: this.#knownWaits,
       faults: isSerial ? undefined : faults,
       extendedSteps: this.#extendedSteps,
+      refinedSteps: this.#refinedSteps,
       clockMotion,
       backgroundRounds: this.#backgroundRounds,
       pollsEarly: this.#hasPollingWorker === true,
@@ -230,7 +233,7 @@ export class RaceExecutor {
         if (this.#restartErrors.length > 0) throw this.#restartErrors[0]
         const evaluation = runAfterCalls(() => this.#evaluate(run, app, firstMs))
         if (settings.limitsObserve && !(await settlesWithin(evaluation, idleTimeoutMs))) throw new Error('observe waits for the calls')
-        const marks = [this.#extendedSteps, this.movingTime, this.#backgroundRounds].map(({ suffix }) => suffix)
+        const marks = [this.#extendedSteps, this.movingTime, this.#backgroundRounds, this.#refinedSteps].map(({ suffix }) => suffix)
         return { run, replay: [...tokens, run.hasLowLevelSteps ? '~' : '', ...marks].join(''), ...(await evaluation) }
       } finally {
         await this.#awaitTeardown(

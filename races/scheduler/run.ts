@@ -37,6 +37,8 @@ export interface RunSettings {
    * run takes none.
    */
   readonly extendedSteps?: ReplayFeature
+  /** Like `extendedSteps`, for the steps and questions that the adapters of version 0.4.0 lack. */
+  readonly refinedSteps?: ReplayFeature
   /** How time moves between steps. Without it, only timers advance the clocks. */
   readonly clockMotion?: ClockMotion
   /** Whether background timers fire after the calls; see background.ts. Without it, they do not. */

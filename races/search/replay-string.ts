@@ -7,10 +7,11 @@
  *
  * Further marks do the same for later features. `^` admits extended steps: the steps and questions that version 0.2.0 lacks, such as the
  * completion of a hash. With `@`, time moves between steps, and with `*`, background timers fire after the calls. Version 0.3.0 has neither.
+ * `%` admits the steps and questions that the adapters of version 0.4.0 lack, such as the commit of a schema change.
  */
 import type { ReplayFeature, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
-export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?\^?@?\*?$/
+export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?\^?@?\*?%?$/
 
 /**
  * The mark of a feature. All runs of a search share it, because a replay must also repeat the serial orders, which may use the feature
@@ -22,7 +23,7 @@ export class ReplayMark implements ReplayFeature {
   readonly #symbol: string
 
   /** @param replay the string that the search replays, if any */
-  constructor(symbol: '^' | '@' | '*', replay: string | undefined) {
+  constructor(symbol: '^' | '@' | '*' | '%', replay: string | undefined) {
     this.#symbol = symbol
     this.isSet = replay?.includes(symbol) === true
     this.isAllowed = replay === undefined || this.isSet
