@@ -51,7 +51,7 @@ function findDoubt(history: ElementHistory, options: LevelOptions, level: Sessio
   const onlyGrows = !problem.operations.some(({ f }) => f === 'remove')
   // In these cases it does not matter which update a read observed.
   if (!isAmbiguous || level === 'read-your-writes' || (level === 'monotonic-reads' && onlyGrows)) return undefined
-  const assigned = isLog ? new ElementHistory(problem, options, true) : history
+  const assigned = isLog ? new ElementHistory(problem, options, 'call') : history
   const isPossible = assigned.cycle === undefined && assigned.impossible === undefined
   if (isPossible && preferences.some((preference) => new ElementScan(assigned, level, preference).findConflict() === undefined))
     return undefined
@@ -60,11 +60,7 @@ function findDoubt(history: ElementHistory, options: LevelOptions, level: Sessio
 
 /** Explains a read that no updates can have preceded, which violates every guarantee. */
 function explainImpossibleRead({ impossible, cycle }: ElementHistory): Violated | undefined {
-  if (impossible !== undefined) {
-    const { read, element, isPresent } = impossible
-    const reason = isPresent ? 'nothing had added it' : 'it was there initially and nothing had removed it'
-    return createViolation(read, [], `thin-air read: ${describeResult(read, element, isPresent)}, although ${reason}`)
-  }
+  if (impossible !== undefined) return explainThinAirRead(impossible.read, impossible.element, impossible.isPresent)
   if (cycle === undefined) return undefined
   const read = cycle.find((step, i) => isRead(step) && step.sources.includes(cycle[(i + 1) % cycle.length] as Update)) as Read
   const sentence = `causal cycle: process ${read.operation.process}'s ${describeCall(read.operation)} reflects an update that depends on that read`
@@ -73,6 +69,11 @@ function explainImpossibleRead({ impossible, cycle }: ElementHistory): Violated 
     cycle.map(({ operation }) => operation),
     sentence,
   )
+}
+
+export function explainThinAirRead(read: Read, element: Element, isPresent: boolean): Violated {
+  const reason = isPresent ? 'nothing had added it' : 'it was there initially and nothing had removed it'
+  return createViolation(read, [], `thin-air read: ${describeResult(read, element, isPresent)}, although ${reason}`)
 }
 
 function explainConflict(history: ElementHistory, level: SessionLevel, conflict: Conflict): Violated {
@@ -111,7 +112,7 @@ function describeUpdate(update: Operation, read: Operation): string {
   return `${verb} ${showValue(update.input)}${keyName(update) === keyName(read) ? '' : ` ${preposition} ${describeObject(update)}`}`
 }
 
-function describeResult({ operation }: Read, { value, copies }: Element, isPresent: boolean): string {
+export function describeResult({ operation }: Read, { value, copies }: Element, isPresent: boolean): string {
   const what = copies === 1 ? showValue(value) : `${copies} copies of ${showValue(value)}`
   return `process ${operation.process} ${isPresent ? 'found' : 'did not find'} ${what} in ${describeObject(operation)}`
 }
@@ -122,7 +123,7 @@ function listEvidence({ updates, trail }: Requirement): Operation[] {
   return operations
 }
 
-function createViolation({ operation }: Read, evidence: readonly Operation[], sentence: string): Violated {
+export function createViolation({ operation }: Read, evidence: readonly Operation[], sentence: string): Violated {
   const core = [...new Set([operation, ...evidence])].sort((a, b) => a.call - b.call)
   return { verdict: 'violated', algorithm, sentence, failing: operation, core }
 }

@@ -44,7 +44,12 @@ export interface Read extends Step {
   scope: readonly Element[]
   /** The updates that the read certainly observed, except those that an earlier read of its session did. */
   readonly sources: Update[]
+  /** The first repetition of a value that no update explains, as from a retried append. It is not among `listed`. */
+  surplus?: Element
 }
+
+/** The order in which the copies of a value are assumed to reach a log: that in which their appends began, or ended. */
+type CopyOrder = 'call' | 'end'
 
 /** The accesses to one value of one collection. */
 interface ValueHistory {
@@ -52,6 +57,8 @@ interface ValueHistory {
   initialCopies: number
   /** The number of copies counted so far in the current read. */
   listedCopies: number
+  /** The number of copies that the current read can have found. It is computed at the second copy. */
+  possibleCopies: number
   readonly additions: Update[]
   readonly removals: Update[]
   readonly elements: Element[]
@@ -82,6 +89,7 @@ export class ElementHistory {
   readonly usesTimes: boolean
   /** The reads and updates. Unless there is a `cycle`, each comes after all that certainly precede it causally. */
   readonly steps: (Read | Update)[] = []
+  readonly reads = new Map<Operation, Read>()
   /** Steps that each causally follow the next one, while the last follows the first. */
   cycle: readonly (Read | Update)[] | undefined
   /** A read whose result for an element neither an update nor the initial state explains. */
@@ -91,8 +99,8 @@ export class ElementHistory {
   readonly #collections = new Map<string, Collection>()
   readonly #olderUpdates = new Map<Update, ReadonlySet<Update>>()
 
-  /** @param assignsCopies whether to assume that the copies of a value reach a log in the order in which their appends began */
-  constructor(problem: Problem, { versions }: LevelOptions, assignsCopies = false) {
+  /** @param copyOrder assigns each copy in a log to one append. Without it, any append of the value may have added any copy */
+  constructor(problem: Problem, { versions }: LevelOptions, copyOrder?: CopyOrder) {
     this.problem = problem
     this.isLog = problem.spec.operations === log.operations
     this.usesTimes = versions !== 'sequential'
@@ -100,7 +108,7 @@ export class ElementHistory {
     const steps = this.#listSteps(valuesByRead)
     for (const collection of this.#collections.values()) {
       for (const history of collection.values.values()) {
-        if (this.isLog) createCopies(history, assignsCopies)
+        if (this.isLog) createCopies(history, copyOrder)
         for (const element of history.elements) collection.elements.push(element)
       }
     }
@@ -149,7 +157,7 @@ export class ElementHistory {
       }
       const collection = this.#collectionOf(operation)
       if (spec.observers.has(f)) {
-        if (completion !== 'ok' || output === undefined || f === 'get') continue
+        if (completion !== 'ok' || output === undefined || (this.isLog && f === 'get')) continue
         const read: Read = { ...step, listed: [], scope: [], sources: [] }
         const values = f === 'contains' ? [input] : listValues(output)
         this.problem.budget.spend(values.length)
@@ -157,6 +165,7 @@ export class ElementHistory {
           read,
           values.map((value) => internValue(collection, value, false)),
         )
+        this.reads.set(operation, read)
         session.reads.add(read)
         steps.push(read)
       } else if (completion !== 'fail' && !isUnchanged(operation)) {
@@ -186,11 +195,11 @@ export class ElementHistory {
     for (const history of values) history.listedCopies = 0
     for (const history of values) {
       const count = history.listedCopies++
-      const element = history.elements[count]
-      // A surplus copy, as from a retried append, says nothing about any session.
-      const isSurplus =
-        count > 0 && count >= history.initialCopies + history.additions.filter((update) => this.#mayPrecede(update, read)).length
-      if (element !== undefined && !isSurplus) listed.push(element)
+      const { elements, additions, initialCopies } = history
+      if (count === 1)
+        history.possibleCopies = this.isLog ? initialCopies + additions.filter((one) => this.#mayPrecede(one, read)).length : 1
+      if (count === 0 || count < history.possibleCopies) listed.push(elements[count] as Element)
+      else read.surplus ??= { ...(elements[0] as Element), copies: count + 1, additions }
     }
   }
 
@@ -274,6 +283,7 @@ function internValue({ values }: Collection, value: Value, isInitial: boolean): 
       value,
       initialCopies: 0,
       listedCopies: 0,
+      possibleCopies: 0,
       additions,
       removals,
       elements: [{ value, copies: 1, isInitial, additions, removals, listedBy: undefined }],
@@ -282,17 +292,18 @@ function internValue({ values }: Collection, value: Value, isInitial: boolean): 
 }
 
 /** Gives a value of a log one element for each copy. The n-th append of it that a session finishes guarantees only the n-th copy. */
-function createCopies({ value, initialCopies, additions, elements }: ValueHistory, assignsCopies: boolean): void {
+function createCopies({ value, initialCopies, additions, elements }: ValueHistory, order: CopyOrder | undefined): void {
+  const appends = order === 'call' ? additions : sortByEnd(additions)
   for (let i = 0; i < initialCopies + additions.length; i++) {
     const appended = i - initialCopies
-    const own = appended < 0 ? [] : assignsCopies ? additions.slice(appended, appended + 1) : additions
+    const own = appended < 0 ? [] : order ? appends.slice(appended, appended + 1) : additions
     elements[i] = { value, copies: i + 1, isInitial: appended < 0, additions: own, removals: [], listedBy: undefined }
   }
   const counts = new Map<Operation['process'], number>()
-  for (const [i, append] of (assignsCopies ? additions : sortByEnd(additions)).entries()) {
+  for (const [i, append] of appends.entries()) {
     const { process, completion } = append.operation
     const earlier = counts.get(process) ?? 0
     if (completion === 'ok') counts.set(process, earlier + 1)
-    append.element = elements[initialCopies + (assignsCopies ? i : earlier)] as Element
+    append.element = elements[initialCopies + (order ? i : earlier)] as Element
   }
 }

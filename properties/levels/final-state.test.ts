@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
-import { counter, type HistoryEvent, keyValue, register, type Spec, set, type Value, verify } from '../index.ts'
+import { counter, type HistoryEvent, keyValue, log, register, type Spec, set, type Value, verify } from '../index.ts'
 import { parseLitmus } from '../testing/litmus-notation.ts'
 import { simulateStore, type Workload } from '../testing/store-simulator.ts'
 import { writeOrderLevels } from './names.ts'
@@ -52,6 +52,36 @@ describe.each(['real-time', 'sequential'] as const)('eventual with %s versions',
   it('finds one lost addition among many', () => {
     const updates = range(1, 101).map((i): Call => ['add', i])
     expect([5050, 5049].map((total) => check(counter, updates, total))).toEqual(['holds', 'violated'])
+  })
+})
+
+it.each<[string, unknown, string, string, string]>([
+  ['a retried element that one replica lacks', set, 'A add 1 ?; B add 1; C r -> [] final; D r -> [1] final', 'violated', 'lost write'],
+  ['the same without marks', set, 'A add 1 ?; B add 1; C r -> []; D r -> [1]', 'unknown', 'possible lost write'],
+  ['an element that nobody added', set, 'A add 1; C r -> [1,9]', 'violated', 'nothing had added it'],
+  [
+    'a lookup that contradicts a read',
+    set,
+    'A add 1 @0-5; B remove 1 -> true @1-6; C r -> [1] final; D contains 1 -> false final',
+    'violated',
+    'divergent',
+  ],
+  ['lookups of a timed-out element', set, 'A add 1 ?; C contains 1 -> true final; D contains 1 -> false final', 'holds', ''],
+  ['a lost copy', log, 'A append 7; A append 7; C r -> [7]', 'violated', 'lists it only 1 time'],
+  ['an append that was applied twice', log, 'A append 7; C r -> [7,7]', 'violated', 'found 2 copies of 7'],
+  [
+    'a retried entry in two positions',
+    log,
+    'A append 7 ?; B append 7; B append 8; C r -> [7,8] final; D r -> [8,7] final',
+    'violated',
+    'divergent',
+  ],
+  ['a total that lacks an addition', counter, 'A add 1; B add 2 ?; C r -> 2 final; D r -> 3 final', 'violated', "process C's read"],
+  ['totals that differ by a timeout', counter, 'A add 1; B add 2 ?; C r -> 3 final; D r -> 1 final', 'holds', ''],
+])('eventual judges %s', (_, spec, text, verdict, phrase) => {
+  expect(verify(parseLitmus(text), spec as Spec, { level: 'eventual' })).toMatchObject({
+    verdict,
+    summary: expect.stringContaining(phrase),
   })
 })
 

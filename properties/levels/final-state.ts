@@ -1,22 +1,19 @@
 /**
- * Checks the state in which a history ends. `no-lost-writes` requires that it reflects every acknowledged update, as Jepsen's set tests do.
- * `eventual` also requires that the final reads agree (Terry et al. 1995; Vogels, Eventually consistent, 2009). A read reflects the updates
- *
- * - of a register, if its value is not older than an acknowledged write, as write-order.ts defines it;
- * - of a set or log that only grows, if it contains every acknowledged element;
- * - of any other object, if some order of the updates produces its result. A wrong result need not be a loss, so only `eventual` applies.
- *
- * Indeterminate updates may take effect at any time, so a difference that they can explain is not a violation.
+ * Checks the state in which a history ends. `eventual` requires that the final reads agree (Terry et al. 1995; Vogels, Eventually
+ * consistent, 2009), and that each results from all acknowledged updates and some indeterminate ones. `no-lost-writes` objects only to what
+ * is missing, as Jepsen's set tests do. Registers are checked with write-order.ts, sets and logs with final-elements.ts, and other objects
+ * by a search for an order of the updates. A failed search need not mean a loss, so only `eventual` applies to those.
  */
 import { groupsOf } from '../../core/groups.ts'
 import { isList, keyOf, showValue, type Value } from '../../core/value.ts'
 import type { ConsistencyResult, Decision, Unknown, Violated } from '../decision.ts'
 import { checkLinearizable } from '../linearizability/linearizable.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
-import type { Operation, Spec } from '../spec.ts'
-import { counter, growOnlySet, isCustomSpec, set } from '../specs/index.ts'
+import type { Operation } from '../spec.ts'
+import { counter, log } from '../specs/index.ts'
 import { countOrigins, isAcknowledgedWrite, listOperations } from './access-graph.ts'
-import { ElementHistory, isRead, markListed, type Read, type Update } from './element-history.ts'
+import { ElementHistory, isSetOrLog } from './element-history.ts'
+import { findWrongElement } from './final-elements.ts'
 import { type FinalObject, type FinalReads, findFinalReads, keepLastReads, queryOf } from './final-reads.ts'
 import { findOrder } from './order-search.ts'
 import { describeAccess, describeCall, describeObject, formatCount } from './phrases.ts'
@@ -42,7 +39,8 @@ export function checkNoLostWrites(rawProblem: Problem, options: LevelOptions = {
   const obstacle = isRegister ? null : explainWhyNotCollection(problem)
   if (obstacle !== null) return inapplicable(lossAlgorithm, obstacle)
   const finals = findFinalReads(problem, options.quietNs, (read) => isRegister || listsElements(read))
-  const failure = checkFinalState(finals, lossAlgorithm, [isRegister ? createRegisterCheck(problem, options) : findLostElement])
+  const check = isRegister ? createRegisterCheck(problem, options) : createElementCheck(problem, finals, options, 'losses')
+  const failure = checkFinalState(finals, lossAlgorithm, [check])
   return failure ?? { verdict: 'holds', algorithm: lossAlgorithm, witness: null, note: describeKeptWrites(problem, finals, isRegister) }
 }
 
@@ -51,17 +49,16 @@ export function checkEventual(problem: Problem, options: LevelOptions = {}): Dec
   const finals = findFinalReads(problem, options.quietNs)
   const findLostWrite = createRegisterCheck(problem, options)
   const registers = new Set(finals.objects.filter(({ operations }) => !('verdict' in toRegisterProblem({ ...problem, operations }, ''))))
-  // A custom specification may give `add` any meaning, such as keeping only the ten largest elements.
-  const isCollection = !isCustomSpec(problem.spec) && explainWhyNotCollection(problem) === null
-  const findSupersededState = createCausalCheck(problem, options)
+  const checkElements = isSetOrLog(problem.spec) ? createElementCheck(problem, finals, options, 'all') : undefined
   const checkAgreement: ObjectCheck = (object) => findDisagreement(problem, object, registers.has(object), finals.isExplicit)
-  const checkProgress: ObjectCheck = (object) => (finals.isExplicit ? null : findRelapse(problem, object, registers.has(object), options))
   const checkContents: ObjectCheck = (object) => {
     if (registers.has(object)) return findUnwrittenRead(problem, object) ?? findLostWrite(object)
-    return isCollection && object.decisiveReads.every(listsElements)
-      ? findLostElement(object)
-      : (findUnreachableState(problem, object, options) ?? findSupersededState(object))
+    // The `get` of a log shows a position, which elements do not have.
+    const needsSearch = checkElements === undefined || object.decisiveReads.some(({ f }) => f === 'get')
+    return checkElements?.(object) ?? (needsSearch ? searchFinalStates(problem, object, options) : null)
   }
+  const checkProgress: ObjectCheck = (object) =>
+    finals.isExplicit ? null : (findLaggingRead(object, checkContents) ?? findRelapse(problem, object, registers.has(object), options))
   const failure = checkFinalState(finals, eventualAlgorithm, [checkAgreement, checkContents, checkProgress])
   if (failure !== null) return failure
   const count = finals.objects.reduce((sum, { reads }) => sum + reads.length, 0)
@@ -142,25 +139,55 @@ function listsElements({ input, output }: Operation): boolean {
   return isList(output) && typeof input !== 'number'
 }
 
-function findLostElement({ operations, decisiveReads }: FinalObject): Violated | null {
-  const acknowledged = operations.filter(({ f, completion }) => additions.has(f) && completion === 'ok')
-  for (const read of decisiveReads.filter(listsElements)) {
-    const elements = elementsOf(read)
-    const lost = acknowledged.filter(({ input }) => !elements.has(keyOf(input)))
-    const [first] = lost
-    if (first === undefined) continue
-    const others = lost.length === 1 ? '' : ` (${lost.length - 1} more missing)`
-    const sentence = `lost write: process ${first.process} added ${showValue(first.input)} to ${describeObject(first)}, which was acknowledged, but it is missing from the final read by process ${read.process}${others}`
-    return createViolation(read, [first, read], sentence)
+function createElementCheck(problem: Problem, finals: FinalReads, options: LevelOptions, objectsTo: 'losses' | 'all'): ObjectCheck {
+  const { spec } = problem
+  // Earlier reads matter only for the causal order between additions and removals.
+  const isCausal = options.versions === 'sequential' && problem.operations.some(({ f }) => f === 'remove')
+  const finalReads = new Set(finals.objects.flatMap(({ reads }) => reads))
+  const operations = problem.operations.filter((operation) => isCausal || !spec.observers.has(operation.f) || finalReads.has(operation))
+  // The state of a custom specification need not be the list that its reads return.
+  const history = new ElementHistory({ ...problem, operations, initial: isSetOrLog(spec) ? problem.initial : [] }, options, 'end')
+  const doubt =
+    isCausal && history.cycle ? inapplicable(eventualAlgorithm, 'causal order has a cycle, so it cannot order the updates') : null
+  return ({ decisiveReads }) => findWrongElement(history, decisiveReads, objectsTo) ?? doubt
+}
+
+/** Checks the last reads of all queries together, and each other result by itself, since it may reflect other indeterminate updates. */
+function searchFinalStates(problem: Problem, object: FinalObject, options: LevelOptions): Decision | null {
+  const updates = object.operations.filter((operation) => !problem.spec.observers.has(operation.f) && !isRefused(operation))
+  const lastReads = keepLastReads(object.decisiveReads, queryOf)
+  // A counter reaches the same total in every order, so trying others would only multiply the search.
+  const ignoresRealTime = options.versions === 'sequential' && problem.spec.operations !== counter.operations
+  for (const reads of [lastReads, ...listOtherResults(object.decisiveReads, lastReads).map((read) => [read])]) {
+    const failure =
+      findUnreachableState(problem, updates, reads, ignoresRealTime) ??
+      (ignoresRealTime ? findReorderedSession(problem, updates, reads) : null)
+    if (failure !== null) return failure
   }
   return null
 }
 
+/** Returns one read for each result that differs from that of the same query in `lastReads`. */
+function listOtherResults(reads: readonly Operation[], lastReads: readonly Operation[]): Operation[] {
+  const results = new Map(lastReads.map((read) => [queryOf(read), read.output]))
+  const others = reads.filter((read) => results.has(queryOf(read)) && !isSameValue(read.output, results.get(queryOf(read))))
+  return keepLastReads(others, (read) => `${queryOf(read)} ${keyOf(read.output)}`)
+}
+
+/** Finds a client whose last read is wrong. Unless the final reads are explicit, its replica may have caught up afterwards. */
+function findLaggingRead(object: FinalObject, checkContents: ObjectCheck): Decision | null {
+  const decisiveReads = listOtherResults(object.reads, object.decisiveReads)
+  const failure = decisiveReads.length === 0 ? null : checkContents({ ...object, decisiveReads })
+  return failure?.verdict === 'violated' ? createDoubt(`possible ${failure.sentence}`) : failure
+}
+
 /** Searches for an order of the updates that explains the last reads. Results of updates are ignored, since they may be stale. */
-function findUnreachableState({ spec, initial, budget }: Problem, object: FinalObject, { versions }: LevelOptions): Decision | null {
-  const updates = listUpdates(spec, object)
-  // A counter reaches the same total in every order, so trying others would only multiply the search.
-  const ignoresRealTime = versions === 'sequential' && spec.operations !== counter.operations
+function findUnreachableState(
+  { spec, initial, budget }: Problem,
+  updates: readonly Operation[],
+  reads: readonly Operation[],
+  ignoresRealTime: boolean,
+): Decision | null {
   // The search takes only an order of intervals, so without real time, all acknowledged updates overlap until the last one returns.
   const lastReturn = updates.reduce((last, update) => (update.completion === 'ok' ? Math.max(last, update.return) : last), 0)
   const relaxed = updates.map((update) => ({
@@ -168,74 +195,24 @@ function findUnreachableState({ spec, initial, budget }: Problem, object: FinalO
     output: undefined,
     return: ignoresRealTime ? Math.max(update.return, lastReturn) : update.return,
   }))
-  /** Searches for an order of the updates that explains the reads. Returns null if there is one, and otherwise the decision to report. */
-  const search = (reads: readonly Operation[]): Decision | null => {
-    const whole = { initial, operations: [...relaxed, ...reads] }
-    for (const part of spec.operations === set.operations ? splitByElement(whole) : [whole]) {
-      const { decision } = checkLinearizable(renumber(part.operations), spec, part.initial, budget, { evidence: 'any' })
-      if (decision.verdict !== 'holds') return decision
-    }
-    return null
-  }
-  const reads = keepLastReads(object.decisiveReads, queryOf)
-  const decision = search(reads)
-  if (decision?.verdict !== 'violated') return decision
+  const search = (operations: readonly Operation[]): Decision =>
+    checkLinearizable(renumber(operations), spec, initial, budget, { evidence: 'any' }).decision
+  const decision = search([...relaxed, ...reads])
+  if (decision.verdict !== 'violated') return decision.verdict === 'holds' ? null : decision
   const last = reads.at(-1) as Operation
-  if (search([]) !== null)
+  if (search(relaxed).verdict !== 'holds')
     return inapplicable(eventualAlgorithm, `the updates of ${describeObject(last)} conflict, so ${spec.name} defines no final state`)
   const results = reads.length === 1 ? `process ${last.process}'s ${describeCall(last)}` : `the last reads of ${describeObject(last)}`
-  const assumption = versions === 'sequential' || spec.addition ? '' : realTimeAssumption
+  const assumption = ignoresRealTime || spec.addition ? '' : realTimeAssumption
   const sentence = `wrong final state: no order of the updates explains ${results}, given the initial value ${showValue(initial)}`
   return createViolation(last, [...updates, ...reads], sentence + assumption)
 }
 
-function listUpdates(spec: Spec, { operations }: FinalObject): Operation[] {
-  return operations.filter((operation) => !spec.observers.has(operation.f) && !isRefused(operation))
-}
-
-/** Creates the check of the order that remains without real time, for an object whose last reads some order of the updates explains. */
-function createCausalCheck(problem: Problem, options: LevelOptions): ObjectCheck {
-  const { operations } = problem.spec
-  if (options.versions !== 'sequential' || operations === counter.operations || operations === growOnlySet.operations) return () => null
-  if (operations !== set.operations) return (object) => findReorderedSession(problem, object)
-  const history = new ElementHistory(problem, options)
-  if (history.cycle !== undefined) return () => inapplicable(eventualAlgorithm, 'causal order has a cycle, so it cannot order the updates')
-  const reads = new Map(history.steps.filter(isRead).map((read) => [read.operation, read]))
-  return ({ decisiveReads }) =>
-    findSupersededElement(
-      history,
-      decisiveReads.flatMap((read) => reads.get(read) ?? []),
-    )
-}
-
-/** Finds an element of a set for which every update that could explain its final state is older than an acknowledged opposite one. */
-function findSupersededElement(history: ElementHistory, reads: readonly Read[]): Violated | null {
-  for (const read of reads) {
-    markListed(read)
-    for (const { value, additions, removals, listedBy } of read.scope) {
-      const [origins, opposites] = listedBy === read ? [additions, removals] : [removals, additions]
-      const acknowledged = opposites.filter(({ operation }) => operation.completion === 'ok')
-      const findNewer = (origin: Update): Update | undefined =>
-        acknowledged.findLast((other) => origin.operation.call < other.operation.call && history.isOlder(origin, other))
-      if (origins.length === 0 || origins.findLast((origin) => findNewer(origin) === undefined)) continue
-      const problem =
-        listedBy === read
-          ? `contains ${showValue(value)}, although a removal causally follows each of its additions`
-          : `lacks ${showValue(value)}, although an addition causally follows each of its removals`
-      const core = [...origins, ...acknowledged, read].map(({ operation }) => operation).sort((a, b) => a.call - b.call)
-      return createViolation(read.operation, core, `wrong final state: the final read by process ${read.operation.process} ${problem}`)
-    }
-  }
-  return null
-}
-
 /** Searches for an order of the updates that respects session order and explains the last reads. Returns null if there is one. */
-function findReorderedSession(problem: Problem, object: FinalObject): Decision | null {
+function findReorderedSession(problem: Problem, updates: readonly Operation[], reads: readonly Operation[]): Decision | null {
   const { spec, initial, budget } = problem
-  const updates = listUpdates(spec, object)
   // Real time implies session order, and its search is much faster.
-  if (!hasSessionOrder(updates) || findUnreachableState(problem, object, {}) === null) return null
-  const reads = keepLastReads(object.decisiveReads, queryOf)
+  if (!hasSessionOrder(updates) || findUnreachableState(problem, updates, reads, false) === null) return null
   const operations = [...updates, ...reads].sort((a, b) => a.call - b.call)
   const layout = buildSessionThreads(operations, budget, (one) => (spec.observers.has(one.f) ? one : { ...one, output: undefined }))
   const forced = [...layout.forced]
@@ -249,24 +226,6 @@ function findReorderedSession(problem: Problem, object: FinalObject): Decision |
   const last = reads.at(-1) as Operation
   const sentence = `wrong final state: no order of the updates that respects process order explains the last reads of ${describeObject(last)}`
   return createViolation(last, operations, sentence)
-}
-
-type ObjectHistory = Pick<Problem, 'initial' | 'operations'>
-
-/** Projects a set's history onto each element. They are independent, and one search would try every subset of the concurrent updates. */
-function* splitByElement({ initial, operations }: ObjectHistory): Generator<ObjectHistory> {
-  const groupElements = (elements: Value | undefined): ReadonlyMap<string, readonly Value[]> =>
-    groupsOf(isList(elements) ? elements : [], (element) => keyOf(element))
-  const start = groupElements(initial)
-  const reads = operations.filter(({ f }) => f === 'read').map((read) => ({ read, seen: groupElements(read.output) }))
-  const others = groupsOf(
-    operations.filter(({ f }) => f !== 'read'),
-    ({ input }) => keyOf(input),
-  )
-  for (const element of new Set([...start.keys(), ...others.keys(), ...reads.flatMap(({ seen }) => [...seen.keys()])])) {
-    const projected = reads.map(({ read, seen }) => ({ ...read, output: seen.get(element) ?? [] }))
-    yield { initial: start.get(element) ?? [], operations: [...(others.get(element) ?? []), ...projected] }
-  }
 }
 
 /** Whether an update reported that it changed nothing. */
@@ -285,18 +244,38 @@ function renumber(operations: readonly Operation[]): Operation[] {
 
 /** How to compare the reads of one object despite its indeterminate updates. */
 interface ReadComparison {
-  readonly indeterminate: readonly Operation[]
-  /** Whether a read counts. One that returned the value of an indeterminate write does not, since that may appear at any time. */
+  /** Whether a read counts. It does not if indeterminate updates, which may appear at any time, explain any difference from the others. */
   readonly isComparable: (read: Operation) => boolean
+  /** Returns a comparison key. Lists omit the values that indeterminate updates may have added or removed, and sets are sorted. */
   readonly view: (read: Operation) => string
+  /** Whether the view is free of the effects of indeterminate updates. */
+  readonly isExact: (read: Operation) => boolean
 }
 
-function createComparison({ spec }: Problem, { operations }: FinalObject, isRegister: boolean): ReadComparison {
-  const indeterminate = operations.filter(({ f, completion }) => completion === 'info' && !spec.observers.has(f))
+function createComparison({ spec }: Problem, { operations, lateReads }: FinalObject, isRegister: boolean): ReadComparison {
+  const open = operations.filter(({ f, completion }) => completion === 'info' && !spec.observers.has(f))
+  const values = open.map((update) => (isRegister ? spec.access?.(update).writes : update.input))
+  const floating = new Set(values.flatMap((value) => (value === undefined ? [] : keyOf(value))))
+  if (isRegister)
+    return { isComparable: ({ output }) => !floating.has(keyOf(output)), view: ({ output }) => keyOf(output), isExact: () => true }
+  const isSet = Object.hasOwn(spec.operations, 'add')
+  if (spec.operations === log.operations && floating.size > 0) {
+    // If no read has more copies of a value than were acknowledged, as after a retry, then their positions must agree too.
+    const appends = groupsOf(
+      operations.filter(({ f, completion }) => f === 'append' && completion === 'ok'),
+      ({ input }) => keyOf(input),
+    )
+    const views = lateReads.map(({ output }) => groupsOf(isList(output) ? output : [], (entry) => keyOf(entry)))
+    for (const [name, { length }] of appends) if (views.every((copies) => (copies.get(name)?.length ?? 0) <= length)) floating.delete(name)
+  }
   return {
-    indeterminate,
-    isComparable: ({ output }) => !isRegister || !indeterminate.some((change) => isSameValue(spec.access?.(change).writes, output)),
-    view: createReadKey(spec.operations, indeterminate),
+    isComparable: ({ f, input }) => !(isSetOrLog(spec) && f === 'contains' && floating.has(keyOf(input))),
+    view: ({ output }) => {
+      if (!isList(output)) return keyOf(output)
+      const elements = output.map((element) => keyOf(element)).filter((name) => !floating.has(name))
+      return (isSet ? elements.sort() : elements).join()
+    },
+    isExact: ({ output }) => open.every(({ f }) => singleElementUpdates.has(f) && (isList(output) || (isSet && isSetOrLog(spec)))),
   }
 }
 
@@ -339,7 +318,7 @@ function createDoubt(observation: string): Unknown {
 }
 
 function findDisagreement(problem: Problem, object: FinalObject, isRegister: boolean, isExplicit: boolean): Decision | null {
-  const { indeterminate, isComparable, view } = createComparison(problem, object, isRegister)
+  const { isComparable, view, isExact } = createComparison(problem, object, isRegister)
   const firsts = new Map<string, { readonly read: Operation; readonly saw: string }>()
   for (const read of object.reads.filter(isComparable)) {
     const query = queryOf(read)
@@ -347,7 +326,9 @@ function findDisagreement(problem: Problem, object: FinalObject, isRegister: boo
     const first = firsts.get(query)
     if (first === undefined) firsts.set(query, { read, saw })
     if (first === undefined || first.saw === saw) continue
-    if (!isRegister && indeterminate.length > 0 && !(isList(read.output) && indeterminate.every(({ f }) => singleElementUpdates.has(f))))
+    // Additions commute, so totals that the updates explain differ only by indeterminate ones.
+    if (!isExact(read) && problem.spec.operations === counter.operations) return null
+    if (!isExact(read))
       return inapplicable(eventualAlgorithm, `indeterminate updates may explain why reads of ${describeObject(read)} disagree`)
     const results = `process ${read.process} read ${showValue(read.output)} from ${describeObject(read)} and process ${first.read.process} read ${showValue(first.read.output)}`
     if (!isExplicit) return createDoubt(`in their last reads, ${results}`)
@@ -362,17 +343,6 @@ function findDisagreement(problem: Problem, object: FinalObject, isRegister: boo
 
 /** Updates that affect only whether their argument is an element of the collection. */
 const singleElementUpdates = new Set(['add', 'append', 'insert', 'remove'])
-
-/** Returns a function that maps a read to a comparison key. Lists omit the arguments of indeterminate updates, and sets are sorted. */
-function createReadKey(names: Readonly<Record<string, unknown>>, open: readonly Operation[]): (read: Operation) => string {
-  const isSet = Object.hasOwn(names, 'add')
-  const floating = new Set(open.map(({ input }) => keyOf(input)))
-  return ({ output }) => {
-    if (!isList(output)) return keyOf(output)
-    const elements = output.map((element) => keyOf(element)).filter((name) => !floating.has(name))
-    return (isSet ? elements.sort() : elements).join()
-  }
-}
 
 function describeKeptWrites({ spec }: Problem, finals: FinalReads, isRegister: boolean): string {
   const isWrite = (operation: Operation): boolean =>
