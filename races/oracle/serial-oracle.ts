@@ -250,6 +250,11 @@ export class SerialOracle {
     return null
   }
 
+  /** Compares a run with the serial runs so far. Unlike `findProblem`, it does not confirm a difference with fresh ones. */
+  findDifference(execution: RaceExecution): Promise<SerialViolation | null> {
+    return this.#compareWithOmissions(execution)
+  }
+
   /** Yields the runs by which a schedule is judged: itself or its repetition with a last retry, and then those that probe a late unlock. */
   async *#followUp(schedule: RaceExecution): AsyncGenerator<RaceExecution> {
     yield schedule.hasExhaustedRetries ? await this.#retryLate(schedule) : schedule
