@@ -4,6 +4,7 @@ import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.t
 import { badOption } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
+import { SharedConnections } from './adapters/shared-connections.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isJsonObject } from './oracle/outcome.ts'
 import { isRejection } from './oracle/refusal.ts'
@@ -30,6 +31,7 @@ export class SearchCoverage {
   readonly #unseen: Set<string> = new Set()
   readonly #offeredFaults: Set<RaceFaultKind> = new Set()
   readonly #reached: Set<OperationTarget> = new Set()
+  readonly #connections: SharedConnections = new SharedConnections()
   #hasSkippedTimer = false
   #hasRequests = false
   #hasSeveralRequests = false
@@ -54,7 +56,9 @@ export class SearchCoverage {
   }
 
   add(run: ManagedRun): void {
-    const { check, observe } = this.#options
+    const { check, observe, replay, separate } = this.#options
+    // A single schedule cannot show that a pool has no other connection.
+    if (replay === undefined && !separate) this.#connections.add(run)
     for (const note of run.notes) this.notes.add(note)
     for (const sentence of run.untested) this.untested.add(sentence)
     if (run.callClock.hasOutrunDatabase)
@@ -121,7 +125,7 @@ export class SearchCoverage {
       throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
     const verdict = `No race in ${plural(searched.schedules, 'schedule')}${exhausted ? ', and the search is exhaustive' : ', but one may remain'}.`
     const skipped = this.#hasSkippedTimer ? ['No schedule fired a timeout that a call left pending.'] : []
-    const shared = summarize([verdict], { warnings, untested: [...this.untested, ...skipped] })
+    const shared = summarize([verdict], { warnings, untested: [...this.untested, ...this.#connections.listUntested(), ...skipped] })
     enforceFailOnWarning('checkRaces', shared, this.#options)
     printCaveats('checkRaces', { warnings: shared.warnings })
     const serverOrders = searched.serverOrders && { ...searched.serverOrders, exhausted: searched.serverOrders.exhausted && isComplete }

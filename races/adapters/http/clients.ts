@@ -13,26 +13,33 @@ import { virtualizeTimeout } from './request-timeout.ts'
 /** Begins an exchange for a request that the running code is creating, unless the request must run directly. */
 type ExchangeFactory = () => HttpExchange | undefined
 
+/** Returns a listener for the socket of a request that the running code is creating and that runs directly, if that socket matters. */
+type DirectRequestWatcher = () => ((socket: Socket) => void) | undefined
+
 interface UndiciMessage {
   readonly request: { body: unknown }
   readonly socket: Socket
 }
 
-export function watchHttpClients(patches: Patches, begin: ExchangeFactory): void {
-  watchNodeClient(patches, begin)
-  watchUndici(patches, begin)
+export function watchHttpClients(patches: Patches, begin: ExchangeFactory, watchDirect: DirectRequestWatcher): void {
+  watchNodeClient(patches, begin, watchDirect)
+  watchUndici(patches, begin, watchDirect)
 }
 
 /**
  * Begins an exchange for each request of `node:http`. It patches prototypes, because libraries keep their own references to `http.request`.
  */
-function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
+function watchNodeClient(patches: Patches, begin: ExchangeFactory, watchDirect: DirectRequestWatcher): void {
   const exchanges = new WeakMap<ClientRequest, HttpExchange | undefined>()
   const track = (request: ClientRequest): HttpExchange | undefined => {
     if (exchanges.has(request)) return exchanges.get(request)
     const exchange = begin()
     exchanges.set(request, exchange)
-    if (exchange === undefined) return undefined
+    if (exchange === undefined) {
+      const onSocket = watchDirect()
+      if (onSocket !== undefined) request.prependOnceListener('socket', onSocket)
+      return undefined
+    }
     bindEvents(request, exchange.context)
     virtualizeTimeout(request, exchange.context)
     request.prependListener('response', (response: IncomingMessage) => bindEvents(response, exchange.context))
@@ -71,20 +78,22 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory): void {
  * Begins an exchange for each request of undici. It uses diagnostics channels, which work for every copy of undici and every saved
  * reference to `fetch`.
  */
-function watchUndici(patches: Patches, begin: ExchangeFactory): void {
+function watchUndici(patches: Patches, begin: ExchangeFactory, watchDirect: DirectRequestWatcher): void {
   const exchanges = new WeakMap<object, HttpExchange>()
+  const socketListeners = new WeakMap<object, ReturnType<DirectRequestWatcher>>()
   const listen = (name: string, listener: (message: UndiciMessage) => void): void => {
     subscribe(`undici:${name}`, listener as (message: unknown) => void)
     patches.onRestore(() => unsubscribe(`undici:${name}`, listener as (message: unknown) => void))
   }
   listen('request:create', ({ request }) => {
     const exchange = begin()
+    socketListeners.set(request, exchange === undefined ? watchDirect() : (socket) => exchange.attach(socket))
     if (exchange === undefined) return
     exchanges.set(request, exchange)
     exchange.awaitsSocket = true
     bindGenerator(request.body, exchange.context)
   })
-  listen('client:sendHeaders', ({ request, socket }) => exchanges.get(request)?.attach(socket))
+  listen('client:sendHeaders', ({ request, socket }) => socketListeners.get(request)?.(socket))
   listen('request:error', ({ request }) => exchanges.get(request)?.attach(undefined))
 
   // Undici connects in the tick in which it announces that. Its connections outlive the call, like those of an agent.

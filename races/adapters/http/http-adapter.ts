@@ -1,5 +1,6 @@
-/** Schedules HTTP requests, and attributes the handlers of this process to the calls that send them. */
+/** Schedules HTTP requests, and attributes the handlers of this process to the calls that send them, or to `setup`. */
 
+import type { Socket } from 'node:net'
 import { isAnyStreamCompressing } from '../../../runtime/compression.ts'
 import { Patches } from '../../../runtime/patches.ts'
 import { realTimers } from '../../../runtime/real-time.ts'
@@ -18,15 +19,21 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
   const handlerContexts = new WeakSet<CallContext>()
   /** The patches of a mock, which `setup` may replace for every run. */
   const runPatches = new Patches()
+  /** The client sockets on which `setup` has sent a request that no handler has received yet, in the order of the requests. */
+  const setupRequests = new Map<Socket, CallContext>()
   const merger = new StepMerger()
-  const servers = new LocalServers(patches, (socket) => {
+  const servers: LocalServers = new LocalServers(patches, (socket) => {
     const call = exchanges.findLast(({ peer }) => peer === socket)?.context.call
-    if (call === undefined) return undefined
+    if (call === undefined) return claimSetupRequest(socket)
     const context = { call }
     handlerContexts.add(context)
     return context
   })
-  watchHttpClients(patches, () => {
+  watchHttpClients(patches, beginExchange, watchSetupRequest)
+  wrapMockFetch()
+  patches.onRestore(unwrapMockFetch)
+
+  function beginExchange(): HttpExchange | undefined {
     const origin = rawContext()
     if (origin?.call.run.isFenced) return new HttpExchange(origin, servers, undefined)
     const call = currentCall()
@@ -46,9 +53,23 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
     exchanges.push(exchange)
     call.run.wake()
     return exchange
-  })
-  wrapMockFetch()
-  patches.onRestore(unwrapMockFetch)
+  }
+
+  function watchSetupRequest(): ((socket: Socket) => void) | undefined {
+    const context = rawContext()
+    return context?.call.run.phase === 'setup' ? (socket) => setupRequests.set(socket, context) : undefined
+  }
+
+  /** Returns the context of `setup` if it has sent the request that has arrived on a socket. The handler's keys and timers then add steps. */
+  function claimSetupRequest(accepted: Socket): CallContext | undefined {
+    for (const [client, context] of setupRequests) {
+      const { phase, settings } = context.call.run
+      if (phase !== 'setup' || servers.findPeer(client, true) !== accepted) continue
+      setupRequests.delete(client)
+      return settings.refinedSteps?.admit() ? context : undefined
+    }
+    return undefined
+  }
 
   function isTransferring(run: Run): boolean {
     const waits = exchanges.map((exchange) => exchange.findWait())
@@ -61,6 +82,7 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
   return {
     beginRun: async (run) => {
       currentRun = run
+      setupRequests.clear()
       wrapMockFetch()
       divertSavedMockFetch(runPatches)
       servers.forgetClosedSockets()

@@ -17,7 +17,7 @@ export class LocalServers {
   readonly #peers: WeakMap<Socket, Socket> = new WeakMap()
   readonly #paired: WeakSet<Socket> = new WeakSet()
 
-  /** @param findContext returns the context for the handler of a request that has arrived on an accepted socket, if a call sent it */
+  /** @param findContext returns the context for the handler of a request that has arrived on an accepted socket, if the test sent it */
   constructor(patches: Patches, findContext: (socket: Socket) => CallContext | undefined) {
     const onEvent = (server: Server, event: unknown, first: unknown): CallContext | undefined => {
       if (event === (server instanceof TlsServer ? 'secureConnection' : 'connection') && first instanceof Socket) this.#add(first)

@@ -5,6 +5,7 @@ import { createEndedError } from '../../scheduler/fence.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import type { PendingStep, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import { recordConnectionUse } from '../shared-connections.ts'
 import { type BlockedCommand, type BlockedCommands, createAttempt } from './blocked-commands.ts'
 import {
   canAccessAnyKey,
@@ -213,6 +214,7 @@ export class ScheduledRedisConnection {
     const { run } = call
     const requests = this.#expand(step)
     const keys = this.#listKeys(keyspace, requests)
+    recordConnectionUse(run, this, 'Redis')
     await keyspace.expireDueKeys()
     for (const key of keys.keys()) {
       const text = await keyspace.offerEarlyExpiry(key, call)

@@ -2,6 +2,9 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { createServer, get } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis, type RedisOptions } from 'ioredis'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -407,10 +410,74 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     const setup = () => redis.multi().del('n').set('old', 1, 'EX', 3000).exec()
     await expect(checkRaces({ setup, calls: { a: add, b: add } })).rejects.toThrow('key n')
     const { notes } = await checkRaces({ setup, calls: { add } })
-    expect(notes).toContain('Key foreign expires by real time, because setup did not set its time to live.')
+    expect(notes).toContain('Keys such as foreign expire by real time, because setup did not set their time to live.')
     expect(Redis.prototype.sendCommand).toBe(sendCommand)
     expect(await redis.pexpiretime('foreign')).toBe(expiry)
     expect([Math.ceil((await redis.ttl('n')) / 1000), Math.ceil((await redis.ttl('old')) / 1000)]).toEqual([2, 3])
     await expect.poll(() => redis.client('LIST')).not.toContain('name=counterpoint')
+  })
+
+  it.each([
+    'set k v EX 6000 EX 6000',
+    'set k v ex 6000 GET EX 9000',
+    'set k v EX never EX 6000',
+    'set k v EX 6000 EX never',
+    'set k v EX 6000 PX 6000',
+    'set k v PXAT 1 EX 6000',
+    'set k v EX 6000 EX',
+    'set k v EXPIRE 6000 EX 6000',
+    'set k v EX 6e3',
+    'set k v EX 9007199254740991',
+    'getex k PX 6000000 PX 9000000',
+    'setex k 6000 v more',
+    'expire k 1000 GT XX GT',
+    'expire k 6000 LT GT',
+    'pexpireat k 9223372036854775807',
+    "eval return(#'\xff') 0",
+  ])('performs %s as the server does outside a search', async (command) => {
+    const [name = '', ...args] = command.split(' ')
+    const setup = () => redis.set('k', 'old', 'EX', 3000)
+    const perform = async () => [
+      await redis.call(name, ...args.map((arg) => Buffer.from(arg, 'latin1'))).catch(() => 'refused'),
+      await redis.get('k'),
+      (await redis.ttl('k')).toPrecision(1),
+    ]
+    const expected = await setup().then(perform)
+    const check = (_: unknown, results: object) => assert.deepEqual(results, { perform: expected })
+    expect((await checkRaces({ setup, calls: { perform }, check, maxPause: 0 })).warnings).toEqual([])
+  })
+
+  it('says that a shared client has excluded orders only if their operations conflict', async () => {
+    const write = (client: Redis, value: number, keys: string) => async () => {
+      for (const key of keys) await client.set(key, value)
+    }
+    const search = (client: Redis, keys: string) =>
+      checkRaces({ setup: flush, calls: { a: write(redis, 1, 'nm'), b: write(client, 2, keys) } })
+    await raceOf(search(other, 'nm'))
+    expect(await search(redis, 'nm')).toMatchObject({
+      exhausted: true,
+      untested: [expect.stringMatching(/one connection to Redis.*own client/)],
+    })
+    expect((await search(redis, 'nk')).untested).toEqual([])
+  })
+
+  it.each<[string, (url: string) => Promise<string>]>([
+    ['fetch', async (url) => (await fetch(url)).text()],
+    ['node:http', (url) => new Promise((resolve) => get(url, (response) => resolve(text(response))))],
+  ])('expires a session early that setup has created through a route with %s, unless the replay string is older', async (_, request) => {
+    const app = createServer((_request, response) => {
+      const id = randomUUID()
+      void redis.set(id, 0, 'EX', 3600).then(() => response.end(id))
+    })
+    await once(app.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => app.close().closeAllConnections())
+    const options = {
+      setup: () => request(`http://127.0.0.1:${(app.address() as AddressInfo).port}/login`),
+      calls: { visit: async (id: string) => (await redis.exists(id)) && redis.incr(id) },
+      check: async (id: string) => (await redis.ttl(id)) !== -1,
+    }
+    const { replay } = await raceOf(checkRaces(options))
+    expect((await raceOf(checkRaces({ ...options, replay }))).message).toContain('expires early')
+    expect((await checkRaces({ ...options, replay: 'aaaaa' })).warnings).toEqual([expect.stringContaining('expire by real time')])
   })
 })

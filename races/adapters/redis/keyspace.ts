@@ -15,7 +15,7 @@ import { expiredValue } from '../adapter.ts'
 import { isConditionalCreate, keyBytes, type RedisRequest } from './commands.ts'
 import type { RedisDatabase } from './database.ts'
 import { parseKeyContent } from './key-values.ts'
-import { type KeyAccess, type RedisClock, readsTime, unparkScript } from './scripts.ts'
+import { type KeyAccess, maxDeadlineMs, type RedisClock, readsTime, unparkScript } from './scripts.ts'
 
 export interface TrackedKey {
   readonly database: RedisDatabase
@@ -56,10 +56,13 @@ export class RunKeyspace {
   #isCompared: boolean
   /** Whether early expiries leave the clock alone; `undefined` before the first. */
   #keepsClock: boolean | undefined
+  /** The first key of the search that had a real time to live. It stands for all of them, since each run may generate new names. */
+  #realTtlExample: string | undefined
 
   constructor(run: Run, maxPauseMs: number, previous: RunKeyspace | undefined) {
     this.#expectedDeadlines = previous === undefined ? [] : previous.#deadlines
     this.#isCompared = previous === undefined ? false : previous.#isCompared
+    this.#realTtlExample = previous === undefined ? undefined : previous.#realTtlExample
     this.run = run
     this.#maxPauseMs = maxPauseMs
   }
@@ -277,9 +280,11 @@ export class RunKeyspace {
 
   async #noteRealTtl(key: TrackedKey): Promise<void> {
     const { database, name } = key
-    if (Number(await database.send('pttl', keyBytes(name))) < 0) return
+    const ttlMs = Number(await database.send('pttl', keyBytes(name)))
+    if (ttlMs < 0 || ttlMs > maxDeadlineMs) return
     key.hasRealTtl = true
-    this.run.addAssumption(`Key ${keyBytes(name)}${database.suffix} expires by real time, because setup did not set its time to live.`)
+    this.#realTtlExample ??= `${keyBytes(name)}${database.suffix}`
+    this.run.addAssumption(`Keys such as ${this.#realTtlExample} expire by real time, because setup did not set their time to live.`)
   }
 
   async #expire(key: TrackedKey): Promise<void> {

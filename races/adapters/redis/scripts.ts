@@ -43,6 +43,9 @@ interface ScriptOutcome {
   readonly messages: readonly PublishedMessage[]
 }
 
+/** The latest virtual time at which a key is parked, in about 140,000 years. Lua would round later ones, which keep their real expiry. */
+export const maxDeadlineMs: number = 2 ** 52
+
 /** Defines `read`, which returns a key's type, whether it has a time to live, and its data. */
 const readFunction = `
 local function read(key)
@@ -66,6 +69,9 @@ end`
 /**
  * The Lua code that precedes an application's script to make it follow the virtual clock. It is joined into one line, so that errors have
  * the line numbers of the application's script. It therefore has no comments.
+ *
+ * The server must accept a translated command if and only if it accepts the original. Redis lets an option be repeated and reads only its
+ * last value, but refuses two different units, and integers in any but the plain decimal form.
  */
 const prelude = `
 if not redis.REDIS_VERSION then return {err = 'ERR checkRaces needs Redis 7 or newer for scripts and times to live'} end
@@ -83,8 +89,9 @@ local function deadlineOf(key)
   return at > parked and (known[at - parked] or unconfirmed[key]) and at - parked or nil
 end
 local function toDeadline(unit, amount)
-  amount = tonumber(amount)
-  return amount and amount > 0 and amount % 1 == 0 and amount * units[unit] + (unit:sub(-2) == 'at' and -epoch or now)
+  amount = (type(amount) == 'number' or tostring(amount):match('^[1-9]%d*$')) and tonumber(amount)
+  local deadline = amount and amount > 0 and amount % 1 == 0 and amount * units[unit] + (unit:sub(-2) == 'at' and -epoch or now)
+  return deadline and deadline <= ${maxDeadlineMs} and deadline
 end
 local function park(unit, amount)
   local deadline = parks and toDeadline(unit, amount)
@@ -93,9 +100,11 @@ local function park(unit, amount)
   return deadline > now and format(parked + deadline) or '1'
 end
 local function resolveComparison(name, args)
-  local flags = {}
-  for i = 4, #args do table.insert(flags, tostring(args[i]):lower()) end
-  local flag, wanted = table.concat(flags):gsub('xx', ''), toDeadline(name, args[3])
+  local flag, wanted = nil, toDeadline(name, args[3])
+  for i = 4, #args do
+    local option = tostring(args[i]):lower()
+    if option ~= 'xx' then flag = (flag or option) == option and option or '' end
+  end
   if not wanted or (flag ~= 'gt' and flag ~= 'lt') or real.call('pttl', args[2]) < 0 then return args end
   local current = deadlineOf(args[2]) or (name:sub(-2) == 'at' and real.call('pexpiretime', args[2]) - epoch)
     or now + real.call('pttl', args[2])
@@ -104,12 +113,18 @@ local function resolveComparison(name, args)
 end
 local function translate(name, args)
   if name == 'set' or name == 'getex' then
-    for i = name == 'set' and 4 or 3, #args - 1 do
-      local unit = tostring(args[i]):lower()
-      local at = unit:match('^[ep]x') and units[unit] and park(unit, args[i + 1])
-      if at then args[i], args[i + 1] = 'pxat', at return args, at end
+    local i, positions, unit = name == 'set' and 4 or 3, {}, nil
+    while i < #args do
+      local option = tostring(args[i]):lower()
+      local isUnit = option:match('^[ep]x$') or option:match('^[ep]xat$')
+      if isUnit and (unit or option) ~= option then return args end
+      if isUnit then unit = option table.insert(positions, i) end
+      i = i + ((isUnit or option:match('^if')) and 2 or 1)
     end
-  elseif units[name] and args[3] then
+    local at = unit and park(unit, args[positions[#positions] + 1])
+    for _, position in ipairs(at and positions or {}) do args[position], args[position + 1] = 'pxat', at end
+    return args, at
+  elseif units[name] and (name:match('setex$') and #args == 4 or name:match('expirea?t?$') and args[3]) then
     if name:match('expire') then args = resolveComparison(name, args) end
     local at = park(name, args[3])
     if at and name:match('setex') then return {'set', args[2], args[4], 'pxat', at}, at end
@@ -176,10 +191,11 @@ export function wrapInClock(request: RedisRequest, readClock: () => RedisClock):
   const isEval = (name === 'eval' || name === 'eval_ro') && args.length >= 2
   if (!isEval && !usesClock(request)) return null
   const [source, ...rest] = isEval ? args : ['return redis.pcall(unpack(ARGV))', '0', name, ...args]
-  const [, shebang = '', body] = /^(#![^\n]*\n)?(.*)$/s.exec(String(source)) as RegExpExecArray
-  // This encoding restores the bytes of the keys.
+  const [, shebang = '', body] = /^(#![^\n]*\n)?(.*)$/s.exec(Buffer.from(source ?? '').toString('latin1')) as RegExpExecArray
+  // This encoding restores the bytes of the source and of the keys.
+  const script = Buffer.from(shebang + prelude + body + epilogue, 'latin1')
   const clock = Buffer.from(JSON.stringify(readClock()), 'latin1')
-  return { name: isEval ? name : 'eval', args: [shebang + prelude + body + epilogue, ...rest, clock], keys }
+  return { name: isEval ? name : 'eval', args: [script, ...rest, clock], keys }
 }
 
 /** Splits the reply of a wrapped command. */

@@ -13,6 +13,12 @@ import type { ParsedSql, SqlDialectName } from './statement.ts'
 export type CommitPlan = 'send' | 'wrap' | 'split' | 'hidden'
 
 const finalCommit = /;\s*(commit|end)(\s+(work|transaction))?[\s;]*$/i
+/**
+ * Matches the tokens of the statements that PostgreSQL may refuse within a transaction. `ALTER TYPE … ADD VALUE` is one of them before
+ * version 12.
+ */
+const nonTransactional =
+  /\bconcurrently\b|(^|; )((create|alter|drop) (database|tablespace|system|subscription)|alter type [^;]* add value)\b/
 
 export function planCommit(dialect: SqlDialectName, client: SqlClient, sql: ParsedSql, access: SqlAccess): CommitPlan {
   const { verbs } = sql
@@ -34,6 +40,18 @@ export function planCommit(dialect: SqlDialectName, client: SqlClient, sql: Pars
   const isOneTransaction =
     dialect === 'postgres' && !access.endsTransaction && ends.length === 0 && !verbs.some((verb) => /^(begin|start)$/.test(verb))
   return isOneTransaction && (sql.changesRows || access.runsCode) ? 'wrap' : 'hidden'
+}
+
+/**
+ * Returns the plan for the schema changes of a request whose other statements need none. PostgreSQL looks a name up in its catalog before
+ * it inserts it, so even two statements with `IF NOT EXISTS` can collide. MySQL locks the name, and commits at once.
+ */
+export function planSchemaCommit(dialect: SqlDialectName, client: SqlClient, { changesSchema, verbs, tokens }: ParsedSql): CommitPlan {
+  if (dialect !== 'postgres' || !changesSchema || nonTransactional.test(tokens.join(' '))) return 'send'
+  const controls = verbs.filter((verb) => /^(begin|start|commit|end|rollback|abort)$/.test(verb))
+  const begins = /^(begin|start)$/.test(verbs[0] ?? '')
+  if (!begins && !client.isInTransaction()) return controls.length === 0 ? 'wrap' : 'send'
+  return controls.length === Number(begins) + 1 && /^(commit|end)$/.test(verbs.at(-1) ?? '') ? 'split' : 'send'
 }
 
 /** Whether a request has several statements, or calls a procedure. */

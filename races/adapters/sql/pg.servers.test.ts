@@ -5,6 +5,7 @@ import knex from 'knex'
 import pg from 'pg'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
+import { raceOf } from '../../testing/outcomes.ts'
 import { postgresSkipNote, startTestPostgres } from '../../testing/postgres.ts'
 import { expectNoTimeout, shortTimeoutMs } from '../../testing/slow-proxy.ts'
 
@@ -279,5 +280,46 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     const { uncontrolled } = await checkRaces({ setup: reset, calls: { a: stream, b: () => rows('listen jobs') } })
     expect(uncontrolled).toEqual(expect.arrayContaining(['a PostgreSQL cursor or stream', 'PostgreSQL notifications (LISTEN)']))
     expect(pg.Client.prototype.query).toBe(query)
+  })
+
+  describe('a change of the schema', () => {
+    const create = 'create table if not exists fresh (id serial primary key)'
+    const migrateTwice = (...statements: string[]) => ({
+      ...twice(async () => {
+        for (const statement of statements) await pool.query(statement)
+        return 'ready'
+      }),
+      setup: () => pool.query('drop table if exists fresh, old; drop schema if exists extra; create table old (id serial)'),
+    })
+
+    it.each([
+      create,
+      `${create}; create index if not exists by_id on fresh (id)`,
+      `begin; ${create}; commit`,
+      'create index if not exists by_id on old (id)',
+      'create schema if not exists extra',
+    ])('collides with itself in %s', async (statement) => {
+      expect((await raceOf(checkRaces(migrateTwice(statement)))).message).toContain('duplicate key')
+    })
+
+    it.each([
+      [[`select pg_advisory_xact_lock(1); ${create}`]],
+      [['alter table old add column if not exists n int', 'insert into old (n) values (1)']],
+      [['drop table if exists old']],
+      [['create index concurrently if not exists by_id on old (id)']],
+    ])('passes in %j', async (statements) => {
+      expect((await checkRaces({ ...migrateTwice(...statements), ...exhaustively })).uncontrolled).toEqual([])
+    })
+
+    it('is one step if the replay string is older', async () => {
+      expect((await checkRaces({ ...migrateTwice(create), replay: 'aabbab' })).warnings.join()).not.toContain('does not fit')
+    })
+  })
+
+  it.each([1, 2])('says whether a pool of %i has excluded orders', async (max) => {
+    await pool.end()
+    pool = new pg.Pool({ connectionString: server.url, max })
+    const { untested } = await checkRaces(twice(() => transact(bump(1))))
+    expect(untested.join().includes('shared one connection to PostgreSQL')).toBe(max === 1)
   })
 })

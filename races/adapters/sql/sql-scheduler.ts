@@ -10,7 +10,8 @@ import { createEndedError, maxLateRequests } from '../../scheduler/fence.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { AdapterSession, IdTracking } from '../adapter.ts'
-import { type CommitPlan, isCompound, planCommit, removeCommit } from './commit-plan.ts'
+import { recordConnectionUse } from '../shared-connections.ts'
+import { type CommitPlan, isCompound, planCommit, planSchemaCommit, removeCommit } from './commit-plan.ts'
 import { type ConnectionState, createConnectionState } from './connection-state.ts'
 import type { ResolvedAccess } from './connection-view.ts'
 import { type RunningStatement, type SqlClient, SqlDatabase, type SqlSessionSettings } from './database.ts'
@@ -429,7 +430,12 @@ export class SqlScheduler implements AdapterSession {
     const plan = planCommit(this.#dialect, connection.client, sql, access)
     const canWrap = !connection.hasSessionLocks && !this.#readsDiagnostics
     const canSplit = request.sendUncommitted !== undefined && removeCommit(request.sql ?? '') !== undefined
-    if (plan === 'send' || (plan === 'wrap' && canWrap) || (plan === 'split' && canSplit)) return plan
+    const isSupported = (one: CommitPlan): one is 'wrap' | 'split' => (one === 'wrap' && canWrap) || (one === 'split' && canSplit)
+    if (isSupported(plan)) return plan
+    if (plan === 'send') {
+      const schemaPlan = planSchemaCommit(this.#dialect, connection.client, sql)
+      return isSupported(schemaPlan) && run.settings.refinedSteps?.admit() ? schemaPlan : 'send'
+    }
     if (isCompound(sql)) run.addUncontrolled(describeInterior(request.sql ?? '', sql))
     return 'send'
   }
@@ -437,6 +443,7 @@ export class SqlScheduler implements AdapterSession {
   /** Calls `body`, and lets the lock monitor and `endRun` see the statement meanwhile. */
   async #execute<T>(operation: ServerOperation, connection: ConnectionState, text: () => string, body: () => Promise<T>): Promise<T> {
     if (operation.call.run.phase !== 'running') throw createEndedError()
+    recordConnectionUse(operation.call.run, connection, this.#dialect === 'postgres' ? 'PostgreSQL' : 'MySQL')
     const result = body()
     const id = connection.settings?.id
     if (id === undefined) return result
