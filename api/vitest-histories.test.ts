@@ -139,8 +139,14 @@ describe('the history matchers', () => {
   })
 
   it('forward the reading and initial options', () => {
-    expect(readAfterWrite(null)).toBeLinearizable(register, { reading: { nil: 'unknown' } })
-    expect(readAfterWrite(7)).toBeLinearizable(register, { reading: { neverWritten: 'ignored' } })
+    for (const [seen, reading] of [
+      [null, { nil: 'unknown' }],
+      [7, { neverWritten: 'ignored' }],
+    ] as const) {
+      const events = [...readAfterWrite(seen), ...readAfterWrite(1).slice(2)]
+      expect(events.map((event, index) => ({ ...event, index }))).toBeLinearizable(register, { reading })
+      expect(() => expect(readAfterWrite(seen)).toBeLinearizable(register, { reading })).toThrow('no read succeeded')
+    }
     expect(readAfterWrite(1).slice(2)).toBeLinearizable(register, { initial: 1 })
     expect(readAfterWrite(1).slice(2)).toBeLinearizable(register, { reading: { initial: 1 } })
   })

@@ -4,11 +4,11 @@ import { isRefusalValue } from '../core/refusal.ts'
 import { showValue, type Value } from '../core/value.ts'
 import { showConsistency } from '../histories/drawing/show-history.ts'
 import type { Completion } from '../properties/history.ts'
-import { describeMissingPartition } from '../properties/partition.ts'
-import { prescribesResult } from '../properties/returned-refusals.ts'
+import { type CaveatSet, noCaveats, toWarnings } from '../properties/review/caveat.ts'
+import { prescribesResult } from '../properties/review/returned-refusals.ts'
 import { acknowledgement, noArgument } from '../properties/signature.ts'
 import type { Spec } from '../properties/spec.ts'
-import { verify } from '../properties/verify.ts'
+import { reviewHistory, verify } from '../properties/verify.ts'
 import type { PlannedCall } from './engine/plan.ts'
 import type { ClusterSimulator, Incarnation } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
@@ -36,8 +36,8 @@ const memoryBytes = 16 * 2 ** 20
 export class CallHistory {
   readonly events: CallEvent[] = []
   readonly records: Map<PlannedCall, CallRecord> = new Map()
-  /** The assumptions on which the last verdict may depend. */
-  warnings: readonly string[] = []
+  /** The caveats of the last verdict. */
+  review: CaveatSet = noCaveats
   readonly #options: AnyClusterOptions
   readonly #simulator: ClusterSimulator
   readonly #doubtsRefusals: boolean
@@ -46,6 +46,11 @@ export class CallHistory {
     this.#doubtsRefusals = doubtsRefusals
     this.#options = options
     this.#simulator = simulator
+  }
+
+  /** The warnings for the report of a failed run. The search tests returned refusals itself, for every property. */
+  get warnings(): string[] {
+    return toWarnings(this.review.caveats.filter(({ kind }) => kind !== 'returned-refusal'))
   }
 
   /** Whether the history can take this call and still be checked quickly. */
@@ -111,12 +116,19 @@ export class CallHistory {
 
   /** Reports a violation to the simulator. Returns `untested` if no result could have revealed one. */
   checkLinearizability(spec: Spec): 'holds' | 'violated' | 'untested' | { readonly undecided: string } {
+    // The results are those that the calls returned, so none is an echo of its argument.
     const events = this.events
       .filter(({ f }) => Object.hasOwn(spec.operations, f))
-      .map(({ node: _, ...event }, index) => ({ ...event, index, value: (event.value ?? null) as Value }))
+      .map(({ node: _, ...event }, index) => ({
+        ...event,
+        index,
+        value: (event.value ?? null) as Value,
+        ...(event.type === 'ok' && { observed: true }),
+      }))
     if (!events.some(({ type, f }) => type === 'ok' && spec.signatures?.[f]?.returns !== acknowledgement)) return 'untested'
-    const { decision, objects } = verify(events, spec, { evidence: 'any', memoryBytes })
-    this.warnings = describeMissingPartition(spec, objects)
+    const review = reviewHistory(events, spec, { evidence: 'any', memoryBytes, reading: { fail: 'did-not-happen' } })
+    const { decision } = review.result
+    this.review = review
     if (decision.verdict === 'holds') return 'holds'
     if (decision.verdict !== 'violated') return { undecided: decision.verdict === 'unknown' ? decision.reached : decision.reason }
     this.#simulator.fail({ property: 'linearizable', message: '', evidence: () => showConsistency(verify(events, spec)) })

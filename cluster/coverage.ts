@@ -1,4 +1,6 @@
 /** The facts about a set of runs from which a pass is judged. A campaign merges those of its batches, and judges only the total. */
+
+import { type CaveatSet, mergeCaveatSets, noCaveats } from '../properties/review/caveat.ts'
 import type { ClusterFaultKind } from './engine/plan.ts'
 import { createSample, mergeSamples, type RunSample } from './engine/sample.ts'
 
@@ -11,6 +13,8 @@ export interface Coverage {
   /** Sentences for the summary about how the programs have exited. */
   readonly notes: string[]
   hasTestedHistory: boolean
+  /** The merged caveats of the histories that were checked. */
+  histories: CaveatSet
   hasStoredData: boolean
   hasStartedTimer: boolean
   runsCutShort: number
@@ -30,7 +34,7 @@ export interface BatchCoverage extends Coverage {
 
 export function createCoverage(faults: readonly ClusterFaultKind[]): Coverage {
   const activity = { hasTestedHistory: false, hasStoredData: false, hasStartedTimer: false }
-  return { sample: createSample(faults), acceptedCalls: [], errors: {}, notes: [], runsCutShort: 0, ...activity }
+  return { sample: createSample(faults), acceptedCalls: [], errors: {}, notes: [], histories: noCaveats, runsCutShort: 0, ...activity }
 }
 
 export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCoverage {
@@ -43,6 +47,7 @@ export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCo
     errors: { ...one.errors, ...other.errors },
     notes: [...new Set([...one.notes, ...other.notes])],
     hasTestedHistory: one.hasTestedHistory || other.hasTestedHistory,
+    histories: mergeCaveatSets(one.histories, other.histories),
     hasStoredData: one.hasStoredData || other.hasStoredData,
     hasStartedTimer: one.hasStartedTimer || other.hasStartedTimer,
     runsCutShort: one.runsCutShort + other.runsCutShort,

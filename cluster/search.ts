@@ -6,7 +6,8 @@ import { badOption, thrownText, UserError } from '../core/errors.ts'
 import { RandomStream } from '../core/random-stream.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
-import { describeCountedRefusal } from '../properties/returned-refusals.ts'
+import { findVacuity, mergeCaveatSets, toWarnings } from '../properties/review/caveat.ts'
+import { describeCountedRefusal } from '../properties/review/returned-refusals.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { type BatchCoverage, type Coverage, createCoverage } from './coverage.ts'
 import { formatMs, type LoggedStep } from './engine/log.ts'
@@ -196,7 +197,8 @@ export class ClusterSearch {
     }
     const run = await this.#run(plan, reporting)
     this.#count(run)
-    if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings, ...(await this.#explainRefusals(run))] }
+    if (run.simulator.violation !== null)
+      return { run, runs: 1, notes: [...this.#warnings, ...run.history.warnings, ...(await this.#explainRefusals(run))] }
     this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
     return this.#createResult(this.#explainUntested([]))
   }
@@ -269,7 +271,7 @@ export class ClusterSearch {
     if (simulator.roles !== undefined && cause instanceof UserError) throw cause
     if (linearizable === undefined || simulator.violation !== null) return run
     const verdict = run.history.checkLinearizability(linearizable)
-    for (const warning of run.history.warnings) this.#warnings.add(warning)
+    this.#coverage.histories = mergeCaveatSets(this.#coverage.histories, run.history.review)
     if (typeof verdict === 'object') this.#coverage.undecided ??= verdict.undecided
     this.#coverage.hasTestedHistory ||= verdict === 'holds'
     return run
@@ -321,7 +323,11 @@ export class ClusterSearch {
       const run = await this.#run(simulator.plan, reporting)
       if (run.simulator.violation === null) continue
       await this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
-      return { run, runs: this.#coverage.sample.runs, notes: [...this.#warnings, ...(await this.#explainRefusals(run))] }
+      return {
+        run,
+        runs: this.#coverage.sample.runs,
+        notes: [...this.#warnings, ...run.history.warnings, ...(await this.#explainRefusals(run))],
+      }
     }
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
@@ -423,6 +429,7 @@ export class ClusterSearch {
     const { eventually, linearizable } = this.#test.options
     const reasons = new Map(unchanged.map((name) => [name, 'nothing that it reads was seen to change']))
     if (linearizable !== undefined && !this.#coverage.hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
+    else if (findVacuity(this.#coverage.histories.caveats) !== null) reasons.set('linearizable', 'no read or no update succeeded')
     if (this.#coverage.undecided !== undefined)
       reasons.set('linearizable', `some histories could not be decided (${this.#coverage.undecided})`)
     if (this.#coverage.runsCutShort === this.#coverage.sample.runs)
@@ -437,7 +444,12 @@ export class ClusterSearch {
     if (this.#coverage.runsCutShort > 0)
       this.#warnings.add(`${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
     const names = [...listProperties(this.#test.options), 'noFailure']
-    const warnings = [...this.#warnings, ...(this.#test.host.listWarnings?.() ?? []), ...unusedOptions]
+    const warnings = [
+      ...this.#warnings,
+      ...toWarnings(this.#coverage.histories.caveats),
+      ...(this.#test.host.listWarnings?.() ?? []),
+      ...unusedOptions,
+    ]
     const lines = [
       ...describeSample(this.#coverage.sample),
       `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,

@@ -14,7 +14,7 @@ import { counter } from '../properties/specs/counter.ts'
 import { register } from '../properties/specs/register.ts'
 import type { WorkloadContext } from './clients.ts'
 import type { DatabaseSetup, ScratchDatabase } from './database.ts'
-import { checkOperations, checkTransactions, type DatabaseWorkload } from './findings.ts'
+import { checkOperations, checkTransactions, type DatabaseWorkload, type ReviewedWorkload } from './findings.ts'
 import { openRedis } from './open-redis.ts'
 import { openInnodb, openPostgres } from './open-sql.ts'
 import { runOperations, runReplicaReads } from './register-workloads.ts'
@@ -130,7 +130,7 @@ interface GuaranteeTest {
   readonly name: string
   readonly promised: string
   /** Yields each workload once it is checked, so that a later error does not discard it. */
-  run(createContext: (workload: string) => WorkloadContext): AsyncIterable<DatabaseWorkload & Pick<DatabaseGuarantee, 'note'>>
+  run(createContext: (workload: string) => WorkloadContext): AsyncIterable<ReviewedWorkload & Pick<DatabaseGuarantee, 'note'>>
 }
 
 /**
@@ -145,6 +145,7 @@ export async function testGuarantees(
   startedMs: number = clock.now(),
 ): Promise<DatabaseOutcome> {
   const guarantees: DatabaseGuarantee[] = []
+  const warnings = new Set<string>()
   let hasFailed = false
   for (const { name, promised, run } of listTests(database)) {
     const createContext = (workload: string): WorkloadContext => ({
@@ -159,8 +160,9 @@ export async function testGuarantees(
     const workloads: DatabaseWorkload[] = []
     let note = hasFailed ? 'not run' : undefined
     try {
-      for await (const { note: measured, ...workload } of hasFailed ? [] : run(createContext)) {
+      for await (const { note: measured, caveats, ...workload } of hasFailed ? [] : run(createContext)) {
         workloads.push(workload)
+        for (const { text } of caveats) warnings.add(`${name}, ${workload.name}: ${text}`)
         note = measured
       }
     } catch (error) {
@@ -188,7 +190,7 @@ export async function testGuarantees(
     verdict: worstVerdict(guarantees.map(({ verdict }) => verdict)),
     guarantees,
     untested,
-    warnings: database.warnings,
+    warnings: [...database.warnings, ...warnings],
   }
 }
 
@@ -215,7 +217,7 @@ function listTests({ sql, statements, connectReplica, crash }: ScratchDatabase):
     async *run(createContext) {
       for (const [workload, run] of Object.entries(named)) {
         const log = new TransactionLog(statements, level)
-        const check = (): DatabaseWorkload =>
+        const check = (): ReviewedWorkload =>
           checkTransactions(workload, log, promised === allOrNothing ? [promised] : isolationLevels, promised)
         try {
           await run(createContext(workload), log)

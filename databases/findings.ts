@@ -9,8 +9,9 @@ import { collectLevelEvidence } from '../properties/isolation/evidence/level-evi
 import { tableOf, transactionOf } from '../properties/isolation/table/table-builder.ts'
 import { isRecorded } from '../properties/isolation/table/transaction-table.ts'
 import { transactionsOf } from '../properties/isolation/table/transactions-of.ts'
-import { verifyIsolation } from '../properties/isolation/verify-isolation.ts'
-import { verify } from '../properties/verify.ts'
+import { reviewIsolation } from '../properties/isolation/verify-isolation.ts'
+import { type Caveat, findVacuity, hasUpdated } from '../properties/review/caveat.ts'
+import { reviewHistory } from '../properties/verify.ts'
 import type { TransactionLog } from './transaction-log.ts'
 
 export interface DatabaseAnomaly {
@@ -36,6 +37,11 @@ export interface DatabaseWorkload {
   readonly anomalies: readonly DatabaseAnomaly[]
 }
 
+/** A workload with the caveats of its verdicts, which become warnings of the whole check. */
+export interface ReviewedWorkload extends DatabaseWorkload {
+  readonly caveats: readonly Caveat[]
+}
+
 /** The time limit for checking a history. The search for a version order can take exponential time. */
 const timeMs = 30_000
 
@@ -44,9 +50,9 @@ export function checkTransactions(
   log: TransactionLog,
   levels: readonly IsolationLevel[],
   promised: IsolationLevel,
-): DatabaseWorkload {
+): ReviewedWorkload {
   const { history } = log
-  const result = verifyIsolation(tableOf(transactionsOf(history)), { levels, anomalies: true, timeMs })
+  const { result, caveats, refuted } = reviewIsolation(tableOf(transactionsOf(history)), { levels, anomalies: true, timeMs })
   // Cycles through session or real-time order violate only the variants of the levels.
   const named = result.anomalies.filter((anomaly) => !/-(session|realtime)$/.test(anomaly.name))
   const smallest = uniqBy(
@@ -62,17 +68,18 @@ export function checkTransactions(
   )
   const steps = history.flatMap(({ value }) => value as Value[][])
   const isListAppend = steps.some(([f]) => f === 'append')
-  // Without a committed write, the levels hold vacuously. Workloads on lists end with a read of all keys, which must also see it.
+  // Workloads on lists end with a read of all keys. The levels allow it to be stale, but it has tested nothing unless it sees a write.
   const committed = history.flatMap(({ type, value }) => (type === 'ok' ? (value as Value[][]) : []))
-  const isVacuous = !committed.some(([f, , list]) => (isListAppend ? f === 'r' && isList(list) && list.length > 0 : f === 'w'))
-  const conclude = (verdict: OracleVerdict): OracleVerdict => (isVacuous && verdict === 'holds' ? 'unknown' : verdict)
+  const isUnseen = isListAppend && !committed.some(([f, , list]) => f === 'r' && isList(list) && list.length > 0)
+  const isVacuous = isUnseen || findVacuity(caveats) !== null || !hasUpdated({ caveats, refuted })
   return {
     name,
     model: isListAppend ? 'list-append' : 'rw-register',
     history,
+    caveats,
     completed: result.transactions.committed,
     overlapping: log.overlapCount,
-    verdicts: Object.fromEntries(result.levels.map(({ level, verdict }) => [level, conclude(toOracleVerdict(verdict))])),
+    verdicts: Object.fromEntries(result.levels.map(({ level, verdict }) => [level, toOracleVerdict(verdict, isVacuous)])),
     anomalies: proofs.map((evidence) => ({
       name: evidence.name,
       breaksPromise: broken.includes(evidence),
@@ -87,22 +94,25 @@ export function checkOperations(
   spec: Spec,
   levels: readonly LevelName[],
   promised?: LevelName,
-): DatabaseWorkload {
-  const results = levels.map((level) => verify(history, spec, { level, timeMs, reading: { nil: 'value' } }))
+): ReviewedWorkload {
+  const reviews = levels.map((level) => reviewHistory(history, spec, { level, timeMs, reading: { nil: 'value' } }))
+  const results = reviews.map(({ result }) => result)
+  const caveats = reviews.flatMap((review) => review.caveats)
   return {
     name,
     model: spec.name,
     history,
+    caveats,
     completed: history.filter(({ type }) => type === 'ok').length,
-    verdicts: Object.fromEntries(results.map(({ level, verdict }) => [level, toOracleVerdict(verdict)])),
+    verdicts: Object.fromEntries(results.map(({ level, verdict }) => [level, toOracleVerdict(verdict, findVacuity(caveats) !== null)])),
     anomalies: results
       .filter(({ verdict }) => verdict === 'violated')
       .map((one) => ({ name: `not ${one.level}`, breaksPromise: one.level === promised, proof: showConsistency(one) })),
   }
 }
 
-function toOracleVerdict(verdict: OracleVerdict | 'inapplicable'): OracleVerdict {
-  return verdict === 'inapplicable' ? 'unknown' : verdict
+function toOracleVerdict(verdict: OracleVerdict | 'inapplicable', isVacuous: boolean): OracleVerdict {
+  return verdict === 'inapplicable' || (verdict === 'holds' && isVacuous) ? 'unknown' : verdict
 }
 
 function formatProof({ explanation, labels: cast, facts: { table } }: IsolationEvidence, log: TransactionLog): string {

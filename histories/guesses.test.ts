@@ -296,7 +296,7 @@ describe('a field that may decide the verdict', () => {
 })
 
 it('warns if every read returned nil and was left out', () => {
-  expect(warningsOf(events(['read', null, {}], ['write', 1, {}]))).toEqual([expect.stringContaining('No read was checked')])
+  expect(warningsOf(events(['read', null, {}], ['write', 1, {}]))).toEqual([expect.stringContaining('every completed read returned nil')])
 })
 
 describe('the values that writes return', () => {

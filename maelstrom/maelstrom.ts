@@ -14,6 +14,7 @@ import { shellQuote } from '../core/text/shell-quote.ts'
 import { requirePosix } from '../io/posix.ts'
 import { ProcessReaper } from '../io/reaper.ts'
 import { isolationLevelOf, isolationLevels } from '../properties/index.ts'
+import { type CaveatSet, mergeCaveatSets, noCaveats, toWarnings } from '../properties/review/caveat.ts'
 import { nodeNames, type ScheduleDocument, type ScheduleVersion, scheduleVersion } from './document.ts'
 import { createScheduler, type ScheduleStrategy } from './explorer.ts'
 import { type Faults, type MessageTypes, warnOfLateMessages, warnOfUnusedFaults } from './faults.ts'
@@ -305,6 +306,8 @@ class ScheduleRunner {
   /** The faults of all runs that affected a message. */
   readonly #faults = { drops: 0, duplicates: 0, partitions: 0 }
   readonly #nodeWarnings: Set<string> = new Set()
+  /** The merged caveats of the histories that were checked. */
+  #histories: CaveatSet = noCaveats
   readonly #messageTypes: MessageTypes = { schedule: new Set(), recovery: new Set() }
   #prestarted: StartedNodes | null = null
 
@@ -392,7 +395,8 @@ class ScheduleRunner {
       return linkDeprecatedMembers('MaelstromRun', { ...simulated, seed, result: null, wrong: fault.kind, reason: fault.message })
     if (interrupted)
       return linkDeprecatedMembers('MaelstromRun', { ...simulated, seed, result: null, wrong: null, reason: 'it was interrupted' })
-    const result = workload.check(simulated, level === undefined ? {} : { level })
+    const { review = noCaveats, ...result } = workload.check(simulated, level === undefined ? {} : { level })
+    this.#histories = mergeCaveatSets(this.#histories, review)
     return linkDeprecatedMembers('MaelstromRun', {
       ...simulated,
       seed,
@@ -430,6 +434,7 @@ class ScheduleRunner {
         ...warnOfUnusedFaults(this.#options, this.nodes, verdict === 'violated' ? null : this.#faults),
         ...(verdict === 'holds' && (drops || duplicates || partitions) ? warnOfLateMessages(this.#messageTypes) : []),
         ...this.#nodeWarnings,
+        ...(verdict === 'holds' ? toWarnings(this.#histories.caveats) : []),
       ],
       ...(verdict === 'holds' && { faults: { ...this.#faults } }),
     }

@@ -22,6 +22,7 @@ import {
 import { checkRecordedInvariant, type InvariantOptions } from '../../histories/verdicts/invariant.ts'
 import { checkRecordedIsolation, type IsolationMatcherOptions } from '../../histories/verdicts/isolation.ts'
 import type { IsolationLevel, Spec, Value, WorkloadName } from '../../properties/index.ts'
+import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { FuzzOptions } from '../../traces/fuzz/fuzz.ts'
 import type { Target } from '../../traces/replay/target.ts'
@@ -132,13 +133,14 @@ function passes(isNegated: boolean, verdict: Verdict, wanted: Verdict): boolean 
 function toOutcome(
   isNegated: boolean,
   level: string,
-  { verdict, text, save, warnings, vacuity }: RecordingVerdict,
+  { verdict, text, save, caveats }: RecordingVerdict,
   options: ReportingOptions,
 ): AssertionOutcome {
+  const [warnings, vacuity] = [toWarnings(caveats), findVacuity(caveats)]
   const isVacuous = verdict === 'holds' && vacuity !== null
   const pass = isVacuous ? isNegated : verdict === 'holds' || (verdict !== 'violated' && isNegated)
   const saved = pass === isNegated || (options.failOnWarning && warnings.length > 0) ? save() : ''
-  if (isVacuous) return { pass, message: () => `nothing was checked, because ${vacuity}; await the calls, or fix their errors\n${saved}` }
+  if (isVacuous) return { pass, message: () => `nothing was checked; await the calls, or fix their errors\n${vacuity}\n${saved}` }
   const expected = verdict === 'holds' && isNegated ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
   return applyCaveats(isNegated, level, { pass, message: () => `${expected}${text()}${saved}` }, { warnings }, options)
 }

@@ -1,9 +1,9 @@
 /** Handles checks for which a history's times are insufficient: missing, in an ambiguous unit, or tied. */
 import { clock } from '../../core/clock.ts'
 import { withTimeLeft } from '../../core/history-options.ts'
+import { checkLevel } from '../../properties/check-level.ts'
 import type { ConsistencyResult, History, LevelName, Operation, Spec, VerifyOperationsOptions } from '../../properties/index.ts'
 import { finalStateLevels, sessionLevels } from '../../properties/levels/names.ts'
-import { checkWithWarnings } from '../../properties/verify.ts'
 import type { HistoryFiles } from './history-files.ts'
 import { openTiesReason, settleOpenTies } from './ties.ts'
 
@@ -21,7 +21,7 @@ export function checkWithTimes(
   const withoutVerdict = verdictIfTimesMissing(open, operations, spec, options)
   if (withoutVerdict !== null) return withoutVerdict
   const started = clock.now()
-  const result = checkWithWarnings(operations, spec, options)
+  const result = checkLevel(operations, spec, options)
   const { decision, level } = result
   if (decision.verdict !== 'violated' || !open.ties.hasOpenTies || !dependsOnRealTime(level, options.versions)) return result
   const elapsed = (): number => (clock.now() - started) / 1000
@@ -30,11 +30,7 @@ export function checkWithTimes(
   )
   if (settled === 'open' && sessionLevels.includes(level)) {
     // A violation in causal order stands however the ties are resolved.
-    const causal = checkWithWarnings(
-      operations,
-      spec,
-      withTimeLeft<VerifyOperationsOptions>({ ...options, versions: 'sequential' }, elapsed()),
-    )
+    const causal = checkLevel(operations, spec, withTimeLeft<VerifyOperationsOptions>({ ...options, versions: 'sequential' }, elapsed()))
     if (causal.verdict === 'violated') return causal
   }
   if (settled === 'open') return inapplicableVerdict(operations, spec, options, openTiesReason)
@@ -63,7 +59,7 @@ function checkReordered(
   }))
   moved.sort((a, b) => a.call - b.call)
   const reordered = moved.map(({ original, ...interval }, id) => ({ ...original, ...interval, id }))
-  const result = checkWithWarnings(reordered, spec, options)
+  const result = checkLevel(reordered, spec, options)
   const { decision } = result
   if (decision.verdict !== 'holds' || decision.witness === null) return result
   return {

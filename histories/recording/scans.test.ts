@@ -162,7 +162,7 @@ describe('scans in the recorder', () => {
     expect(evidence?.name).toBe('G2')
     expect(historyKind(path)).toBe('transactions')
     expect(collectFirstEvidence(verifyTransactionsFile(path).result)?.explanation).toEqual(evidence?.explanation)
-    expect(checkRecordedIsolation(record, 'repeatable-read')).toMatchObject({ verdict: 'holds', vacuity: null })
+    expect(checkRecordedIsolation(record, 'repeatable-read')).toMatchObject({ verdict: 'holds', caveats: [] })
   })
 
   it('rejects a function as the predicate, and rows that are not pairs', () => {

@@ -2,7 +2,7 @@
 import { HistoryError, isHistoryError } from '../../core/history-error.ts'
 import { type LimitOptions, withTimeLeft } from '../../core/history-options.ts'
 import type { ConsistencyResult } from '../../properties/index.ts'
-import { UnexplainedResultsError } from '../../properties/update-results.ts'
+import { UnexplainedResultsError } from '../../properties/review/update-results.ts'
 import { type Ambiguity, describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
 
 type LevelVerdict = ConsistencyResult['verdict']

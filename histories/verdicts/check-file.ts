@@ -3,9 +3,9 @@ import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { pickOptions, withTimeLeft } from '../../core/history-options.ts'
 import { type HistoryEvent, operations as pairs } from '../../properties/history.ts'
-import { HistorySurvey } from '../../properties/history-survey.ts'
 import { isWithoutEffect, operationOf } from '../../properties/operation.ts'
-import { describeMissingPartition } from '../../properties/partition.ts'
+import { toWarnings } from '../../properties/review/caveat.ts'
+import { HistorySurvey } from '../../properties/review/history-survey.ts'
 import { suggestTransferMapping } from '../formats/argument-members.ts'
 import { formats } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
@@ -29,9 +29,6 @@ import { noteRefusals, withRefusals } from './refusals.ts'
 import { resolveReading } from './resolve-reading.ts'
 import { suggestOperationMapping } from './unknown-operations.ts'
 
-const allReadsUnknownWarning =
-  'No read was checked, because every read returned nil, which is treated as an unknown result. If nil means that there was no value, add --nil value.'
-
 const stalledStreamWarning = 'The history was checked in memory despite --stream, because the streamed search stalled.'
 
 /**
@@ -49,22 +46,27 @@ export function checkFile(path: string, options: VerifyFileOptions, streams: boo
   const spec = options.spec ?? inferSpec(open, peeked, file, notes, options.map)
   const reading = withRefusals(resolveReading(open.reading, options, spec), spec, notes)
   const unknownNames = new Set<string>()
-  const survey = new HistorySurvey(spec)
-  const counts = { failures: 0, failedOperations: 0, nulls: 0, reads: 0, unknownReads: 0, deletes: 0 }
+  const survey = new HistorySurvey(spec, reading)
+  const counts = { failures: 0, failedOperations: 0, nulls: 0 }
   const read = tap(peeked, (event) => {
-    const { type, f, value, observed } = event
+    const { type, f, value } = event
     survey.add(event)
     if (unknownNames.size < 10 && !Object.hasOwn(spec.operations, f)) unknownNames.add(f)
     if (type === 'fail' || value === false) counts.failures++
     if (type === 'fail' && isWithoutEffect(f, event, reading)) counts.failedOperations++
-    if (f === 'delete') counts.deletes++
-    if (type === 'ok' && spec.observers.has(f)) counts.reads++
-    if (value !== null || type !== (spec.observers.has(f) ? 'ok' : 'invoke')) return
-    counts.nulls++
-    if (reading.nil === 'unknown' && type === 'ok' && observed !== true) counts.unknownReads++
+    if (value === null && type === (spec.observers.has(f) ? 'ok' : 'invoke')) counts.nulls++
   })
   const isInitialExplicit = notes.context.initial !== undefined || open.header?.reading.initial !== undefined
-  const check: FileCheck = { open, events: read, survey, reading, isInitialExplicit, options: pickOptions(options, optionsOfEachLevel) }
+  const given = options.reading ?? {}
+  const check: FileCheck = {
+    open,
+    events: read,
+    survey,
+    reading,
+    statedReading: given,
+    isInitialExplicit,
+    options: pickOptions(options, optionsOfEachLevel),
+  }
   const reopen = (): HistoryFiles => openHistoryFiles(path, { ...pickOptions(options, readOptionNames), file }, true, notes)
   const began = clock.now()
   const run = (): ReturnType<typeof checkStreamed> => {
@@ -84,17 +86,18 @@ export function checkFile(path: string, options: VerifyFileOptions, streams: boo
     const held = checkFile(path, { ...options, ...withTimeLeft(check.options, (clock.now() - began) / 1000) }, false, notes)
     return checked === 'stalled' && options.stream ? { ...held, warnings: [stalledStreamWarning, ...held.warnings] } : held
   }
-  const { initial, warnings, ...found } = checked
+  const { initial, caveats, ...found } = checked
   const { format, independent, annotations, setAside, mended, times } = open
   const { isSorted, isOneClient } = open.found()
-  const given = options.reading ?? {}
-  const holds = found.results.some(({ verdict }) => verdict === 'holds')
-  if (holds && notes.context.alternatives === undefined) noteRefusals(survey.listOmittedFailures(given, reading), open, spec, notes)
+  // In a file, omitted failures are a question about its format, which the notes ask in terms of flags.
+  const shown = caveats.filter(({ kind }) => kind !== 'omitted-failures')
+  if (shown.length < caveats.length && notes.context.alternatives === undefined)
+    noteRefusals(survey.listOmittedFailures(given), open, spec, notes)
   const unusedOptions = [
     ...describeUnusedReadOptions(open, options),
     ...describeUnusedOptions([
       ['--fail', given.fail !== undefined && counts.failures === 0, 'no operation failed'],
-      ['--deleted', given.deleted !== undefined && counts.deletes === 0, 'no key is deleted'],
+      ['--deleted', given.deleted !== undefined && !survey.calls.has('delete'), 'no key is deleted'],
       ['--nil', given.nil !== undefined && counts.nulls === 0, 'no read returned nil'],
       [
         '--never-written',
@@ -103,10 +106,8 @@ export function checkFile(path: string, options: VerifyFileOptions, streams: boo
       ],
     ]),
   ]
-  const allReadsUnknown = counts.reads > 0 && counts.unknownReads === counts.reads ? [allReadsUnknownWarning] : []
   // A stream that stops early has not seen the events to which an option may apply.
   const isComplete = !streams || found.results.every(({ verdict }) => verdict === 'holds')
-  const objects = Math.max(...found.results.map((result) => result.objects))
   return {
     file,
     format,
@@ -120,16 +121,12 @@ export function checkFile(path: string, options: VerifyFileOptions, streams: boo
     isSorted,
     isOneClient,
     failedOperations: counts.failedOperations,
-    unknownReads: counts.unknownReads,
+    unknownReads: survey.unknownReads,
     events,
     annotations: annotations.length,
     setAside,
     mended,
-    warnings: [
-      ...new Set(warnings),
-      ...describeMissingPartition(spec, objects),
-      ...(isComplete ? [...survey.warnings, ...allReadsUnknown, ...unusedOptions] : []),
-    ],
+    warnings: [...new Set(toWarnings(shown)), ...(isComplete ? unusedOptions : [])],
     ...found,
   }
 }
@@ -146,7 +143,7 @@ export function requireValidRest(path: string, options: VerifyFileOptions, found
   const reopen = (): HistoryFiles => openHistoryFiles(path, pickOptions(options, readOptionNames), true, new ReadNotes(notes.context))
   const validate = (): void => {
     const open = reopen()
-    const survey = new HistorySurvey(spec)
+    const survey = new HistorySurvey(spec, reading)
     /** The events of each process's pending or indeterminate operation. */
     const pending = new Map<number | string, readonly HistoryEvent[]>()
     const validateOperation = (events: readonly HistoryEvent[]): void => {

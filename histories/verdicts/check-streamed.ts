@@ -4,14 +4,14 @@ import { clock } from '../../core/clock.ts'
 import { isHistoryError } from '../../core/history-error.ts'
 import { resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { keyOf } from '../../core/value.ts'
+import { checkLevel } from '../../properties/check-level.ts'
 import { nothingChecked } from '../../properties/decision.ts'
-import { suggestDeletedAsInitial } from '../../properties/deleted-as-initial.ts'
-import type { StartingPoint } from '../../properties/history-survey.ts'
 import type {
   ConsistencyResult,
   Decision,
   HistoryEvent,
   LevelName,
+  Operation,
   Reading,
   Spec,
   Value,
@@ -19,9 +19,9 @@ import type {
 } from '../../properties/index.ts'
 import { LinearizabilityStream } from '../../properties/linearizability/stream.ts'
 import { operationsOf } from '../../properties/operation.ts'
-import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
-import { verifyOperations } from '../../properties/verify.ts'
-import type { FileHeader } from '../formats/file-header.ts'
+import type { Caveat } from '../../properties/review/caveat.ts'
+import type { StartingPoint } from '../../properties/review/history-survey.ts'
+import { reviewObjects } from '../../properties/review/objects.ts'
 import { OrderError } from '../reading/event-order.ts'
 import type { HistoryFiles } from '../reading/history-files.ts'
 import { tap } from '../reading/tap.ts'
@@ -86,12 +86,25 @@ export function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canH
     if (relaxed?.verdict !== 'violated') result = inapplicableVerdict([], spec, check.options, `${openTiesReason}, or add --no-stream`)
   }
   const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
-  const explained = withEvidence(result, () => reopen().events, length, spec, reading, options, check.open.header)
-  const verifyWith = (other: Spec): ConsistencyResult => pass(reopen().events, other)
-  const review = survey.review(explained, spec, initial === undefined ? spec.initial : initial, verifyWith)
-  const hints = suggestDeletedAsInitial(review.result, start, verifyWith)
-  const unsorted = needsIndexOrder ? ['The field "index" was ignored, because a streamed file cannot be sorted by it.'] : []
-  return { results: [review.result], operations: null, initial, warnings: [...unsorted, ...review.warnings, ...hints] }
+  const prefix = result.verdict === 'violated' && length <= maxEvidenceEvents ? readPrefix(reopen().events, length) : []
+  const about = result.key === undefined ? null : keyOf(result.key)
+  const operations = operationsOf(prefix, spec, reading).filter(({ key = null }) => about === null || keyOf(key) === about)
+  const review = reviewObjects(withEvidence(result, operations, spec, options), {
+    survey,
+    spec,
+    options,
+    statedReading: check.statedReading,
+    isStartKnown: isStartKnown(spec, options, open.header),
+    operations,
+    listEvents: () => prefix,
+    recheck: (other) => pass(reopen().events, other),
+  })
+  return { results: [review.result], operations: null, initial, caveats: [...(needsIndexOrder ? [ignoredIndex] : []), ...review.caveats] }
+}
+
+const ignoredIndex: Caveat = {
+  kind: 'ignored-input',
+  text: 'The field "index" was ignored, because a streamed file cannot be sorted by it.',
 }
 
 /**
@@ -158,33 +171,23 @@ function runStream(
 /** The most events that are read into memory to explain a streamed violation. */
 const maxEvidenceEvents = 500_000
 
-/**
- * Adds evidence to a streamed violation by reading the first `events` events again and checking them in memory. The verdict becomes unknown
- * if another initial value would explain them.
- */
+function readPrefix(events: Iterable<HistoryEvent<Value>>, length: number): HistoryEvent<Value>[] {
+  const prefix: HistoryEvent<Value>[] = []
+  for (const event of events) {
+    prefix.push(event)
+    if (prefix.length === length) break
+  }
+  return prefix
+}
+
+/** Adds evidence to a streamed violation by checking the operations that lead to it in memory. */
 function withEvidence(
   result: ConsistencyResult,
-  reread: () => Iterable<HistoryEvent<Value>>,
-  events: number,
+  operations: readonly Operation[],
   spec: Spec,
-  reading: Reading,
   options: VerifyOperationsOptions,
-  header: FileHeader | null,
 ): ConsistencyResult {
-  const { decision, key } = result
-  if (decision.verdict !== 'violated' || events > maxEvidenceEvents) return result
-  const prefix: HistoryEvent<Value>[] = []
-  for (const event of reread()) {
-    prefix.push(event)
-    if (prefix.length === events) break
-  }
-  const about = key === undefined ? null : keyOf(key)
-  const operations = operationsOf(prefix, spec, reading)
-  const concerned = about === null ? operations : operations.filter((operation) => keyOf(operation.key ?? null) === about)
-  const whole = verifyOperations(concerned, spec, { ...options, level: 'linearizable' })
-  const found = isStartKnown(spec, options, header) ? whole : reconsiderInitialValue(whole, concerned, spec, options, prefix)
-  if (found.decision.verdict === 'unknown' && found.decision.limit === 'initial')
-    return { ...result, verdict: 'unknown', decision: found.decision }
-  if (found.verdict !== 'violated') return result
-  return { ...result, decision: { ...found.decision, algorithm: decision.algorithm } as Decision }
+  if (operations.length === 0) return result
+  const { decision } = checkLevel(operations, spec, options)
+  return decision.verdict === 'violated' ? { ...result, decision: { ...decision, algorithm: result.algorithm } } : result
 }

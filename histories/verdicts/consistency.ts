@@ -4,14 +4,14 @@ import { badArgument } from '../../core/errors.ts'
 import { badHistoryOption, pickOptions } from '../../core/history-options.ts'
 import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { equal } from '../../core/value.ts'
-import { noSessions } from '../../properties/decision.ts'
+import { lacksOperations } from '../../properties/decision.ts'
 import { type EventList, numberEvents } from '../../properties/history.ts'
 import type { ConsistencyResult, History, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
+import type { Caveat, CaveatSet } from '../../properties/review/caveat.ts'
+import { reconsiderInitialValue } from '../../properties/review/unknown-start.ts'
 import { specs } from '../../properties/specs/index.ts'
-import { reconsiderInitialValue } from '../../properties/unknown-start.ts'
-import { verifyAndSurvey, verifyOperationsOptionNames, verifyOptionNames } from '../../properties/verify.ts'
+import { reviewHistory, verifyOperationsOptionNames, verifyOptionNames } from '../../properties/verify.ts'
 import { showConsistency } from '../drawing/show-history.ts'
 import type { SavedCheck } from '../formats/file-header.ts'
 import type { Recorder } from '../recording/recorder.ts'
@@ -37,9 +37,7 @@ export interface RecordingVerdict {
   readonly text: () => string
   /** Saves the history if the `save` option is set, and returns a line for the failure message; otherwise returns an empty string. */
   readonly save: () => string
-  readonly warnings: readonly string[]
-  /** Why a verdict of `holds` would prove nothing, as when every read threw; null if it is meaningful. */
-  readonly vacuity: string | null
+  readonly caveats: readonly Caveat[]
 }
 
 /** How the calls of one kind, reads or updates, have fared. */
@@ -61,19 +59,18 @@ export function checkRecordedConsistency<S extends Value>(
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConsistencyOptions = {},
-): RecordingVerdict & { readonly isEmpty: boolean; readonly reads: CallSummary; readonly updates: CallSummary } {
+): RecordingVerdict & CaveatSet & { readonly isEmpty: boolean; readonly reads: CallSummary; readonly updates: CallSummary } {
   validateOptions('matcher', options, consistencyOptionNames, badHistoryOption)
   const events = eventsOf(recorded)
   const { save, ...verifying } = options
-  const { result, survey } = verifyAndSurvey(events, spec as unknown as Spec, { level, ...verifying })
-  const updates = summarizeUpdates(events, spec as unknown as Spec, options)
+  const { result, caveats, refuted } = reviewHistory(events, spec, { level, ...verifying })
   return {
     verdict: result.verdict,
-    isEmpty: result.decision === noSessions || (result.decision.verdict === 'unknown' && result.decision.limit === null),
-    reads: { hasSucceeded: survey.hasRead, failure: survey.failedReads },
-    updates,
-    vacuity: survey.failedReads ?? updates.failure,
-    warnings: [...result.warnings, ...describePendingCalls(recorded)],
+    isEmpty: lacksOperations(result),
+    caveats: [...caveats, ...describePendingCalls(recorded)],
+    refuted,
+    reads: { hasSucceeded: refuted.includes('no-reads'), failure: caveats.find(({ kind }) => kind === 'no-reads')?.text ?? null },
+    updates: { hasSucceeded: refuted.includes('no-updates'), failure: caveats.find(({ kind }) => kind === 'no-updates')?.text ?? null },
     text: () => {
       const history = numberEvents(events)
       const operations = operationsOf(history, spec as unknown as Spec, options.reading)
@@ -97,25 +94,6 @@ function describeCheck(spec: Spec, { reading, initial = reading?.initial }: Cons
 }
 
 /**
- * Reports whether any update has succeeded. An update counts as successful if its outcome is visible, in its own completion or in a read.
- */
-function summarizeUpdates(
-  history: EventList,
-  spec: Spec,
-  { reading, initial = reading?.initial === undefined ? spec.initial : reading.initial }: ConsistencyOptions,
-): CallSummary {
-  const showsUpdate = ({ type, f, value = null }: EventList[number]): boolean =>
-    spec.observers.has(f)
-      ? type === 'ok' && value !== null && !equal(value as Value, initial)
-      : type === 'ok' || (type === 'fail' && reading?.fail !== undefined && reading.fail !== 'did-not-happen')
-  const hasSucceeded = history.some(showsUpdate)
-  const updates = hasSucceeded ? [] : history.filter(({ type, f }) => type === 'invoke' && !spec.observers.has(f))
-  if (updates.length === 0) return { hasSucceeded, failure: null }
-  const names = [...new Set(updates.map(({ f }) => f))].join(' or ')
-  return { hasSucceeded, failure: `no update succeeded: ${plural(updates.length, 'call')} of ${names} failed or never completed` }
-}
-
-/**
  * Returns the history of a recorder, or the argument if it is a history.
  * @throws TypeError for any other value, and for a recorder in which no call succeeded, whose history would pass every test
  */
@@ -136,10 +114,11 @@ function eventsOf(recorded: unknown): EventList {
 }
 
 /** The warning for a recorder whose calls have not all returned, which usually means that an `await` is missing. */
-export function describePendingCalls(recorded: unknown): string[] {
+export function describePendingCalls(recorded: unknown): Caveat[] {
   if (!isRecorder(recorded)) return []
   const pending = recorded.history.reduce((open, { type }) => open + (type === 'invoke' ? 1 : -1), 0)
-  return pending === 0 ? [] : [`The results of ${plural(pending, 'pending call')} were not checked. Is an await missing?`]
+  if (pending === 0) return []
+  return [{ kind: 'ignored-input', text: `The results of ${plural(pending, 'pending call')} were not checked. Is an await missing?` }]
 }
 
 function isRecorder(recorded: unknown): recorded is Pick<Recorder, 'history'> {

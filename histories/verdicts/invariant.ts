@@ -8,7 +8,6 @@ import { suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
 import type { History, Value } from '../../properties/index.ts'
 import { type WorkloadName, type WorkloadOptions, workloadOptionNames, workloads } from '../../properties/isolation/workloads/index.ts'
-import { describeWorkloadWarnings } from '../../properties/isolation/workloads/warnings.ts'
 import { showWorkload } from '../drawing/show-workload.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
 import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
@@ -35,16 +34,12 @@ export function checkRecordedInvariant<Name extends WorkloadName>(
   const { save, failOnWarning: _, ...checkOptions } = options
   validateOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true, failOnWarning: true }, badHistoryOption)
   const started = clock.now()
-  const result = workloads[model](history, checkOptions as WorkloadOptions[Name])
-  // Without a read, the invariant holds only vacuously.
-  const decision = result.isUnread && result.verdict === 'holds' ? { ...result, verdict: 'unknown' as const } : result
+  const decision = workloads[model](history, checkOptions as WorkloadOptions[Name])
   const seconds = (clock.now() - started) / 1000
-  const reads = history.filter(({ f }) => f === 'read' || f === 'poll')
   return {
     verdict: decision.verdict,
     text: () => showWorkload({ model, history, decision, seconds }, { colours: false }),
-    warnings: [...describePendingCalls(recorded), ...describeWorkloadWarnings(decision)],
-    vacuity: reads.length > 0 && reads.every(({ type }) => type !== 'ok') ? 'no read succeeded: all failed or never completed' : null,
+    caveats: [...(decision.caveats ?? []), ...describePendingCalls(recorded)],
     save: () => saveAndDescribe(history, save),
   }
 }

@@ -3,14 +3,14 @@
 import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { type OptionRules, validateOptions } from '../../core/options.ts'
-import type { History, IsolationLevel, IsolationOptions, Transaction, Value } from '../../properties/index.ts'
+import type { History, IsolationLevel, IsolationOptions, Value } from '../../properties/index.ts'
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
 import { isolationOptionNames } from '../../properties/isolation/verify-isolation.ts'
 import { showIsolation } from '../drawing/show-isolation.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
 import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
-import { verifyWithExistingRows, warnOfReordering } from './review-isolation.ts'
+import { reviewUserTransactions } from './review-isolation.ts'
 
 /** The options of the assertions about isolation levels. */
 export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'>, Pick<SharedCheckOptions, 'failOnWarning'> {
@@ -32,29 +32,14 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
   validateOptions('matcher', options, optionNames, badHistoryOption)
   const history = historyOf(recorded)
   const { save, initial, failOnWarning: _, ...verifyOptions } = options
-  const transactions = [...transactionsOf(history as History<Value>)]
-  const table = tableOf(transactions, initial === undefined ? {} : { initial })
-  const result = verifyWithExistingRows(table, { ...verifyOptions, levels: [level] }, initial)
+  const table = tableOf(transactionsOf(history as History<Value>), initial === undefined ? {} : { initial })
+  const { result, caveats } = reviewUserTransactions(table, { ...verifyOptions, levels: [level] }, initial)
   const { neverWritten } = verifyOptions
   const reading = { ...(neverWritten && { neverWritten }), ...(initial !== undefined && { initial }) }
   return {
     verdict: result.levels[0]?.verdict ?? 'unknown',
     text: () => showIsolation(result, { model: 'transactions', colours: false, hint: 'raise timeMs, or check a shorter history' }),
-    warnings: [...describePendingCalls(recorded), ...warnOfReordering(table, verifyOptions, result)],
-    vacuity: describeFailedReads(transactions),
+    caveats: [...caveats, ...describePendingCalls(recorded)],
     save: () => saveAndDescribe(history, save, Object.keys(reading).length === 0 ? undefined : { reading }),
   }
-}
-
-/**
- * Returns a message if reads may have been tried but none succeeded, and otherwise null. A read that throws is never recorded, so any
- * transaction that ended in an error without a step, or has not ended, may have tried one.
- */
-function describeFailedReads(transactions: readonly Transaction[]): string | null {
-  const reads = ({ steps }: Transaction): boolean => steps.some(({ f }) => f === 'read' || f === 'scan')
-  if (transactions.some((one) => one.status === 'committed' && reads(one))) return null
-  const failed = transactions.some(
-    (one) => one.status === 'unknown' || (one.status === 'aborted' && (one.steps.length === 0 || reads(one))),
-  )
-  return failed ? 'no read succeeded: no committed transaction contains a read, and the others failed or never completed' : null
 }

@@ -5,13 +5,14 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { type IsolationOptions, showIsolation, tableOf, verifyFile } from '../../api/histories.ts'
 import { simulateTransfers } from '../../properties/isolation/testing/transfers.ts'
 import { parseTransactions } from '../../properties/isolation/testing/written-transactions.ts'
-import { verifyWithExistingRows, warnOfReordering } from './review-isolation.ts'
+import { toWarnings } from '../../properties/review/caveat.ts'
+import { reviewUserTransactions } from './review-isolation.ts'
 
 function check(lines: readonly string[], options: IsolationOptions = {}) {
   const table = tableOf(parseTransactions(lines.join('\n')))
-  const result = verifyWithExistingRows(table, options)
+  const { result, caveats } = reviewUserTransactions(table, options)
   const text = showIsolation(result, { model: 'rw-register', width: 1000 })
-  return { verdict: result.levels[0]?.verdict, text, warnings: warnOfReordering(table, options, result) }
+  return { verdict: result.levels[0]?.verdict, text, warnings: toWarnings(caveats) }
 }
 
 describe('on rows that were inserted one by one', () => {
@@ -62,8 +63,8 @@ describe('rows that predate the history', () => {
 
   it.each([1, 2, 3, 4, 5, 6, 7, 8])('cause no false alarm in transfers that restore their balances (seed %i)', (seed) => {
     const table = tableOf(simulateTransfers({ count: 60, accounts: 3, maxAmount: 1, seed }).filter(({ process }) => process !== 'setup'))
-    expect(verifyWithExistingRows(table, {}).levels[0]?.verdict).not.toBe('violated')
-    expect(verifyWithExistingRows(table, { neverWritten: 'ignored', versions: 'real-time' }).levels[0]?.verdict).toBe('holds')
+    expect(reviewUserTransactions(table, {}).result.levels[0]?.verdict).not.toBe('violated')
+    expect(reviewUserTransactions(table, { neverWritten: 'ignored', versions: 'real-time' }).result.levels[0]?.verdict).toBe('holds')
   })
 })
 

@@ -1,6 +1,8 @@
 /** Definitions shared by the in-memory and the streaming check of a file. */
-import type { HistorySurvey, StartingPoint } from '../../properties/history-survey.ts'
+
 import type { HistoryEvent, Reading, Spec, Value, VerifyOperationsOptions } from '../../properties/index.ts'
+import type { Caveat } from '../../properties/review/caveat.ts'
+import type { HistorySurvey, StartingPoint } from '../../properties/review/history-survey.ts'
 import { specs } from '../../properties/specs/index.ts'
 import type { FileHeader } from '../formats/file-header.ts'
 import type { HistoryFiles } from '../reading/history-files.ts'
@@ -13,11 +15,14 @@ export interface FileCheck {
   readonly events: Iterable<HistoryEvent<Value>>
   readonly survey: HistorySurvey
   readonly reading: Reading
+  /** The parts of `reading` that the options state. */
+  readonly statedReading: Reading
   readonly isInitialExplicit: boolean
   readonly options: VerifyOperationsOptions
 }
 
-export interface FileCheckResult extends Pick<FileVerdict, 'results' | 'operations' | 'unwrittenReads' | 'warnings'> {
+export interface FileCheckResult extends Pick<FileVerdict, 'results' | 'operations' | 'unwrittenReads'> {
+  readonly caveats: readonly Caveat[]
   readonly initial: Value | undefined
 }
 

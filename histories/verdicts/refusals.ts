@@ -5,8 +5,8 @@
 
 import type { FailReading } from '../../core/history-options.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
-import { describeOmittedFailures } from '../../properties/history-survey.ts'
 import type { Reading, Spec } from '../../properties/index.ts'
+import { describeOmittedFailures } from '../../properties/review/objects.ts'
 import { isRowFormat } from '../formats/formats.ts'
 import type { ReadNotes } from '../formats/read-notes.ts'
 import type { HistoryFiles } from '../reading/history-files.ts'

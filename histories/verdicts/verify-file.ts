@@ -6,7 +6,7 @@ import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
-import { withAmbiguity } from '../../properties/decision.ts'
+import { isUnopposed, withAmbiguity } from '../../properties/decision.ts'
 import type { ConsistencyResult, HistoryEvent, Value } from '../../properties/index.ts'
 import { isCustomSpec } from '../../properties/specs/index.ts'
 import { taggedKeyValue } from '../../properties/specs/tagged.ts'
@@ -85,10 +85,10 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
   })
 }
 
-/** Returns a warning if a level holds only because the format's default treats a read of nil as one with an unknown result. */
+/** Returns a warning if a violation is missed only because the format's default treats a read of nil as one with an unknown result. */
 function warnOfSkippedReads(path: string, options: VerifyFileOptions, found: CheckedFile, streams: boolean, notes: ReadNotes): string[] {
   const { spec, results, unknownReads } = found
-  const levels = results.flatMap(({ level, verdict }) => (verdict === 'holds' ? [level] : []))
+  const levels = results.filter(isUnopposed).map(({ level }) => level)
   const spentSeconds = results.reduce((sum, { seconds }) => sum + seconds, 0)
   const limited = limitRecheck(options, spentSeconds, levels.length)
   if (!unknownReads || options.reading?.nil !== undefined || levels.length === 0 || limited === null) return []
@@ -97,7 +97,7 @@ function warnOfSkippedReads(path: string, options: VerifyFileOptions, found: Che
     for (const { level, decision } of checkFile(path, stricter, streams, new ReadNotes(notes.context)).results) {
       if (decision.verdict !== 'violated' || !decision.core.some(({ f, output }) => output === null && spec.observers.has(f))) continue
       const anomaly = decision.sentence.replace(/\.$/, '')
-      return [`The pass depends on skipping the reads that returned nil. With --nil value, ${level} is violated: ${anomaly}.`]
+      return [`The verdict depends on skipping the reads that returned nil. With --nil value, ${level} is violated: ${anomaly}.`]
     }
   } catch (error) {
     // Nil is not a valid result of this specification, or the file could not be read in time.

@@ -5,6 +5,7 @@ import { badHistoryOption, pickOptions } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
 import type { IsolationOptions, IsolationResult, LevelResult, Value } from '../../properties/index.ts'
 import { isolationOptionNames } from '../../properties/isolation/verify-isolation.ts'
+import { toWarnings } from '../../properties/review/caveat.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
@@ -13,7 +14,7 @@ import { historyName, type ReadFileOptions } from '../reading/history-files.ts'
 import { readTransactionsWith, type TransactionModel, transactionOptionNames } from '../reading/read-transactions.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
-import { verifyWithExistingRows, warnOfReordering } from './review-isolation.ts'
+import { reviewUserTransactions } from './review-isolation.ts'
 
 export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {
   /** Overrides the model, which is otherwise inferred from the steps. */
@@ -77,10 +78,10 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
   if (options.initial !== undefined && model === 'list-append')
     throw new HistoryError('option', `--initial: applies only to rw-register, because list-append lists start empty; remove it`)
   const checkOptions = { ...pickOptions(options, isolationOptionNames), ...(neverWritten && { neverWritten }) }
-  const result = verifyWithExistingRows(table, checkOptions, initial)
+  const { result, caveats } = reviewUserTransactions(table, checkOptions, initial)
   const verdictsOf = ({ levels }: IsolationResult): LevelResult['verdict'][] => levels.map(({ verdict }) => verdict)
   const review = reviewAmbiguities(notes, verdictsOf(result), (other) =>
-    verdictsOf(verifyWithExistingRows(readWith(other).read.table, checkOptions, initial)),
+    verdictsOf(reviewUserTransactions(readWith(other).read.table, checkOptions, initial).result),
   )
   return linkDeprecatedMembers('TransactionsVerdict', {
     kind: 'transactions' as const,
@@ -93,7 +94,7 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
     mended,
     reading: { neverWritten: neverWritten ?? 'violation', ...(versions && { versions }), ...(initial === undefined ? {} : { initial }) },
     ...(notes.map && { map: notes.map }),
-    warnings: [...notes.warnings, ...review.warnings, ...warnings, ...warnOfReordering(table, checkOptions, result)],
+    warnings: [...notes.warnings, ...review.warnings, ...warnings, ...toWarnings(caveats)],
     result,
   })
 }

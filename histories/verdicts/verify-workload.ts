@@ -10,7 +10,7 @@ import { isList, isRecord, keyOf } from '../../core/value.ts'
 import type { HistoryEvent, Reading, Value, WorkloadDecision, WorkloadName } from '../../properties/index.ts'
 import { workloads } from '../../properties/isolation/workloads/index.ts'
 import { UnknownOperationsError } from '../../properties/isolation/workloads/objects.ts'
-import { describeWorkloadWarnings } from '../../properties/isolation/workloads/warnings.ts'
+import { toWarnings } from '../../properties/review/caveat.ts'
 import { suggestTransferMapping } from '../formats/argument-members.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
@@ -157,7 +157,7 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
       ...describeUnusedReadOptions(open, options),
       ...describeUnusedOptions([['--nil', nil !== undefined && !history.some(isNilRead), 'no read returned nil']]),
       ...describeSkippedReads(history, nil),
-      ...describeWorkloadWarnings(decision),
+      ...toWarnings(decision.caveats ?? []),
     ],
     decision,
     seconds: (clock.now() - started) / 1000,

@@ -2,7 +2,9 @@
 import type { Random } from '../../core/random.ts'
 import { isList } from '../../core/value.ts'
 import { showConsistency } from '../../histories/drawing/show-history.ts'
-import { casRegister, operationsOf, type Spec, type Value, verify } from '../../properties/index.ts'
+import { casRegister, operationsOf, type Spec, type Value } from '../../properties/index.ts'
+import { hasUpdated } from '../../properties/review/caveat.ts'
+import { reviewHistory } from '../../properties/verify.ts'
 import {
   type ClientRequest,
   completedRequests,
@@ -50,8 +52,7 @@ function generateOperations(random: Random, count: number): readonly ClientReque
 }
 
 function checkLinKv({ history }: ObservedRun): WorkloadResult {
-  const result = verify(history, casRegister)
-  const writes = completedRequests(history, 'write').length
+  const { result, ...review } = reviewHistory(history, casRegister)
   const swaps = completedRequests(history, 'cas').length
   const { decision, verdict, key } = result
   const reason =
@@ -62,7 +63,8 @@ function checkLinKv({ history }: ObservedRun): WorkloadResult {
         : `${result.operations} operations on ${result.objects} keys are linearizable`
   return {
     verdict: verdict === 'inapplicable' ? 'unknown' : verdict,
-    checked: writes + swaps === 0 ? 0 : completedRequests(history, 'read').length + swaps,
+    checked: verdict === 'violated' || hasUpdated(review) ? completedRequests(history, 'read').length + swaps : 0,
+    review,
     reason: key === undefined || decision.verdict !== 'violated' ? reason : `key ${JSON.stringify(key)}: ${reason}`,
     show: (options) => showConsistency(result, { ...options, operations: operationsOf(history, casRegister as unknown as Spec) }),
   }

@@ -2,8 +2,10 @@
 import type { Random } from '../../core/random.ts'
 import { isList } from '../../core/value.ts'
 import { isolationReason, showIsolation } from '../../histories/drawing/show-isolation.ts'
-import { equal, isolationLevelOf, showValue, tableOf, transactionsOf, type Value, verifyIsolation } from '../../properties/index.ts'
+import { equal, isolationLevelOf, showValue, tableOf, transactionsOf, type Value } from '../../properties/index.ts'
+import { reviewIsolation } from '../../properties/isolation/verify-isolation.ts'
 import { integerOf } from '../../properties/isolation/workloads/integer.ts'
+import { hasUpdated } from '../../properties/review/caveat.ts'
 import {
   BadAnswer,
   type ClientRequest,
@@ -71,13 +73,14 @@ function isFilledIn(write: Write, requested: Value, answered: Value): boolean {
 
 function checkTransactions(write: Write, { history }: ObservedRun, { level = defaultLevel }: WorkloadCheckOptions): WorkloadResult {
   const name = isolationLevelOf(level) ?? defaultLevel
-  const result = verifyIsolation(tableOf(transactionsOf(history)), { levels: [name] })
+  const { result, ...review } = reviewIsolation(tableOf(transactionsOf(history)), { levels: [name] })
   const [checked] = result.levels
   const verdict = checked?.verdict === 'holds' || checked?.verdict === 'violated' ? checked.verdict : 'unknown'
   const steps = completedRequests(history, 'txn').flatMap(({ result }) => result as readonly (readonly Value[])[])
   return {
     verdict,
-    checked: steps.some(([f]) => f === write) ? steps.filter(([f]) => f === 'r').length : 0,
+    checked: verdict === 'violated' || hasUpdated(review) ? steps.filter(([f]) => f === 'r').length : 0,
+    review,
     reason:
       verdict === 'violated' ? isolationReason(result) : `${result.transactions.committed} committed transactions: ${name} ${verdict}`,
     show: (options) => showIsolation(result, { ...options, model: write === 'append' ? 'list-append' : 'rw-register' }),

@@ -3,6 +3,7 @@ import type { Random } from '../../core/random.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { HistoryEvent, OracleVerdict, Value } from '../../properties/index.ts'
 import type { Integer } from '../../properties/isolation/workloads/integer.ts'
+import type { CaveatSet } from '../../properties/review/caveat.ts'
 import { type Body, bodyText } from '../message.ts'
 
 export interface ClientRequest {
@@ -64,6 +65,11 @@ export interface WorkloadResult {
   readonly reason: string
   /** The number of replies that could have revealed a violation. It is 0 if, for example, all requests were refused. */
   readonly checked: number
+  /**
+   * The caveats of the verdict, if it is that of a consistency or isolation level.
+   * @hidden
+   */
+  readonly review?: CaveatSet
   /** Formats the evidence for printing. */
   show(options: TextOptions): string
 }

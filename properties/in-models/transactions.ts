@@ -10,7 +10,7 @@ import { meaningOf } from '../isolation/lattice.ts'
 import type { IsolationLevel } from '../isolation/level.ts'
 import { tableOf } from '../isolation/table/table-builder.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../isolation/table/transaction.ts'
-import { verifyIsolation } from '../isolation/verify-isolation.ts'
+import { decideIsolation } from '../isolation/verify-isolation.ts'
 import { type Answer, findByProcess, type Plain, type Process, throwMalformed, withEntry, withoutProcess } from './monitor.ts'
 
 interface RunningTransaction {
@@ -156,7 +156,7 @@ function sortCanonically(ended: readonly EndedTransaction[], tracksSessions: boo
 
 function checkIsolation({ running, ended }: TransactionsValue, level: IsolationLevel, tracksTime: boolean): Answer {
   const open = running.map((entry): EndedTransaction => ({ ...entry, status: 'unknown', ended: 0 }))
-  const result = verifyIsolation(tableOf([...ended, ...open].map((entry, at) => transactionOf(entry, tracksTime, at >= ended.length))), {
+  const result = decideIsolation(tableOf([...ended, ...open].map((entry, at) => transactionOf(entry, tracksTime, at >= ended.length))), {
     levels: [level],
   })
   const [found] = result.levels

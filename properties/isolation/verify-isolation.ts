@@ -7,12 +7,16 @@
  */
 
 import { Budget, withinLimits } from '../../core/budget.ts'
+import type { SharedCheckResult } from '../../core/caveats.ts'
 import { clock } from '../../core/clock.ts'
 import { sortBy } from '../../core/collections.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption, type LimitOptions, limitOptionRules, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
 import { type OptionRules, validateOptions } from '../../core/options.ts'
+import { toWarnings } from '../review/caveat.ts'
+import type { Review } from '../review/rule.ts'
+import { reviewTransactions } from '../review/transactions.ts'
 import type { Anomaly, AnomalyName } from './anomaly.ts'
 import { checkAmbiguousReads, type IsolationDetail } from './check-ambiguous-reads.ts'
 import { findCycleAnomalies } from './cycles/cycle-anomalies.ts'
@@ -53,7 +57,7 @@ export const isolationOptionNames: OptionRules<IsolationOptions> = {
 
 /**
  * Checks a table of transactions against isolation levels, and reports its anomalies. A level is `unknown` if a limit is reached or the
- * history has nothing to check.
+ * history has nothing to check. The result has `warnings` if no read or no write was committed.
  *
  * @throws HistoryError `option` for an unknown level
  * @example
@@ -61,7 +65,21 @@ export const isolationOptionNames: OptionRules<IsolationOptions> = {
  * const { levels } = verifyIsolation(table, { levels: ['snapshot-isolation', 'serializable'] })
  * for (const { level, verdict } of levels) console.log(level, verdict)
  */
-export function verifyIsolation(table: TransactionTable, options: IsolationOptions = {}): IsolationResult {
+export function verifyIsolation(
+  table: TransactionTable,
+  options: IsolationOptions = {},
+): IsolationResult & Pick<SharedCheckResult, 'warnings'> {
+  const { result, caveats } = reviewIsolation(table, options)
+  return Object.assign(result, { warnings: toWarnings(caveats) })
+}
+
+/** Like `verifyIsolation`, but returns the caveats with their kinds. */
+export function reviewIsolation(table: TransactionTable, options: IsolationOptions): Review<IsolationResult> {
+  return reviewTransactions(decideIsolation(table, options), { table, options })
+}
+
+/** Returns the formal verdicts, before their review. */
+export function decideIsolation(table: TransactionTable, options: IsolationOptions): IsolationResult {
   validateOptions('verifyIsolation', options, isolationOptionNames, badHistoryOption)
   const started = clock.now()
   const { levels = ['serializable'] } = options

@@ -146,7 +146,8 @@ describe('the counter checker', () => {
               [0, 'ok', 'read', result],
             ]),
           ]).map((event) => (event.index === open.length + 2 ? { ...event, final: true as const } : event))
-          const { verdict, warnings = [] } = verifyCounter(history)
+          const { verdict, caveats = [] } = verifyCounter(history)
+          const warnings = caveats.filter(({ kind }) => kind === 'tolerated-anomaly').map(({ text }) => text)
           const named = expect.stringContaining(`the value ${value} of the read at event ${open.length + 1}`)
           expect([verdict, warnings]).toEqual(['holds', hasSubsetSum(value, open) ? [] : [named]])
         }),

@@ -1,4 +1,6 @@
 /** The result types of the workload checkers. */
+
+import type { Caveat } from '../../review/caveat.ts'
 import type { LevelBase } from '../level.ts'
 
 /** One violation of the invariant of a workload. */
@@ -31,6 +33,11 @@ export interface WorkloadDecision {
   readonly operations: number
   /** A one-sentence summary of the check, or the reason for an `unknown` verdict. */
   readonly note: string
-  /** Complete sentences about operations that are suspect although the workload's rule allows them. */
+  /** Complete sentences about what a pass does not cover, and about operations that are suspect although the workload's rule allows them. */
   readonly warnings?: readonly string[]
+  /**
+   * The warnings of a pass with their kinds. The member is not enumerable, because the kinds are internal.
+   * @hidden
+   */
+  readonly caveats?: readonly Caveat[]
 }

@@ -1,5 +1,7 @@
 /** Checks a leased lock: its holders must not overlap, and its resource must accept their writes in the order in which they held it. */
-import { fencedLock, type HistoryEvent, mutex, type Value, verify } from '../../../properties/index.ts'
+import { fencedLock, type HistoryEvent, mutex, type Value } from '../../../properties/index.ts'
+import { reviewHistory } from '../../../properties/verify.ts'
+import { toHistoryFinding } from '../history-finding.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
 
 /**
@@ -30,10 +32,11 @@ export function historyOfLock(taken: readonly ReplayedStep[]): readonly HistoryE
  */
 export function checkFencedLock(history: readonly HistoryEvent<Value>[]): HistoryFinding {
   const uses = history.filter(({ f }) => f === 'use')
-  const { verdict } = verify(uses, fencedLock)
+  const review = reviewHistory(uses, fencedLock)
+  const { verdict } = review.result
   const done = uses.filter(({ type }) => type === 'ok')
   const order = done.map(({ process, value }) => `${process} as holder ${value}`).join(', then by ')
-  return { violated: verdict === 'violated', text: `fenced-lock ${verdict}: the resource was used by ${order || 'no client'}` }
+  return toHistoryFinding(review, `fenced-lock ${verdict}: the resource was used by ${order || 'no client'}`)
 }
 
 /** Builds a mutex history. A client holds the lock from the delivery of a reply that grants it until the client stops relying on it. */
@@ -52,7 +55,8 @@ export function historyOfHolders(taken: readonly ReplayedStep[]): readonly Histo
 
 /** Verifies the history against the `mutex` specification. */
 export function checkMutex(history: readonly HistoryEvent<Value>[]): HistoryFinding {
-  const { verdict } = verify(history, mutex)
+  const review = reviewHistory(history, mutex)
+  const { verdict } = review.result
   const holders = new Set<string>()
   const together: string[] = []
   for (const { process, type, f } of history) {
@@ -62,5 +66,5 @@ export function checkMutex(history: readonly HistoryEvent<Value>[]): HistoryFind
     if (holders.size > 1) together.push([...holders].join(' and '))
   }
   const [first] = together
-  return { violated: verdict === 'violated', text: `mutex ${verdict}: ${first ?? 'no two clients'} hold the lock at once` }
+  return toHistoryFinding(review, `mutex ${verdict}: ${first ?? 'no two clients'} hold the lock at once`)
 }

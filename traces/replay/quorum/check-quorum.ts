@@ -1,8 +1,10 @@
 /** Builds the client history of a quorum register and checks its consistency. */
 
-import { type HistoryEvent, type LevelName, operationsOf, register, type Value, verifyOperations } from '../../../properties/index.ts'
+import { type HistoryEvent, type LevelName, register, type Value } from '../../../properties/index.ts'
 import { findReplicaViolation } from '../../../properties/replica-guarantees.ts'
+import { reviewHistory } from '../../../properties/verify.ts'
 import { guaranteeOfProperty, listAccesses, selectLevels, sessionProperties } from '../guarantees.ts'
+import { toHistoryFinding } from '../history-finding.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
 
 /** The outcome value of a step that completes a client's request. `returns` is the value read or written. */
@@ -61,9 +63,10 @@ export function checkQuorum(history: readonly HistoryEvent<Value>[], property: s
   }
   const level = levels[property] ?? 'linearizable'
   // Timestamps order the writes of a quorum store, and they need not follow real time.
-  const { verdict } = verifyOperations(operationsOf(history, register), register, { level, versions: 'sequential' })
+  const review = reviewHistory(history, register, { level, versions: 'sequential' })
+  const { verdict } = review.result
   const reads = history.filter(({ type, f }) => type === 'ok' && f === 'read').map(({ process, value }) => `${process} read ${value}`)
   const acknowledged = history.filter(({ type, f }) => type === 'ok' && f === 'write').map(({ value }) => value ?? 'a deletion')
   const writes = acknowledged.length === 0 ? 'no write was acknowledged' : `${acknowledged.join(' and ')} acknowledged`
-  return { violated: verdict === 'violated', text: `${level} ${verdict}: ${[writes, ...reads].join(', ')}` }
+  return toHistoryFinding(review, `${level} ${verdict}: ${[writes, ...reads].join(', ')}`)
 }

@@ -9,12 +9,14 @@ import { type Envelope, ids, type Json, UserError } from '../../../checker/index
 import { registerAt } from '../../../models/raft/clients/session.ts'
 import type { RegisterCommand } from '../../../models/raft/log.ts'
 import type { Server } from '../../../models/raft/server.ts'
-import { type HistoryEvent, type LevelName, register, type Value, verify } from '../../../properties/index.ts'
+import { type HistoryEvent, type LevelName, register, type Value } from '../../../properties/index.ts'
+import { reviewHistory } from '../../../properties/verify.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
 import { shortenClientNames } from '../client-names.ts'
 import { stopAtRefusal } from '../continuation.ts'
 import { selectLevels } from '../guarantees.ts'
+import { toHistoryFinding } from '../history-finding.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { allOtherServers, type ReadResult, type RegisterMessage, type Retry } from './register-adapter.ts'
 import { registerHistory } from './register-history.ts'
@@ -288,9 +290,10 @@ function unsupportedError(of: number, why: string): UserError {
 
 /** Verifies a register history at a consistency level. */
 export function checkRegister(history: readonly HistoryEvent<Value>[], level: LevelName): HistoryFinding {
-  const { verdict, decision } = verify(history, register, { level })
+  const review = reviewHistory(history, register, { level })
+  const { verdict, decision } = review.result
   const why = decision.verdict === 'violated' ? `: ${shortenClientNames(decision.sentence)}` : ''
-  return { violated: verdict === 'violated', text: `${level} ${verdict}${why}` }
+  return toHistoryFinding(review, `${level} ${verdict}${why}`)
 }
 
 /** Formats a `ReadResult`. */

@@ -1,10 +1,12 @@
 /** Checks replication guarantees against the client history and the servers' final logs. */
 
-import { type HistoryEvent, type LevelName, register, type Value, verify } from '../../../properties/index.ts'
+import { type HistoryEvent, type LevelName, register, type Value } from '../../../properties/index.ts'
 import { findReplicaViolation } from '../../../properties/replica-guarantees.ts'
+import { reviewHistory } from '../../../properties/verify.ts'
 import type { OperationResult } from '../../../servers/operation-result.ts'
 import { shortenClientNames } from '../client-names.ts'
 import { guaranteeOfProperty, listAccesses, selectLevels } from '../guarantees.ts'
+import { toHistoryFinding } from '../history-finding.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
 import { emptyLogValue, serverName } from './replicated-server.ts'
 
@@ -76,8 +78,9 @@ export function checkReplication(history: readonly HistoryEvent<Value>[], proper
     return report(violation?.replaceAll('process ', ''))
   }
   const operations = history.filter(({ f }) => f === 'read' || f === 'write')
-  const { verdict, level, decision } = verify(operations, register, { level: levels[property] ?? 'linearizable' })
-  return decision.verdict === 'violated' ? report(shortenClientNames(decision.sentence)) : { violated: false, text: `${level} ${verdict}` }
+  const review = reviewHistory(operations, register, { level: levels[property] ?? 'linearizable' })
+  const { verdict, level, decision } = review.result
+  return toHistoryFinding(review, decision.verdict === 'violated' ? shortenClientNames(decision.sentence) : `${level} ${verdict}`)
 }
 
 function typeOf(outcome: OperationResult): 'ok' | 'fail' | 'info' {

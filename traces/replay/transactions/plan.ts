@@ -5,10 +5,20 @@
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import { transactions } from '../../../models/index.ts'
 import { type ControlName, guaranteedLevels } from '../../../models/transactions/controls/controls.ts'
-import { type HistoryEvent, type IsolationLevel, tableOf, transactionsOf, type Value, verifyIsolation } from '../../../properties/index.ts'
+import {
+  type HistoryEvent,
+  type IsolationLevel,
+  type IsolationResult,
+  tableOf,
+  transactionsOf,
+  type Value,
+} from '../../../properties/index.ts'
+import { reviewIsolation } from '../../../properties/isolation/verify-isolation.ts'
+import type { Review } from '../../../properties/review/rule.ts'
 import type { Replay } from '../../document/replay.ts'
 import { runReadyClients } from '../continuation.ts'
 import { correctStates } from '../correct-model.ts'
+import { toHistoryFinding } from '../history-finding.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, ReplayContinuation, ReplayedStep, Scenario } from '../scenario.ts'
 import { committedIn } from './committed.ts'
 import { deadlockPlan } from './deadlock.ts'
@@ -89,8 +99,9 @@ function checkSerialOutcome(history: readonly HistoryEvent<Value>[]): HistoryFin
   const retimed = [...transactionsOf(history)].map((one) =>
     one.process === observer ? { ...one, began: 2, ended: 3 } : { ...one, began: 0, ended: 1 },
   )
-  const verdict = verifyIsolation(tableOf(retimed), { levels: ['strict-serializable'] }).levels[0]?.verdict ?? 'unknown'
-  return { violated: verdict === 'violated', text: `serializable ${verdict}, given the reads and the final values` }
+  const review = reviewIsolation(tableOf(retimed), { levels: ['strict-serializable'] })
+  const verdict = review.result.levels[0]?.verdict ?? 'unknown'
+  return toHistoryFinding(review, `serializable ${verdict}, given the reads and the final values`)
 }
 
 /**
@@ -146,12 +157,16 @@ function levelOf({ trace: { constants, property } }: Replay): IsolationLevel {
   return check === 'read-committed' || check === 'snapshot-isolation' ? check : 'serializable'
 }
 
-function findAnomalies(history: readonly HistoryEvent<Value>[], level: IsolationLevel): { verdict: string; names: readonly string[] } {
-  const { levels, anomalies } = verifyIsolation(tableOf(transactionsOf(history)), { levels: [level], anomalies: true })
-  return { verdict: levels[0]?.verdict ?? 'unknown', names: [...new Set(anomalies.map(({ name }) => name))] }
+function findAnomalies(
+  history: readonly HistoryEvent<Value>[],
+  level: IsolationLevel,
+): { review: Review<IsolationResult>; names: readonly string[] } {
+  const review = reviewIsolation(tableOf(transactionsOf(history)), { levels: [level], anomalies: true })
+  return { review, names: [...new Set(review.result.anomalies.map(({ name }) => name))] }
 }
 
 export function checkIsolationLevel(history: readonly HistoryEvent<Value>[], level: IsolationLevel): HistoryFinding {
-  const { verdict, names } = findAnomalies(history, level)
-  return { violated: verdict === 'violated', text: `${level} ${verdict}${names.length > 0 ? `: ${names.join(', ')}` : ''}` }
+  const { review, names } = findAnomalies(history, level)
+  const verdict = review.result.levels[0]?.verdict ?? 'unknown'
+  return toHistoryFinding(review, `${level} ${verdict}${names.length > 0 ? `: ${names.join(', ')}` : ''}`)
 }

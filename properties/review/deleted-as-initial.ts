@@ -1,12 +1,13 @@
 /** Supports maps in which a deleted key reads as the initial value, as in a Go map whose missing keys read as 0. */
 
-import { linkDeprecatedMembers } from '../core/deprecated-members.ts'
-import { HistoryError } from '../core/history-error.ts'
-import { showValue, type Value } from '../core/value.ts'
-import type { ConsistencyResult } from './decision.ts'
-import type { Operation, Spec } from './spec.ts'
-import { pruneOf } from './spec.ts'
-import { keyValue } from './specs/key-value.ts'
+import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
+import { HistoryError } from '../../core/history-error.ts'
+import { showValue, type Value } from '../../core/value.ts'
+import type { ConsistencyResult } from '../decision.ts'
+import type { Operation, Spec } from '../spec.ts'
+import { pruneOf } from '../spec.ts'
+import { keyValue } from '../specs/key-value.ts'
+import { type Revision, warn } from './rule.ts'
 
 /**
  * Returns the specification `key-value` with a `delete` that writes `initial`.
@@ -27,19 +28,18 @@ export function withDeletedAsInitial(spec: Spec, initial: Value): Spec {
   }
 }
 
-/**
- * Returns a warning if a violation disappears when deleted keys read as the initial value.
- * @param verifyWith checks the same history against another specification
- */
+/** Warns if a violation disappears when deleted keys read as the initial value. */
 export function suggestDeletedAsInitial(
-  result: ConsistencyResult,
-  { spec, initial = spec.initial }: { readonly spec: Spec; readonly initial: Value | undefined },
-  verifyWith: (spec: Spec) => ConsistencyResult,
-): string[] {
-  if (result.verdict !== 'violated' || spec.operations !== keyValue.operations || initial === null) return []
-  if (verifyWith(withDeletedAsInitial(spec, initial)).verdict !== 'holds') return []
-  return [
+  { verdict }: ConsistencyResult,
+  spec: Spec,
+  initial: Value,
+  recheck: (spec: Spec) => ConsistencyResult,
+): Revision {
+  if (verdict !== 'violated' || spec.operations !== keyValue.operations || initial === null) return undefined
+  if (recheck(withDeletedAsInitial(spec, initial)).verdict !== 'holds') return undefined
+  return warn(
+    'deleted-as-initial',
     `The history holds if a deleted key reads as the initial value ${showValue(initial)} instead of null. If it should, add ` +
       `--deleted initial (in code, reading: { deleted: 'initial' }).`,
-  ]
+  )
 }

@@ -2,12 +2,13 @@
  * Reviews the HTTP status 409 in a store with tags. CouchDB returns it if the tag does not match. S3 returns 412 for that, and 409 for a
  * concurrent request, whatever the tag is. The specification takes it for a mismatch, which is the stricter meaning.
  */
-import { equal, type Value } from '../core/value.ts'
-import { type ConsistencyResult, withAmbiguity } from './decision.ts'
-import type { HistoryEvent } from './history.ts'
-import { hasHttpStatus, isReadName } from './outcome-fields.ts'
-import type { Apply, Operation, Spec } from './spec.ts'
-import { parseTaggedResult, taggedKeyValue } from './specs/tagged.ts'
+import { equal, type Value } from '../../core/value.ts'
+import { type ConsistencyResult, withAmbiguity } from '../decision.ts'
+import type { HistoryEvent } from '../history.ts'
+import { hasHttpStatus, isReadName } from '../outcome-fields.ts'
+import type { Apply, Operation, Spec } from '../spec.ts'
+import { parseTaggedResult, taggedKeyValue } from '../specs/tagged.ts'
+import type { Revision } from './rule.ts'
 
 export class ConflictStatuses {
   #has409 = false
@@ -26,17 +27,17 @@ export class ConflictStatuses {
    * Checks a violation again with 409 as a concurrent request. If that explains it, the verdict is unknown, unless the history shows that
    * the store reports a mismatch with 412, or names S3's error.
    */
-  review(result: ConsistencyResult, spec: Spec, verifyWith: (spec: Spec) => ConsistencyResult): ConsistencyResult {
+  review(result: ConsistencyResult, spec: Spec, recheck: (spec: Spec) => ConsistencyResult): Revision<ConsistencyResult> {
     const { decision } = result
-    if (!this.#has409 || decision.verdict !== 'violated') return result
-    const lenient = verifyWith(withConcurrentRequests(spec))
-    if (lenient.verdict === 'violated') return decision.core.some((operation) => isRefusedWith(409, operation)) ? lenient : result
-    if (this.#isLikeS3) return lenient
-    return withAmbiguity(
-      result,
+    if (!this.#has409 || decision.verdict !== 'violated') return undefined
+    const lenient = recheck(withConcurrentRequests(spec))
+    if (lenient.verdict === 'violated')
+      return decision.core.some((operation) => isRefusedWith(409, operation)) ? { result: lenient } : undefined
+    if (this.#isLikeS3) return { result: lenient }
+    const reason =
       'the verdict depends on whether the status 409 reports a concurrent request, as in S3, or a failed condition; ' +
-        'remove these operations in the former case, and record 412 in the latter',
-    )
+      'remove these operations in the former case, and record 412 in the latter'
+    return { result: withAmbiguity(result, reason) }
   }
 }
 

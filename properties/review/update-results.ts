@@ -2,21 +2,20 @@
  * Reviews the values returned by updates whose specification accepts any result, such as `put`. They may be acknowledgements, version
  * numbers or previous values; the history does not say which. A history holds only if they cannot be previous values, or are correct ones.
  */
-import { HistoryError } from '../core/history-error.ts'
-import { equal, isList, keyOf, showValue, type Value } from '../core/value.ts'
-import { type ConsistencyResult, withAmbiguity } from './decision.ts'
-import type { HistoryEvent } from './history.ts'
-import { isOpaque } from './opaque-result.ts'
-import { classifyText, reportsFailure } from './outcome-fields.ts'
-import { validateOutcomes } from './outcomes.ts'
-import { acknowledgement, isDone } from './signature.ts'
-import type { Apply, Operation, Shape, Spec } from './spec.ts'
+import { HistoryError } from '../../core/history-error.ts'
+import { equal, isList, keyOf, showValue, type Value } from '../../core/value.ts'
+import { type ConsistencyResult, withAmbiguity } from '../decision.ts'
+import type { HistoryEvent } from '../history.ts'
+import { isOpaque } from '../opaque-result.ts'
+import { classifyText, reportsFailure } from '../outcome-fields.ts'
+import { validateOutcomes } from '../outcomes.ts'
+import { acknowledgement, deleteResult, isDone } from '../signature.ts'
+import type { Apply, Operation, Spec } from '../spec.ts'
+import type { Caveat } from './caveat.ts'
+import type { Revision } from './rule.ts'
 
 /** The error for a valid history that is linearizable only if the results of its writes are ignored. */
 export class UnexplainedResultsError extends HistoryError {}
-
-/** The result of a delete. Unlike an acknowledgement it may be false, which means that the key was missing. */
-export const deleteResult: Shape = { expected: 'anything', fits: () => true }
 
 interface Update {
   readonly f: string
@@ -75,30 +74,26 @@ export class UpdateResults {
 
   /**
    * Reconsiders a verdict in the light of the values that updates returned, and adds warnings about them.
-   * @param spec the specification that `result` used
-   * @param verifyWith checks the same history at the same level against another specification
+   * @param recheck checks the same history at the same level against another specification
    * @throws HistoryError `history-operation` if the history is linearizable only without results that look like previous values
    */
-  review(
-    result: ConsistencyResult,
-    spec: Spec,
-    initial: Value,
-    verifyWith: (spec: Spec) => ConsistencyResult,
-  ): { readonly result: ConsistencyResult; readonly warnings: readonly string[] } {
+  review(result: ConsistencyResult, spec: Spec, initial: Value, recheck: (spec: Spec) => ConsistencyResult): Revision<ConsistencyResult> {
+    if (this.#informative.size === 0) return undefined
     // Only these levels define the value that a write replaces.
     const isOrdered = result.level === 'linearizable' || result.level === 'sequential'
     const names = [...this.#informative.keys()].filter((f) => isOrdered || !this.#reportsExistence(f))
     const suspects = this.#spec.access === null ? [] : names.filter((f) => this.#mayBePrevious(f, initial))
     const ignored = names.filter((f) => !isOrdered || result.verdict !== 'holds' || !suspects.includes(f))
-    const warnings = ignored.map(
-      (f) => `The values that ${f} returned, such as ${this.#example(f)}, were not checked. If they do not matter, record null.`,
-    )
-    if (result.verdict !== 'holds' || suspects.length === 0) return { result, warnings }
+    const caveats = ignored.map((f): Caveat => {
+      const text = `The values that ${f} returned, such as ${this.#example(f)}, were not checked. If they do not matter, return or record null.`
+      return { kind: 'ignored-results', subject: f, text }
+    })
+    if (result.verdict !== 'holds' || suspects.length === 0) return { caveats }
     const appendModes: readonly AppendResult[] = suspects.includes('append') ? ['previous', 'new'] : ['previous']
     const verdicts: ConsistencyResult['verdict'][] = []
     for (const mode of isOrdered ? appendModes : [])
-      if (!verdicts.includes('holds')) verdicts.push(verifyWith(withCheckedResults(spec, suspects, mode)).verdict)
-    if (isOrdered ? verdicts.includes('holds') : this.#returnsOnlyWrittenValues(suspects, initial)) return { result, warnings }
+      if (!verdicts.includes('holds')) verdicts.push(recheck(withCheckedResults(spec, suspects, mode)).verdict)
+    if (isOrdered ? verdicts.includes('holds') : this.#returnsOnlyWrittenValues(suspects, initial)) return { caveats }
     const subject = `the values that ${suspects.join(' and ')} returned`
     const remedy = 'if they do not matter, record null as the value of these completions'
     // At a weaker level an error would hide the violations of stronger ones.
@@ -110,7 +105,7 @@ export class UpdateResults {
       )
     }
     const reason = `the level holds if ${subject} are ignored, but they may be incorrect previous values; ${remedy}`
-    return { result: withAmbiguity(result, reason), warnings }
+    return { result: withAmbiguity(result, reason), caveats }
   }
 
   /** Whether `f` is a delete that returns only whether its key existed, as a boolean or as a count like that of Redis's `DEL`. */

@@ -7,16 +7,18 @@
  * initial value, but then any history that reads a new value and then an old one would be excused by starting with the new value.
  */
 
-import { clock } from '../core/clock.ts'
-import { withTimeLeft } from '../core/history-options.ts'
-import { shellQuote } from '../core/text/shell-quote.ts'
-import { equal, keyOf, showValue, type Value } from '../core/value.ts'
-import { type ConsistencyResult, noSessions, type Unknown } from './decision.ts'
-import { type History, operations as pairs } from './history.ts'
-import type { LevelName } from './levels/names.ts'
-import { groupByKey, keyName } from './levels/problem.ts'
-import type { Operation, Spec } from './spec.ts'
-import { checkFromInitialStates, checkWithWarnings, type VerifyOperationsOptions } from './verify.ts'
+import { clock } from '../../core/clock.ts'
+import { withTimeLeft } from '../../core/history-options.ts'
+import { shellQuote } from '../../core/text/shell-quote.ts'
+import { equal, keyOf, showValue, type Value } from '../../core/value.ts'
+import { checkFromInitialStates, checkLevel, type VerifyOperationsOptions } from '../check-level.ts'
+import { type ConsistencyResult, noSessions, type Unknown } from '../decision.ts'
+import { type History, operations as pairs } from '../history.ts'
+import type { LevelName } from '../levels/names.ts'
+import { groupByKey, keyName } from '../levels/problem.ts'
+import type { Operation, Spec } from '../spec.ts'
+import type { ObjectContext } from './object-context.ts'
+import type { Revision } from './rule.ts'
 
 /** The levels that are not local: a history can hold for each key and still be violated as a whole. */
 const nonLocalLevels: readonly LevelName[] = [
@@ -32,6 +34,11 @@ interface InitialValueOfKey {
   readonly key: Value | undefined
   readonly name: string
   readonly value: Value
+}
+
+export function reviewInitialValue(result: ConsistencyResult, context: ObjectContext): Revision<ConsistencyResult> {
+  const { isStartKnown, operations, spec, options, listEvents } = context
+  return isStartKnown ? undefined : { result: reconsiderInitialValue(result, operations, spec, options, listEvents()) }
 }
 
 /**
@@ -51,7 +58,7 @@ export function reconsiderInitialValue(
   const began = clock.now()
   const remainingOptions = (): VerifyOperationsOptions => withTimeLeft({ ...options, level }, result.seconds + (clock.now() - began) / 1000)
   const verdictOf = (object: readonly Operation[], initial: Value = spec.initial): ConsistencyResult['verdict'] => {
-    const { decision } = checkWithWarnings(object, spec, { ...remainingOptions(), initial, evidence: 'any' })
+    const { decision } = checkLevel(object, spec, { ...remainingOptions(), initial, evidence: 'any' })
     // A client may have its other operations on other keys.
     return decision === noSessions ? 'holds' : decision.verdict
   }
@@ -83,7 +90,7 @@ export function reconsiderInitialValue(
         `the history is a violation if the object started with ${showValue(spec.initial)}, but may be valid with another initial value; set it with --initial`,
       )
     else if (isFailing(object)) return result
-    else return { ...checkWithWarnings(object, spec, remainingOptions()), operations: result.operations, objects: result.objects }
+    else return { ...checkLevel(object, spec, remainingOptions()), operations: result.operations, objects: result.objects }
   }
   const [start] = starts
   if (start === undefined) return result

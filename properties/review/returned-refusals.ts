@@ -1,10 +1,15 @@
 /** Explains violations that arise because a call returned a refusal, such as `{ error }`, and was recorded as a success. */
-import { isRefusalValue } from '../core/refusal.ts'
-import { showValue } from '../core/value.ts'
-import { acknowledgement } from './signature.ts'
-import type { Operation, Spec } from './spec.ts'
-import { isCustomSpec } from './specs/index.ts'
-import { deleteResult } from './update-results.ts'
+
+import { withTimeLeft } from '../../core/history-options.ts'
+import { isRefusalValue } from '../../core/refusal.ts'
+import { showValue } from '../../core/value.ts'
+import { checkLevel } from '../check-level.ts'
+import type { ConsistencyResult } from '../decision.ts'
+import { acknowledgement, deleteResult } from '../signature.ts'
+import type { Operation, Spec } from '../spec.ts'
+import { isCustomSpec } from '../specs/index.ts'
+import type { ObjectContext } from './object-context.ts'
+import { type Revision, warn } from './rule.ts'
 
 /** Returns whether a specification prescribes the result of an operation. It may then define refusals itself. */
 export function prescribesResult(spec: Spec, { f, input, key }: Pick<Operation, 'f' | 'input' | 'key'>): boolean {
@@ -18,27 +23,25 @@ export function prescribesResult(spec: Spec, { f, input, key }: Pick<Operation, 
   }
 }
 
-/**
- * Returns a warning if a violation disappears once the outcomes of the calls that returned refusals are unknown.
- * @param holds checks other operations against the same specification and level
- */
+/** Warns if a violation disappears once the outcomes of the calls that returned refusals are unknown. */
 export function explainReturnedRefusals(
-  operations: readonly Operation[],
-  spec: Spec,
-  holds: (operations: readonly Operation[]) => boolean,
-): string[] {
+  { verdict, level, seconds }: ConsistencyResult,
+  { operations, spec, options }: ObjectContext,
+): Revision {
+  if (verdict !== 'violated' || !operations.some(({ output }) => isRefusalValue(output))) return undefined
   // If the stored data looks like refusals, a result says nothing about the outcome of its call.
-  if (isRefusalValue(spec.initial) || operations.some(({ input }) => [input].flat().some(isRefusalValue))) return []
+  if (isRefusalValue(spec.initial) || operations.some(({ input }) => [input].flat().some(isRefusalValue))) return undefined
   const refused = new Set(operations.filter((operation) => isRefusalValue(operation.output) && !prescribesResult(spec, operation)))
   const [first] = refused
-  if (first === undefined) return []
+  if (first === undefined) return undefined
   const relaxed = operations.flatMap((operation): Operation[] => {
     if (!refused.has(operation)) return [operation]
     const { returnTime: _, ...call } = operation
     return spec.observers.has(call.f) ? [] : [{ ...call, completion: 'info', output: undefined, return: Number.POSITIVE_INFINITY }]
   })
-  if (!holds(relaxed.map((operation, id) => ({ ...operation, id })))) return []
-  return [describeCountedRefusal(`${first.f} returned ${showValue(first.output, 60)}`)]
+  const renumbered = relaxed.map((operation, id) => ({ ...operation, id }))
+  if (checkLevel(renumbered, spec, withTimeLeft({ ...options, level, evidence: 'any' }, seconds)).verdict !== 'holds') return undefined
+  return warn('returned-refusal', describeCountedRefusal(`${first.f} returned ${showValue(first.output, 60)}`))
 }
 
 /** Returns the warning that a violation depends on a result, such as `write returned {ok: false}`. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { defineSpec, type HistoryEvent, register, type Spec, type Value, verify } from './index.ts'
+import { defineSpec, type HistoryEvent, register, type Spec, type Value, verify } from '../index.ts'
 
 type Call = readonly [f: string, input: Value, output: Value]
 
