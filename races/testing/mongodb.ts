@@ -20,18 +20,9 @@ export const mongodbSkipNote: string = program === null ? ` (skipped: ${addedRem
 export async function startTestMongodb(twinCollection: string): Promise<TestServer> {
   const sandbox = new ServerSandbox('races-mongodb')
   try {
-    const [folder, port] = [sandbox.makeFolder('data'), await sandbox.freePort()]
-    const [host, keyFile] = [`127.0.0.1:${port}`, join(folder, 'key')]
+    const keyFile = join(sandbox.makeFolder('keys'), 'key')
     writeFileSync(keyFile, 'counterpoint', { mode: 0o600 })
-    await sandbox.start({
-      name: 'mongod',
-      command: requireInstalled(program, addedRemedy),
-      args: [
-        ...['--bind_ip', '127.0.0.1', '--port', String(port), '--nounixsocket', '--dbpath', folder, '--wiredTigerCacheSizeGB', '0.25'],
-        ...['--replSet', 'races', '--keyFile', keyFile],
-      ],
-      isReady: () => initialize(host),
-    })
+    const host = await startMember(sandbox, ['--keyFile', keyFile], initialize)
     const url = `mongodb://ann:secret@${host}/test?authSource=admin`
     const client = new MongoClient(url)
     const twin = client.db('twin').collection(twinCollection)
@@ -45,6 +36,26 @@ export async function startTestMongodb(twinCollection: string): Promise<TestServ
     await sandbox.close()
     throw error
   }
+}
+
+/** Starts a member of the replica set `races` on loopback, and returns its host and port. */
+export async function startMember(
+  sandbox: ServerSandbox,
+  args: readonly string[],
+  isReady: (host: string) => Promise<boolean>,
+): Promise<string> {
+  const port = await sandbox.freePort()
+  const [host, folder] = [`127.0.0.1:${port}`, sandbox.makeFolder(`data-${port}`)]
+  await sandbox.start({
+    name: `mongod-${port}`,
+    command: requireInstalled(program, addedRemedy),
+    args: [
+      ...['--bind_ip', '127.0.0.1', '--port', String(port), '--nounixsocket', '--dbpath', folder, '--wiredTigerCacheSizeGB', '0.25'],
+      ...['--replSet', 'races', ...args],
+    ],
+    isReady: () => isReady(host),
+  })
+  return host
 }
 
 /** Creates the replica set and its first user, which a local client may do without a password. Rejects until the node is the primary. */

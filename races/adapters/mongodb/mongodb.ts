@@ -1,12 +1,12 @@
 /** Turns the commands of MongoDB's wire protocol into operations of a run. */
 import { thrownText } from '../../../core/errors.ts'
-import type { SearchCancellation } from '../../scheduler/cancellation.ts'
+import { cleanupTimeoutMs, type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { countRefusal, createEndedError } from '../../scheduler/fence.ts'
 import { conflicts, type Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
-import type { Run, RunCall } from '../../scheduler/run.ts'
+import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, IdTracking } from '../adapter.ts'
 import type { Wire, WireHandler, WireProtocol, WireRequest } from '../wire/protocol.ts'
 import { ChangedDocuments } from './changed-documents.ts'
@@ -24,6 +24,7 @@ import {
   readOpCode,
   runCommand,
 } from './messages.ts'
+import { ReplicationWaits } from './replication-waits.ts'
 import { type MongoRequest, MongoTransactions } from './transactions.ts'
 
 const allResources = 'mongodb/'
@@ -52,15 +53,16 @@ interface ScheduledCommand {
   changedCount: number
 }
 
-class MongoProtocol implements WireProtocol {
+class MongoProtocol implements WireProtocol, LockMonitor {
   readonly recognize: (bytes: Buffer) => boolean = isRequest
   readonly #cancellation: SearchCancellation
   /** Caches whether each collection may be a view. The key is the name that footprints use for the collection. */
   readonly #views: Map<string, boolean> = new Map()
   /** The IDs of the cursors that the run's operations have opened. None of them waits for writes. */
   readonly #cursors: Set<unknown> = new Set()
-  /** The commands that the run is performing. */
-  readonly #running: Set<Promise<unknown>> = new Set()
+  /** Maps each command that the run is performing to its connection. */
+  readonly #running: Map<Promise<unknown>, Wire> = new Map()
+  readonly #replication: ReplicationWaits = new ReplicationWaits()
   #scheduled: ScheduledCommand[] = []
   #transactions: MongoTransactions = new MongoTransactions()
   /** The number of unanswered requests that may be waiting for a write. */
@@ -84,6 +86,10 @@ class MongoProtocol implements WireProtocol {
     run.on('end', () => this.#tailingCount > 0 && run.addUncontrolled(tailingIo))
   }
 
+  async areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
+    return operations.every((operation) => this.#transactions.isWaiting(operation) || this.#replication.isWaiting(operation))
+  }
+
   endAttempt(call: RunCall): Promise<void> {
     return this.#transactions.abort((owner) => owner === call)
   }
@@ -91,7 +97,9 @@ class MongoProtocol implements WireProtocol {
   async endRun(run: Run): Promise<void> {
     if (this.#transactions.listOpen().some(({ call }) => call !== undefined) && run.phase === 'finished')
       run.addNote('A call left a transaction open, which was rolled back.')
-    await Promise.allSettled(this.#running)
+    this.#replication.abort()
+    await settlesWithin(Promise.allSettled(this.#running.keys()), cleanupTimeoutMs)
+    for (const wire of this.#running.values()) wire.close()
     await this.#transactions.abort(() => true)
     for (const { call, isInsert, footprint, undivided, canTear } of this.#scheduled) {
       // Insertions commute unless they violate a unique index.
@@ -138,7 +146,7 @@ class MongoProtocol implements WireProtocol {
   }
 
   #schedule(call: RunCall, { forward }: WireRequest, request: MongoRequest): Promise<Buffer> {
-    const { bytes, command, access } = request
+    const { wire, bytes, command, access } = request
     const scheduled: ScheduledCommand = {
       call,
       isInsert: command.name === 'insert',
@@ -154,7 +162,9 @@ class MongoProtocol implements WireProtocol {
         },
         perform: (message) => {
           const part = message === bytes ? request : { ...request, bytes: message, command: parseCommand(decodeMessage(message)) }
-          return this.#transactions.sendWhenFree(operation, part, () => this.#track(this.#perform(scheduled, forward, part)))
+          return this.#transactions.sendWhenFree(operation, part, () =>
+            this.#track(wire, this.#replication.watch(operation, wire, this.#perform(scheduled, forward, part))),
+          )
         },
         pause: (result, nextText) => {
           if (result !== '') operation.entry.result = result
@@ -169,7 +179,7 @@ class MongoProtocol implements WireProtocol {
       footprint,
       send,
       describe: (reply) => (reply.length === 0 ? '' : formatReply(decodeMessage(reply))),
-      locks: this.#transactions,
+      locks: this,
       isRelease: command.name === 'abortTransaction',
       canLoseReply: () => expectsReply(bytes) && this.#transactions.find(command) === undefined,
     })
@@ -200,9 +210,9 @@ class MongoProtocol implements WireProtocol {
   }
 
   /** Makes the end of the run, and of an aborted search, wait for a command. */
-  #track(reply: Promise<Buffer>): Promise<Buffer> {
+  #track(wire: Wire, reply: Promise<Buffer>): Promise<Buffer> {
     const result = this.#cancellation.track(reply).finally(() => this.#running.delete(result))
-    this.#running.add(result)
+    this.#running.set(result, wire)
     return result
   }
 

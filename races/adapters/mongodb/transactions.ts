@@ -5,7 +5,7 @@
  * first tried in a transaction that is then aborted, where a conflict is an error. It is held back until that trial succeeds.
  */
 import { createEndedError } from '../../scheduler/fence.ts'
-import type { LockMonitor, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import type { RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { Wire } from '../wire/protocol.ts'
 import { copyEnvelope, findError, type MongoCommand, omitDriverFields } from './commands.ts'
 import { decodeMessage, loadBson, type MongoDocument, pick, pickAll, runCommand } from './messages.ts'
@@ -36,7 +36,7 @@ interface Waiter {
 
 const writeConflictCode = 112
 
-export class MongoTransactions implements LockMonitor {
+export class MongoTransactions {
   /** The open transactions, keyed by session ID. */
   readonly #open: Map<string, MongoTransaction> = new Map()
   readonly #waiters: Map<ServerOperation, Waiter> = new Map()
@@ -85,8 +85,8 @@ export class MongoTransactions implements LockMonitor {
     return new Promise((resolve, reject) => this.#waiters.set(operation, { mustWait, reject, proceed: () => send().then(resolve, reject) }))
   }
 
-  async areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
-    return operations.every((operation) => this.#waiters.has(operation))
+  isWaiting(operation: ServerOperation): boolean {
+    return this.#waiters.has(operation)
   }
 
   /** Fails the waiting commands of some calls, and aborts their transactions. */
