@@ -168,7 +168,7 @@ function listCaveats({ runner }: SystemCheck, anomalies: readonly AnomalyResult[
   const hasFallenBack = verdict === 'holds' && runner.fallbackReason !== undefined
   return {
     untested: [
-      ...(verdict === 'holds' ? listUninterrupted(runner.profile) : []),
+      ...(verdict === 'holds' ? [...listUninterrupted(runner.profile), ...listSharedState(runner.profile)] : []),
       ...omitted.map(({ name, reason }) => `${name}: ${reason}`),
     ],
     warnings: [
@@ -193,6 +193,14 @@ function listUninterrupted({ remote, hasRealClock, hasOperations, hasPausePoints
   if (sharesConnection)
     sentences.push('Some operations were not interrupted, because a fault had to wait for them; give each client its own connection.')
   return sentences
+}
+
+/** Returns a sentence about the sessions that a server may keep between schedules. Only the adapter can replace its connections. */
+function listSharedState({ remote, hasRealClock, hasOperations }: SystemProfile): string[] {
+  if (remote === undefined && !(hasRealClock && hasOperations)) return []
+  return [
+    'If schedules share connections, a setting that one leaves behind can hide an anomaly of the next; to rule that out, connect in "start" and disconnect in "stop".',
+  ]
 }
 
 async function runSelection(check: SystemCheck, spec: SystemSpec, options: SystemCheckOptions): Promise<readonly AnomalyResult[]> {

@@ -9,7 +9,7 @@ import { createClient } from 'redis'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { postgresSkipNote, startTestPostgres } from '../../races/testing/postgres.ts'
 import { redisSkipNote, startTestRedis } from '../../races/testing/redis.ts'
-import type { LockSpec } from './contract.ts'
+import type { LockSpec, StoreSpec } from './contract.ts'
 import { defineSystem } from './define-system.ts'
 import type { SystemResult } from './show-system.ts'
 
@@ -169,7 +169,7 @@ describe.skipIf(postgresSkipNote !== '')(`a system on PostgreSQL${postgresSkipNo
     fromRepeatableRead: ['read-skew', 'lost-update', 'phantom'],
     fromSerializable: ['write-skew', 'phantom-constraint'],
   }
-  const defineStore = (level: string) =>
+  const defineStore = (level: string, changes: Partial<StoreSpec<unknown, pg.PoolClient>> = {}) =>
     defineSystem<unknown, pg.PoolClient>({
       model: 'transactions',
       guarantee: level === 'serializable' ? level : 'read-committed',
@@ -182,7 +182,29 @@ describe.skipIf(postgresSkipNote !== '')(`a system on PostgreSQL${postgresSkipNo
         (await tx.query({ text: 'select * from items where key between $1 and $2', values: [first, last], rowMode: 'array' })).rows,
       commit: (tx) => tx.query('commit').then(() => tx.release()),
       rollback: (tx) => tx.query('rollback').then(() => tx.release()),
+      ...changes,
     })
+
+  it('says that shared connections can hide an anomaly, and finds it on new ones', async () => {
+    let own = new pg.Pool({ connectionString: server.url })
+    // The level takes effect only in the connection's next transaction.
+    const begin = async () => {
+      const client = await own.connect()
+      await client.query('begin')
+      await client.query('set session characteristics as transaction isolation level serializable')
+      return client
+    }
+    const options = { only: ['intermediate-read', 'lost-update'], guarantee: 'serializable', schedules: 1 }
+    for (const client of await Promise.all([begin(), begin()])) await client.query('commit').then(() => client.release())
+    const shared = await defineStore('', { begin }).check(options)
+    await own.end()
+    expect(shared).toMatchObject({ verdict: 'holds', untested: [expect.stringContaining('share connections')] })
+    const start = () => {
+      own = new pg.Pool({ connectionString: server.url })
+      return own.query('delete from items')
+    }
+    expect(listReproduced(await defineStore('', { start, begin, stop: () => own.end() }).check(options))).toEqual(['lost-update'])
+  })
 
   it.each([
     ['read committed', [...hermitage.fromRepeatableRead, ...hermitage.fromSerializable, 'lost-delete']],
