@@ -48,6 +48,12 @@ describe('check --driver', () => {
     expect(reportData('holds.html')).not.toMatch(plumbing)
   })
 
+  it('draws only the states of a counterexample, so that the report explores nothing', async () => {
+    await run('check', 'raft', '--driver', electionDriver('panics'), ...small, '--html', 'early.html')
+    const { graph } = JSON.parse(reportData('early.html')).views.at(-1)
+    expect(graph.nodes).toMatchObject([{ isOnTrace: true }, { isOnTrace: true }, { isOnTrace: true }])
+  })
+
   it('names a skipped property in its pass and in the command that repeats it', async () => {
     const { status, stdout } = await run('check', 'raft', ...buggy, '--strategy', 'bfs', '--skip-property', 'electionSafety')
     expect(status).toBe(0)

@@ -19,7 +19,9 @@ const maxNeighbourStates = 400
  */
 export function explorationView(result: CheckResult, instance: Program, replayed: Replay | null): ExplorationView {
   const { levels, actions, properties } = result
-  const whole = statesSeen(result) <= maxFullGraphStates ? wholeGraph(simulation(instance), replayed) : null
+  // A step of real nodes is slow unless the check has cached it, and only a check that holds has taken every step.
+  const mayExplore = !('driver' in result) || result.verdict === 'holds'
+  const whole = mayExplore && statesSeen(result) <= maxFullGraphStates ? wholeGraph(simulation(instance), replayed) : null
   return {
     kind: 'exploration',
     levels,
@@ -29,7 +31,7 @@ export function explorationView(result: CheckResult, instance: Program, replayed
       const remark = verdict === 'violated' || !livenessKinds.some((known) => known === kind) ? null : message
       return { name, kind, verdict, sentence: remark === null ? sentence : `${sentence} (${remark})` }
     }),
-    graph: whole ?? (replayed === null ? null : graphAround(replayed)),
+    graph: whole ?? (replayed === null ? null : graphAround(replayed, mayExplore ? maxNeighbourStates : 0)),
   }
 }
 
@@ -97,11 +99,11 @@ function wholeGraph(sim: Simulation, replayed: Replay | null): DrawnGraph | null
   return graph.toGraph(true)
 }
 
-function graphAround(replayed: Replay): DrawnGraph {
+function graphAround(replayed: Replay, maxNeighbours: number): DrawnGraph {
   const { simulation: sim } = replayed
   const graph = new GraphBuilder(sim)
   graph.mark(replayed)
-  const maxNodes = graph.nodes.length + maxNeighbourStates
+  const maxNodes = graph.nodes.length + maxNeighbours
   for (let id = 0, traceNodeCount = graph.nodes.length; id < traceNodeCount; id++) expand(graph, sim, id, maxNodes)
   return graph.toGraph(false)
 }
@@ -109,7 +111,7 @@ function graphAround(replayed: Replay): DrawnGraph {
 /** Adds a state's successors until the graph has `maxNodes` nodes. */
 function expand(graph: GraphBuilder, sim: Simulation, id: number, maxNodes: number): void {
   const node = graph.nodes[id]
-  if (node === undefined) return
+  if (node === undefined || graph.nodes.length >= maxNodes) return
   for (const transition of sim.transitions(node.state)) {
     if (!sim.inside(transition.after) || graph.nodes.length >= maxNodes) continue
     graph.link(id, graph.add(transition.after, node.depth + 1), transition)
