@@ -24,6 +24,7 @@ import { saveTrace } from './trace-file.ts'
 interface Flags extends TargetChoice, DriverFlags, WarningFlags {
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
+  readonly skipAction?: readonly string[]
   readonly runs?: number
   readonly steps?: number
   readonly seed?: number
@@ -39,6 +40,7 @@ export const defineFuzz: Command = (command, io, end) => {
     .optionsGroup('Random walks:')
     .option('--set <name=value>', 'override a constant of the model (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug of the model, with constants that expose it (repeatable)', collect)
+    .option('--skip-action <name>', 'leave an action of the model out of the walks (repeatable)', collect)
     .option('--runs <n>', 'number of walks (default: 100)', integerAtLeast(1))
     .option('--steps <n>', 'maximum number of steps per walk (default: 30)', integerAtLeast(1))
     .option('--seed <n>', 'seed of the first walk, incremented for each later walk (default: 1)', integerAtLeast(0))
@@ -86,7 +88,7 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
     ],
     io.cwd,
   )
-  const walkOptions = { constants: parseAssignments(set), bugs: [...new Set(bug)], runs, steps, seed }
+  const walkOptions = { constants: parseAssignments(set), bugs: [...new Set(bug)], skipActions: flags.skipAction ?? [], runs, steps, seed }
   const runWalks = (run: (options: FuzzOptions) => Promise<FuzzResult>): Promise<FuzzResult> =>
     withProgress(io, json && !io.stderr.isTTY, ({ signal, showProgress }) =>
       run({ ...options, ...walkOptions, signal, onWalk: (walks) => showProgress(progressText(walks, runs)) }),
@@ -117,11 +119,12 @@ function progressText(progress: FuzzProgress, runs: number): string {
 
 /** Returns the `replay` and `reproduce` lines. After a divergence, the latter runs only the diverging walk. */
 function followUpCommands(model: string, flags: Flags, { divergence, seed }: FuzzResult): string {
-  const { set = [], bug = [], runs, steps, out } = flags
+  const { set = [], bug = [], skipAction = [], runs, steps, out } = flags
   const options: readonly CommandOption[] = [
     ...targetOptions(flags),
     ...set.map((one) => ['--set', one] as const),
     ...bug.map((one) => ['--bug', one] as const),
+    ...skipAction.map((one) => ['--skip-action', one] as const),
     ['--runs', divergence === null ? runs : 1],
     ['--steps', steps],
     ['--seed', divergence?.seed ?? seed],

@@ -127,15 +127,17 @@ async function replayOnSystem(
   signal: AbortSignal,
 ): Promise<ReplayOutcome> {
   const runs: RealRun[] = []
+  const allWarnings = new Set<string>()
   do {
-    const { anomalies } = await system.check({
+    const { anomalies, warnings } = await system.check({
       trace: replayed,
       signal,
       ...(flags.level !== undefined && { guarantee: flags.level.split(',') }),
     })
     runs.push(anomalies[0]?.run as RealRun)
+    for (const warning of warnings) allWarnings.add(warning)
   } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive')
-  return { runs, scenario: { steps: [] }, kept: null, warnings: [] }
+  return { runs, scenario: { steps: [] }, kept: null, warnings: [...allWarnings] }
 }
 
 /** Prints and saves the first run, or the first that disagrees with it. Returns the exit status. */
@@ -200,12 +202,24 @@ function tallyText(runs: readonly RealRun[]): string {
     .join(', ')
 }
 
-export function toJsonDocument({ target, scenario, verdict, reason, at, steps, history, finding, seconds }: RealRun): object {
+export function toJsonDocument({
+  target,
+  scenario,
+  verdict,
+  reason,
+  otherProperty,
+  at,
+  steps,
+  history,
+  finding,
+  seconds,
+}: RealRun): object {
   return {
     target,
     scenario,
     verdict,
     reason,
+    otherProperty,
     step: at === null ? null : (steps[at]?.planned.of ?? null),
     steps: steps.map(({ planned, outcome, completed, isAllowed, facts }) => ({
       step: planned.of,

@@ -1,7 +1,7 @@
 /** Builds the report view for a replay on a real system. */
 import { formatCount } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
-import type { RecordedRun } from '../../traces/document/recorded-run.ts'
+import { describeVerdict, type RecordedRun } from '../../traces/document/recorded-run.ts'
 import type { ReplayView, ReportHeader, ReportSummary } from './document.ts'
 
 export function replayView({ target, verdict, reason, rows }: RecordedRun): ReplayView {
@@ -14,6 +14,7 @@ const tones = { reproduced: 'bad', prevented: 'good', conforms: 'good', diverged
 /** Adapts a trace's header to describe the outcome of its replay. */
 export function replayHeader(header: ReportHeader, opening: ReportSummary, run: RecordedRun): ReportHeader {
   const { target, verdict, reason, rows, at } = run
+  const label = describeVerdict(run)
   const differing = rows.find(({ isAllowed }) => !isAllowed)
   const isOutcome = differing !== undefined && reason === `${differing.text}: ${differing.real}`
   // Rows are in execution order, and a step may have several rows or none.
@@ -25,12 +26,12 @@ export function replayHeader(header: ReportHeader, opening: ReportSummary, run: 
     ...header,
     title: `${header.title} on ${target}`,
     tone: tones[verdict],
-    sentence: `${verdict}: ${reason}`,
+    sentence: `${label}: ${reason}`,
     opening: {
       ...opening,
       what: `replay of a ${opening.what}`,
       headline: visible(isOutcome ? `${reason}; the model allows ${differing.model}` : reason),
-      rule: { name: `${verdict.charAt(0).toUpperCase()}${verdict.slice(1)}${at === null ? '' : ` at step ${at}`}:`, text: steps },
+      rule: { name: `${label.charAt(0).toUpperCase()}${label.slice(1)}${at === null ? '' : ` at step ${at}`}:`, text: steps },
       // Omit the descriptions of the model's bugs, which do not apply to the real system.
       about: [],
     },

@@ -166,3 +166,9 @@ it.each<readonly [string, Spec]>([
   const text = await replayOnTarget(faulty, saved, createTarget(faulty, spec)).then(({ reason }) => reason, String)
   expect(text).toMatch(/adapt-trace\.test\.ts:\d+:\d+/)
 })
+
+it('code diverges if it refuses a step to which the fix has added a field', async () => {
+  const trace = findTrace(defineBilling({ charge: { over: () => [{ id: 1 }], then: add } }), 'once')
+  const model = defineBilling({ charge: { over: () => [{ id: 1, key: 2 }], then: setTo(1) } })
+  expect(await findVerdict(model, trace, { actions: { charge: fail }, isRefusal: () => true })).toBe('diverged')
+})

@@ -22,7 +22,10 @@ export interface AdaptedTransition extends Transition {
    * the counterexample, or is null if they are unknown.
    */
   readonly disabled?: { readonly former: readonly [before: State, after: State] | null }
-  /** Whether the step was appended to leave the state in which the counterexample was stuck. The system may not refuse it. */
+  /**
+   * Whether the step exists only because of the fix, so that unfixed code would refuse it and fixed code may not. It either leaves the state
+   * in which the counterexample was stuck, or has a field that the fix added.
+   */
   readonly isRequired?: true
 }
 
@@ -135,7 +138,7 @@ function followSteps(sim: Simulation, initial: State, trace: TraceDocument): Ada
     if (taken === undefined)
       return { ...step, after: state, effects: [], disabled: { former: before && formerValues && [before, restore(formerValues)] } }
     state = taken.after
-    return taken
+    return taken === exact ? taken : { ...taken, isRequired: true }
   })
 }
 

@@ -128,6 +128,24 @@ describe('replayOnDriver', () => {
     expect(result).toMatchObject({ verdict: 'not-reproduced', reason: expect.stringContaining(obstacle) })
   })
 
+  it.each([
+    ['not-reproduced', ['forgets-vote']],
+    ['not-reproduced', ['forgets-vote', 'fifo']],
+    ['prevented', []],
+  ])('is %s if nodes with the switches %j never reach the decisive step', async (verdict, switches) => {
+    const driver = electionDriver('node-2-waits', ...switches)
+    expect(await replayOnDriver(forgottenVote, { driver, maxStates: 100_000 })).toMatchObject({ verdict, limit: null })
+  })
+
+  it("tells another violation from the trace's", async () => {
+    expect(await replayOnDriver(forgottenVote, { driver: electionDriver('panics') })).toMatchObject({
+      verdict: 'reproduced',
+      otherProperty: 'noFailure',
+      reason: expect.stringMatching(/^found another violation/),
+    })
+    expect(await replayOnDriver(forgottenVote, { driver: electionDriver('forgets-vote') })).not.toHaveProperty('otherProperty')
+  })
+
   it('is inconclusive if the nodes do nothing', async () => {
     const greeting = JSON.stringify({ driver: 2, name: 'idle', network: 'unordered' })
     const reply = JSON.stringify({ state: { role: 'follower', term: 0, log: [], committed: 0 }, timers: ['election'] })

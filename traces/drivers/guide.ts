@@ -28,6 +28,8 @@ export interface GuideStage {
 
 export interface Guide {
   readonly stages: readonly GuideStage[]
+  /** The counterpart of the step that causes the trace's violation. Defaults to the last required stage. */
+  readonly decisive?: GuideStage | undefined
   /** Whether a stage that accepts one message between two nodes accepts all of them. It makes searches on a FIFO network smaller. */
   readonly acceptsWholeChannels?: boolean
   /** The constants of the cluster: the trace's size and configuration, and budgets that are large enough for the stages. */

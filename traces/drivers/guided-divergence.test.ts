@@ -4,7 +4,7 @@ import { raft } from '../../models/index.ts'
 import { withDriverProcess } from './driver-process.ts'
 import type { ProtocolFamily } from './family.ts'
 import type { Guide } from './guide.ts'
-import { findGuidedDivergence } from './guided-divergence.ts'
+import { compareWithTrace } from './guided-divergence.ts'
 import type { JsonObject } from './protocol.ts'
 import { replayInSession } from './replay-driver.ts'
 import { DriverSession } from './session.ts'
@@ -28,38 +28,38 @@ function withSession<T>(switches: readonly string[], use: (session: DriverSessio
 
 function locate(switches: readonly string[], options = {}, constants = {}, real = compare.real) {
   return withSession(switches, ({ family, driver }, guide) =>
-    findGuidedDivergence({ family: { ...family, compare: { ...compare, real } }, driver }, trace, guide, {
+    compareWithTrace({ family: { ...family, compare: { ...compare, real } }, driver }, trace, guide, {
       ...options,
-      constants: { ...guide.constants, ...constants },
+      constants,
     }),
   )
 }
 
-describe('findGuidedDivergence', () => {
+describe('compareWithTrace', () => {
   it.each([[[]], [['fifo']], [['no-key']]])(
     'names the restart that a correct driver with the switches %j survives',
     { tags: 'slow' },
     async (switches) => {
       const found = await locate(switches)
-      expect(found?.divergence).toEqual({ step: restartStep, differences: [{ path: 'node[1].vote', before: null, after: 0 }] })
-      expect(found?.path.steps.at(-1)).toMatchObject({ action: 'restart', args: [1] })
+      expect(found.divergence).toEqual({ step: restartStep, differences: [{ path: 'node[1].vote', before: null, after: 0 }] })
+      expect(found.path?.steps.at(-1)).toMatchObject({ action: 'restart', args: [1] })
     },
   )
 
   it('finds nothing if the driver matches every step', async () => {
-    expect(await locate(['forgets-vote'])).toBeNull()
+    expect(await locate(['forgets-vote'])).toMatchObject({ divergence: null })
   })
 
   it('ignores fields that the real nodes do not report', { tags: 'slow' }, async () => {
-    expect(await locate([], {}, {}, () => ids(3).map(() => ({})))).toBeNull()
+    expect(await locate([], {}, {}, () => ids(3).map(() => ({})))).toMatchObject({ divergence: null })
   })
 
   it('reports a required step that cannot be taken', async () => {
-    expect((await locate([], {}, { restarts: 0 }))?.divergence).toEqual({ step: restartStep, differences: [] })
+    expect((await locate([], {}, { restarts: 0 })).divergence).toEqual({ step: restartStep, differences: [] })
   })
 
   it('claims nothing if it reaches a limit', { tags: 'slow' }, async () => {
-    expect(await locate([], { maxStates: 2 })).toBeNull()
+    expect(await locate([], { maxStates: 2 })).toMatchObject({ divergence: null })
   })
 })
 

@@ -1,10 +1,10 @@
 /**
- * Finds the first step of a model's trace that real nodes cannot imitate.
+ * Finds the first step of a model's trace that real nodes cannot imitate, and decides whether the trace has tested them.
  *
  * One step of a model may correspond to any number of real steps, so the comparison tracks a set of real states. After step k, the set holds
  * every state that the stages of steps 1 to k reach through the earlier sets, and whose projection (`ProtocolFamily.compare`) equals the
  * model's. The first step that empties the set is the divergence. The sets are never truncated, because the omitted state could be the one
- * that matches: at a limit, there is no result.
+ * that matches: at a limit, no divergence is reported.
  */
 
 import { type CheckOptions, isUserError, type Json, type Program, program, simulation, type TraceStep } from '../../checker/index.ts'
@@ -18,83 +18,123 @@ import { sameJson } from '../../core/json.ts'
 import { modelNamed } from '../../models/by-name.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { noProperty, pathDocument } from '../document/path-document.ts'
-import { replay } from '../document/replay.ts'
+import { type Replay, replay } from '../document/replay.ts'
 import { diff, type ValueChange } from '../drawing/diff.ts'
 import { storedDrawable } from '../drawing/drawable.ts'
 import { stateRecord } from '../drawing/show-state.ts'
+import { correctStates } from '../replay/correct-model.ts'
 import type { StateDivergence } from './follow-trace.ts'
-import type { Guide, GuideStage } from './guide.ts'
+import type { ClusterEvent, Guide, GuideStage } from './guide.ts'
 import type { JsonObject } from './protocol.ts'
 import type { DriverSession } from './session.ts'
 
-export interface GuidedDivergence {
-  readonly divergence: StateDivergence
+/** How far real nodes follow a model's trace. */
+export interface GuidedComparison {
+  /** The first difference. It is `null` if the nodes match every step, the states cannot be compared, or a limit is reached. */
+  readonly divergence: StateDivergence | null
   /** An unconfirmed path of the real nodes that matches the trace before the divergence, and ends in the state that it describes. */
-  readonly path: TraceDocument
+  readonly path: TraceDocument | null
+  /**
+   * Whether the nodes refused a step as the model does without the trace's bugs, or reached the decisive step. A guide may skip stages, so
+   * only a run that imitates the trace for as long as possible counts.
+   */
+  readonly isExercised: boolean
 }
 
-/**
- * The most states that are searched when real nodes are compared with the model. The comparison only explains a result, so it must not take
- * long.
- */
+type ComparisonOptions = Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>
+type ComparedNodes = Pick<DriverSession, 'family' | 'driver'>
+
+/** The most states that are compared with the model. The comparison follows a search, and must not take as long. */
 const maxComparedStates = 200_000
 
 /**
- * Returns the first step of a model's trace that the real nodes cannot imitate. Returns `null` if the real nodes match every step, the
- * family has no projections, the trace's states are unknown, or a limit is reached.
+ * Compares real nodes with a model's trace. The divergence is that under `guide`, but any of its fallbacks may exercise the trace.
  * @throws UserError `bad-driver` if the driver misbehaves
  */
-export async function findGuidedDivergence(
-  { family, driver }: Pick<DriverSession, 'family' | 'driver'>,
+export async function compareWithTrace(
+  nodes: ComparedNodes,
   trace: TraceDocument,
   guide: Guide,
-  options: Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>,
-): Promise<GuidedDivergence | null> {
-  const { compare } = family
-  const modelStates = compare === undefined ? null : await listModelStates(trace)
-  if (compare === undefined || modelStates === null) return null
-  const stages = separateStages(guide.stages)
-  const instance = program(family.createModel(driver, { ...guide, stages }, trace.model), { constants: options.constants ?? {} })
+  options: ComparisonOptions,
+): Promise<GuidedComparison> {
   const bounds = limits({ ...options, maxStates: Math.min(options.maxStates ?? maxComparedStates, maxComparedStates) })
+  const follow = (one: Guide): Promise<GuidedComparison> =>
+    followGuide(nodes, trace, { ...one, stages: separateStages(one.stages) }, options, bounds)
   try {
-    const graph = new GuidedGraph(instance, bounds, (nodes) => compare.real(nodes, trace))
-    let matching: readonly RealPath[] = [graph.initial]
-    for (const [step, modelState] of modelStates.entries()) {
-      const expected = compare.model(modelState, trace)
-      const lastStage = stages.findLastIndex((stage) => stage.step <= step)
-      const reached = graph.extend(matching, lastStage)
-      if (reached === null) return null
-      const lastRequired = stages.findLastIndex((stage) => stage.step <= step && stage.isRequired === true)
-      const candidates = reached.filter(({ stage }) => stage > lastRequired)
-      const equal = candidates.filter(({ projection }) => sameJson(projection, omitUnreported(expected, projection)))
-      if (equal.length === 0) {
-        const closest = selectClosest(candidates, expected)
-        const differences = closest === undefined ? [] : diffProjections(expected, closest.projection)
-        const path = graph.toTrace(closest ?? (matching[0] as RealPath), `follows a trace of ${trace.model} up to its step ${step}`)
-        return { divergence: { step, differences }, path }
-      }
-      matching = equal
-    }
-    return null
+    const comparison = await follow(guide)
+    let { isExercised } = comparison
+    for (let next = guide.fallback; next !== undefined && !isExercised; next = next.fallback) isExercised = (await follow(next)).isExercised
+    return { ...comparison, isExercised }
   } catch (error) {
-    if (isOutOfMemory(error)) return null
+    if (isOutOfMemory(error)) return { divergence: null, path: null, isExercised: false }
     throw error
   }
 }
 
-/** Returns the states of a bundled model's trace by slot name, or `null` if it does not record them and the model no longer allows it. */
-async function listModelStates(trace: TraceDocument): Promise<readonly JsonObject[] | null> {
-  const stored = storedDrawable(trace)?.execution
-  if (stored !== undefined) return stored.states.map((_, i) => stateRecord(stored, i))
+async function followGuide(
+  { family, driver }: ComparedNodes,
+  trace: TraceDocument,
+  guide: Guide,
+  { constants }: ComparisonOptions,
+  bounds: SearchLimits,
+): Promise<GuidedComparison> {
+  const { compare } = family
+  const { stages } = guide
+  const instance = program(family.createModel(driver, guide, trace.model), { constants: { ...guide.constants, ...constants } })
+  const graph = new GuidedGraph(instance, bounds, (nodes) => compare?.real(nodes, trace) ?? null)
+  const finalRequired = stages.findLastIndex(({ isRequired }) => isRequired)
+  const decisive = guide.decisive ?? stages[finalRequired]
+  let matching: readonly RealPath[] = [graph.initial]
+  /** The last value of `matching` before the decisive step. */
+  let origins = matching
+  const reachesDecisive = (): boolean => decisive === undefined || graph.canPerform(origins, decisive, finalRequired)
+  if (compare === undefined) return { divergence: null, path: null, isExercised: reachesDecisive() }
+  for (const [step, modelState] of (await listModelStates(trace)).entries()) {
+    const expected = compare.model(modelState, trace)
+    const lastStage = stages.findLastIndex((stage) => stage.step <= step)
+    const reached = graph.extend(matching, lastStage)
+    if (reached === null) break
+    const lastRequired = stages.findLastIndex((stage) => stage.step <= step && stage.isRequired === true)
+    const candidates = reached.filter(({ stage }) => stage > lastRequired)
+    const equal = selectEqual(candidates, expected)
+    if (equal.length === 0) {
+      const closest = selectClosest(candidates, expected)
+      const differences = closest === undefined ? [] : diffProjections(expected, closest.projection)
+      const path = graph.toTrace(closest ?? (matching[0] as RealPath), `follows a trace of ${trace.model} up to its step ${step}`)
+      const correct = await listCorrectStates(trace, step)
+      const isRefused = correct.some((state) => selectEqual(candidates, compare.model(state, trace)).length > 0)
+      return { divergence: { step, differences }, path, isExercised: isRefused || reachesDecisive() }
+    }
+    matching = equal
+    if (step < (decisive?.step ?? 0)) origins = equal
+  }
+  return { divergence: null, path: null, isExercised: reachesDecisive() }
+}
+
+/** Replays a trace on its bundled model. Returns `null` if the model no longer allows it. */
+async function replayOnModel(trace: TraceDocument): Promise<Replay | null> {
   const model = await modelNamed(trace.model)
-  if (model === null) return null
   try {
-    const { states, simulation: sim } = replay(model, trace)
-    return states.map((state) => sim.record(state))
+    return model && replay(model, trace)
   } catch (error) {
     if (isUserError(error) && error.code === 'bad-trace') return null
     throw error
   }
+}
+
+/** Returns the states of a bundled model's trace by slot name, or none if it does not record them and the model no longer allows it. */
+async function listModelStates(trace: TraceDocument): Promise<readonly JsonObject[]> {
+  const stored = storedDrawable(trace)?.execution
+  if (stored !== undefined) return stored.states.map((_, i) => stateRecord(stored, i))
+  const replayed = await replayOnModel(trace)
+  return replayed?.states.map((state) => replayed.simulation.record(state)) ?? []
+}
+
+/** Returns the states, by slot name, in which the model without the trace's bugs may be after a step. */
+async function listCorrectStates(trace: TraceDocument, step: number): Promise<readonly JsonObject[]> {
+  const replayed = trace.bugs.length === 0 ? null : await replayOnModel(trace)
+  if (replayed === null) return []
+  return correctStates(replayed.program.model, replayed)[step - 1]?.map((state) => replayed.simulation.record(state)) ?? []
 }
 
 /**
@@ -104,6 +144,10 @@ async function listModelStates(trace: TraceDocument): Promise<readonly JsonObjec
 function separateStages(stages: readonly GuideStage[]): GuideStage[] {
   const separator = (step: number): GuideStage => ({ step, match: () => null })
   return [separator(0), ...stages.flatMap((stage) => [stage, separator(stage.step)])]
+}
+
+function selectEqual(candidates: readonly RealPath[], expected: Json): RealPath[] {
+  return candidates.filter(({ projection }) => sameJson(projection, omitUnreported(expected, projection)))
 }
 
 /**
@@ -138,6 +182,12 @@ function omitUnreported(model: Json, real: Json): Json {
       ? Object.fromEntries(Object.entries(node).filter(([field]) => Object.hasOwn(real[i], field)))
       : node,
   )
+}
+
+/** Converts a step of a cluster to the event that a guide sees. A fault of the network has the node -1. */
+function toEvent({ action, args: [, value], process }: TraceStep): ClusterEvent {
+  const details = action === 'receive' ? (value as Pick<ClusterEvent, 'from' | 'message'>) : value !== undefined && { value }
+  return { action, node: process ?? -1, ...details }
 }
 
 /** A path through the guided model, as a linked list from its last state. */
@@ -184,9 +234,7 @@ class GuidedGraph {
     const seen = new Set(paths.map(({ id }) => id))
     for (const [i, path] of reached.entries()) {
       if (space.table.size > this.#limits.maxStates || (i % 256 === 0 && this.#limits.exceeded() !== null)) return null
-      space.load(path.id)
-      const count = space.expand(false)
-      for (const id of space.successors.slice(0, count)) {
+      for (const id of this.#listSuccessors(path)) {
         if (seen.has(id)) continue
         seen.add(id)
         const next = this.#append(path, id)
@@ -196,14 +244,38 @@ class GuidedGraph {
     return reached
   }
 
+  /** Returns whether a run from `paths` performs an event of `wanted`, and is then past the stage `passed`. Returns false at a limit. */
+  canPerform(paths: readonly RealPath[], wanted: GuideStage, passed: number): boolean {
+    const pending = [...paths]
+    const seen = new Set(paths.map(({ id }) => id))
+    for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
+      if (seen.size - paths.length > this.#limits.maxStates || this.#limits.exceeded() !== null) break
+      for (const id of this.#listSuccessors(path)) {
+        const next = this.#append(path, id)
+        if (next.stage > passed && wanted.match(toEvent(this.#findStep(path.id, id))) !== null) return true
+        if (!seen.has(id)) pending.push(next)
+        seen.add(id)
+      }
+    }
+    return false
+  }
+
   toTrace(last: RealPath, message: string): TraceDocument {
     const steps: TraceStep[] = []
-    for (let path = last; path.parent !== null; path = path.parent) {
-      const instance = this.#space.machine.actions.instances[this.#space.instanceBetween(path.parent.id, path.id)]
-      invariant(instance !== undefined, 'every transition belongs to an action instance')
-      steps.push({ action: this.#program.actions[instance.action]?.name as string, args: instance.args, process: instance.process })
-    }
+    for (let path = last; path.parent !== null; path = path.parent) steps.push(this.#findStep(path.parent.id, path.id))
     return pathDocument(this.#program, { strategy: 'bfs', seed: null, ...noProperty, message }, this.#initialState, steps.reverse())
+  }
+
+  #listSuccessors({ id }: RealPath): Iterable<number> {
+    this.#space.load(id)
+    const count = this.#space.expand(false)
+    return this.#space.successors.slice(0, count)
+  }
+
+  #findStep(from: number, to: number): TraceStep {
+    const instance = this.#space.machine.actions.instances[this.#space.instanceBetween(from, to)]
+    invariant(instance !== undefined, 'every transition belongs to an action instance')
+    return { action: this.#program.actions[instance.action]?.name as string, args: instance.args, process: instance.process }
   }
 
   #append(parent: RealPath | null, id: number): RealPath {

@@ -9,13 +9,14 @@ import { validateOptions } from '../../core/options.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { deprecatedConstantsOf } from '../../models/deprecated.ts'
 import type { TraceDocument } from '../document/format.ts'
+import { describeVerdict } from '../document/recorded-run.ts'
 import { findingText } from '../document/replay.ts'
 import { describeDivergence } from './divergence-text.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import { explainUntested } from './family.ts'
 import { type FollowedTrace, followTrace, type StateDivergence } from './follow-trace.ts'
 import type { Guide } from './guide.ts'
-import { findGuidedDivergence } from './guided-divergence.ts'
+import { compareWithTrace, type GuidedComparison } from './guided-divergence.ts'
 import { describeSkipped, isSelected, type PropertySelection, resolveSelection } from './property-selection.ts'
 import { hasField } from './protocol.ts'
 import { DriverSession, type SimulationRunner } from './session.ts'
@@ -32,7 +33,7 @@ export interface DriverReplay {
   readonly driver: string
   /**
    * The outcome of the replay. `reproduced`: the real nodes violate a property, which may differ from that of the trace. `prevented`: they
-   * ran the trace's schedule, or refused a part of it, without a violation; this proves nothing about other schedules. `conforms`: they
+   * reached the trace's decisive step, or refused an earlier one, without a violation; this proves nothing about other schedules. `conforms`: they
    * repeat a saved path that violates nothing. `not-reproduced`: inconclusive, because the schedule could not be run or a limit was
    * reached.
    */
@@ -41,6 +42,8 @@ export interface DriverReplay {
   readonly reason: string
   /** The property that the real nodes violate, or `null`. */
   readonly property: string | null
+  /** The same as `property` if the trace violates a different one. It is absent unless the replay has found another violation. */
+  readonly otherProperty?: string
   /** What led to the counterexample: the given trace, or the simulation that follows if a guide finds nothing. Absent without one. */
   readonly foundBy?: 'trace' | 'simulation'
   /** The confirmed counterexample of the real nodes, or `null`. */
@@ -117,9 +120,8 @@ export async function replayOrSimulate(
     // Nodes that exercise the property in other runs have refused to do so in this schedule.
     return { ...result, ...(isUntested && tested.has(trace.property) && concludeGuide(result.states, null)), warnings }
   }
-  const violation = describeViolation(await session.confirm(found), found.message, trace)
-  const reason = violation.reason.replace('reproduced', 'the guide found nothing, but simulation found a violation')
-  return { ...result, ...violation, reason, foundBy: 'simulation', constants: found.constants, divergence: null }
+  const violation = describeViolation(await session.confirm(found), found.message, trace, 'simulation')
+  return { ...result, ...violation, constants: found.constants, divergence: null }
 }
 
 export function replayInSession(
@@ -164,11 +166,12 @@ async function searchNearTrace(
   const common = { driver: driver.greeting.name, constants, states, limit, warnings }
   const [violation] = violations
   if (violation === undefined) {
-    const comparison = { ...options, constants: { ...guide.constants, ...options.constants } }
-    const found = limit === 'interrupted' ? null : await findGuidedDivergence(session, trace, guide, comparison)
-    if (found !== null) await session.confirm(found.path)
+    // After a limit the verdict is settled, so only the divergence is of interest.
+    const { fallback: _, ...narrowest } = guide
+    const found = limit === 'interrupted' ? null : await compareWithTrace(session, trace, limit === null ? guide : narrowest, options)
+    if (found?.path) await session.confirm(found.path)
     const divergence = withMessage(found?.divergence ?? null, trace)
-    const obstacle = findGuideObstacle(guide, searched, divergence) ?? explainUnchecked(session, trace, options)
+    const obstacle = findGuideObstacle(guide, searched, found) ?? explainUnchecked(session, trace, options)
     const untested = explainUntested(family, driver, (action) => Boolean(result.actions[action]?.taken))[trace.property]
     return {
       result: { ...common, ...concludeGuide(states, obstacle ?? untested ?? null), property: null, trace: null, divergence },
@@ -195,14 +198,17 @@ function describeLimit(limit: Limit): string {
 }
 
 /** Returns why a guided search without a violation has not run the trace's schedule, or `null` if it has. */
-function findGuideObstacle(guide: Guide, { model, result }: GuidedSearch, divergence: StateDivergence | null): string | null {
+function findGuideObstacle(guide: Guide, { model, result }: GuidedSearch, found: GuidedComparison | null): string | null {
   const { limit, constants, actions } = result
   if (limit !== null) return describeLimit(limit)
   for (const [name, needed] of Object.entries(guide.constants))
     if (typeof needed === 'number' && Number(constants[name]) < needed) return `the trace needs ${name}=${needed}`
-  if (divergence?.differences.length === 0) return `step ${divergence.step} could not be run`
+  if (found?.divergence?.differences.length === 0) return `step ${found.divergence.step} could not be run`
   const isSilent = !actions['receive']?.taken && program(model, { constants }).roles[0]?.count !== 1
-  return isSilent ? 'no message was delivered; check "sent" in the replies, and the kinds of the messages' : null
+  if (isSilent) return 'no message was delivered; check "sent" in the replies, and the kinds of the messages'
+  return found?.isExercised
+    ? null
+    : "the guide did not lead the nodes to the trace's decisive step; search without a guide with check --driver"
 }
 
 /** Returns why a replay cannot show the violation of a trace, or `null` if it can. */
@@ -309,9 +315,14 @@ function describeViolation(
   real: TraceDocument,
   message: string,
   original: TraceDocument,
-): Pick<DriverReplay, 'verdict' | 'reason' | 'property' | 'trace' | 'foundBy'> {
+  foundBy: DriverReplay['foundBy'] = 'trace',
+): Pick<DriverReplay, 'verdict' | 'reason' | 'property' | 'otherProperty' | 'trace' | 'foundBy'> {
   const { property, steps } = real
-  const other = property === original.property || original.property === '' ? '' : ` (the trace violates ${original.property})`
-  const reason = `reproduced in ${plural(steps.length, 'step')}: ${property} is violated${other}: ${message}`
-  return { verdict: 'reproduced', reason, property, trace: real, foundBy: 'trace' }
+  const isOther = property !== original.property && original.kind !== 'path' && original.kind !== 'sometimes'
+  const outcome = { verdict: 'reproduced', ...(isOther && { otherProperty: property }) } as const
+  const headline =
+    foundBy === 'trace' ? describeVerdict(outcome) : `the guide found nothing, but simulation found ${isOther ? 'another' : 'a'} violation`
+  const contrast = isOther ? ` (the trace violates ${original.property})` : ''
+  const reason = `${headline} in ${plural(steps.length, 'step')}: ${property} is violated${contrast}: ${message}`
+  return { ...outcome, reason, property, trace: real, foundBy }
 }

@@ -37,7 +37,7 @@ describe.skipIf(skipped('postgres') !== '')(`walks of transactions on PostgreSQL
 
   it('are prevented, not diverged, if the database is stricter than the model', { repeats }, async () => {
     const result = await walks('postgres', 'snapshot-first-updater-wins', 'write-skew', { url, level: 'serializable' })
-    expect(result).toMatchObject({ verdict: 'conforms', prevented: { 'error 40001': result.runs.prevented } })
+    expect(result).toMatchObject({ verdict: 'inconclusive', prevented: { 'error 40001': result.runs.prevented } })
     expect(result.runs.prevented).toBeGreaterThan(0)
   })
 

@@ -224,9 +224,11 @@ describe('errors from an implementation', () => {
   it('count as prevented walks if isRefusal accepts them', { tags: 'slow' }, async () => {
     const refusing = { actions, isRefusal: (error: unknown) => error instanceof Busy }
     const result = await fuzz(leases, leaseWith({ ...refusing, see: holders }), { runs: 20 })
-    expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 20, prevented: 20 }, prevented: { 'error BUSY': 20 } })
+    expect(result).toMatchObject({ verdict: 'inconclusive', runs: { taken: 20, prevented: 20 }, prevented: { 'error BUSY': 20 } })
+    const short = await fuzz(leases, leaseWith({ ...refusing, see: holders }), { runs: 20, steps: 2 })
+    expect(short).toMatchObject({ verdict: 'conforms', warnings: [], prevented: { 'error BUSY': expect.any(Number) } })
     // Without `see`, there is nothing to compare.
-    expect(await fuzz(leases, leaseWith(refusing), { runs: 20 })).toMatchObject({
+    expect(await fuzz(leases, leaseWith(refusing), { runs: 20, steps: 2 })).toMatchObject({
       verdict: 'inconclusive',
       reason: expect.stringMatching(/^no step failed, but no values were compared; add "see"/),
     })
@@ -239,7 +241,7 @@ describe('errors from an implementation', () => {
     const closed = leaseWith({ actions: { acquire: refuse, release: refuse, tick: refuse }, isRefusal: () => true })
     expect(await fuzz(leases, closed, { runs: 20 })).toMatchObject({
       verdict: 'inconclusive',
-      reason: 'nothing was compared: the system executed no steps',
+      reason: expect.stringMatching(/^20 of 20 walks ended early.* at acquire: /),
       runs: { taken: 20, prevented: 20 },
     })
   })
@@ -294,7 +296,7 @@ describe('walks', () => {
     const reason = 'a lease: action release of leases is missing; add it to "actions", as null if it needs no call'
     expect(result).toMatchObject({
       verdict: 'inconclusive',
-      reason: 'no walk could be fully compared with the model',
+      reason: `10 of 10 walks ended early at release: ${reason}`,
       runs: { taken: 10, notComparable: 10 },
       notComparable: { [reason]: 10 },
     })

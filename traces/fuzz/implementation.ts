@@ -15,6 +15,7 @@ import { openInProcess, type Target } from '../replay/target.ts'
 import { CallAdapter, type CalledSystem, toPlainJson } from './call-adapter.ts'
 import { type CallStep, describeStep } from './call-step.ts'
 import { assessMatchingRun } from './matching-run.ts'
+import { findRequiredSteps } from './required-steps.ts'
 
 /** A model step, as passed to `returns`. `before` and `after` have the same form as the states that the model's functions receive. */
 export interface ImplementationStep<State> {
@@ -64,7 +65,7 @@ export interface ImplementationSpec<System, State> {
   readonly see?: { readonly real: (system: System) => unknown; readonly model: (state: State) => unknown }
   /**
    * Returns true if an error means that the step was rejected without effect, such as a serialization failure. The walk then counts as
-   * prevented. Any other error is a divergence.
+   * prevented. Any other error is a divergence, and so is the refusal to deliver a message that the model requires.
    */
   readonly isRefusal?: (error: unknown) => boolean
   /** Releases the system after a walk. */
@@ -182,6 +183,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
   const designs = isPreventable ? findCorrectDesigns(spec.model, replayed) : []
   /** The correct designs that the observations cannot tell from the trace. */
   const lookalikes = new Set(designs)
+  const required = findRequiredSteps(spec.model, replayed)
   let differs = false
   const isShown = (): boolean => {
     if (trace.bugs.length > 0) return differs
@@ -238,6 +240,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         refusals: refusals.map((other) => ({ kind: 'ok', value: other })),
         show: formatObservation,
         hasCall,
+        ...(required[i] && { isRequired: true }),
         ...(disabled && hasCall && expectNoEffect(text, value, former)),
       }
     }),

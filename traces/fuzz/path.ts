@@ -1,5 +1,6 @@
 /** Building and shrinking paths through a model. */
 import type { Json, Simulation, State, Transition } from '../../checker/index.ts'
+import { pick } from '../../core/collections.ts'
 import { canonicalKey } from '../../core/json.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
 
@@ -55,10 +56,10 @@ function follow(
   steps: readonly Transition[],
   fallback: (before: StatePath, step: AdaptedTransition) => StatePath | null,
 ): StatePath {
-  return steps.reduce((before, step) => {
+  return steps.reduce((before, step: AdaptedTransition) => {
     const taken = sim.take(lastStateOf(before), step)
     const isPossible = !('refused' in taken) && sim.inside(taken.after)
-    return isPossible ? appendStep(before, taken) : (fallback(before, step) ?? before)
+    return isPossible ? appendStep(before, { ...taken, ...pick(step, ['isRequired']) }) : (fallback(before, step) ?? before)
   }, path)
 }
 

@@ -1,5 +1,8 @@
 /** Aggregates statistics over fuzzing walks. */
 import type { Program } from '../../checker/index.ts'
+import { sortBy } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
 import { isEffective } from './call-step.ts'
 import type { WalkResult } from './take-walk.ts'
 
@@ -39,6 +42,10 @@ export class Tally {
   readonly #actions: Map<string, number>
   readonly #prevented = new Map<string, number>()
   readonly #notComparable = new Map<string, number>()
+  /** The walks that each action has cut short, with the reason for the first. */
+  readonly #obstacles = new Map<string, { walks: number; readonly reason: string }>()
+  /** The actions of which some step had an outcome that the model allows. */
+  readonly #compared = new Set<string>()
   #steps = 0
   #branches = 0
   #hasEffectiveStep = false
@@ -48,14 +55,34 @@ export class Tally {
   }
 
   add(walk: WalkResult): void {
-    const { verdict, reason, path, branches } = walk
+    const { verdict, reason, obstacle = 'the start', path, steps, branches } = walk
     this.#walks[verdict] += 1
     this.#steps += path.transitions.length
     this.#branches += branches
-    this.#hasEffectiveStep ||= walk.steps.some(isEffective)
+    this.#hasEffectiveStep ||= steps.some(isEffective)
     for (const { action } of path.transitions) increment(this.#actions, action)
     if (verdict === 'prevented') increment(this.#prevented, refusalOf(walk))
     if (verdict === 'not-comparable') increment(this.#notComparable, reason)
+    for (const { action } of steps.at(-1)?.isAllowed ? path.transitions : path.transitions.slice(0, -1)) this.#compared.add(action)
+    if (verdict === 'prevented' || verdict === 'not-comparable') getOrMake(this.#obstacles, obstacle, () => ({ walks: 0, reason })).walks++
+  }
+
+  /** Returns why the walks do not support a pass if more than half were cut short, and otherwise null. */
+  explainShortWalks(): string | null {
+    const { taken, prevented, notComparable } = this.counts.runs
+    const [commonest] = sortBy([...this.#obstacles], ([, { walks }]) => -walks)
+    const count = prevented + notComparable
+    if (commonest === undefined || 2 * count <= taken) return null
+    const [action, { walks, reason }] = commonest
+    const share = walks === count ? '' : `, ${formatCount(walks)} of them`
+    return `${formatCount(count)} of ${plural(taken, 'walk')} ended early${share} at ${action}: ${reason}`
+  }
+
+  /** Returns a warning for each action that ended every walk that reached it. */
+  listImpassableActions(): string[] {
+    return [...this.#obstacles]
+      .filter(([action]) => !this.#compared.has(action))
+      .map(([action, { reason }]) => `Every walk that reached ${action} ended there: ${reason}.`)
   }
 
   /** Whether any step so far has made a call that the implementation did not reject. */

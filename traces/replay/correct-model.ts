@@ -46,20 +46,44 @@ export type DesignRun = Pick<Replay, 'simulation' | 'states'>
 export function findCorrectDesigns(model: Model, replayed: Replay): readonly DesignRun[] {
   const { trace } = replayed
   if (trace.bugs.length > 0 || (trace.kind !== 'always' && trace.kind !== 'step')) return []
-  return Object.entries(model.constants).flatMap(([name, declaration]) => {
+  return mapDesigns(model, trace, (sim, initial) => {
+    const run = runWithoutViolation(sim, initial, trace)
+    return run === null || behavesAlike(run, replayed) ? [] : [run]
+  })
+}
+
+/** Returns the indexes of the steps that another design cannot take, such as the deliveries of messages that only a bug sends. */
+export function findAvoidableSteps(model: Model, trace: Replay['trace']): readonly number[] {
+  return mapDesigns(model, trace, (sim, initial) => {
+    let state = initial
+    return trace.steps.flatMap((step, i) => {
+      const after = take(sim, state, step)
+      state = after ?? state
+      return after === null ? [i] : []
+    })
+  })
+}
+
+/**
+ * Calls `run` for each design that may be correct, and concatenates the results. If the trace has bugs, the only such design is the model
+ * without them. Otherwise there is one for each other value of a flag or choice.
+ */
+function mapDesigns<T>(model: Model, trace: Replay['trace'], run: (sim: Simulation, initial: State) => readonly T[]): T[] {
+  const variants = Object.entries(model.constants).flatMap(([name, declaration]) => {
     const current = trace.constants[name]
     const choices = typeof declaration === 'object' && 'oneOf' in declaration ? (declaration.oneOf ?? []) : []
     const others = typeof current === 'boolean' ? [!current] : choices.filter((choice) => choice !== current)
-    return others.flatMap((value) => {
-      try {
-        const run = runWithoutViolation(model, { ...trace, constants: { ...trace.constants, [name]: value } })
-        return run === null || behavesAlike(run, replayed) ? [] : [run]
-      } catch (error) {
-        // The model may reject the combination, or lack the property in it.
-        if (isUserError(error)) return []
-        throw error
-      }
-    })
+    return others.map((value) => ({ ...trace.constants, [name]: value }))
+  })
+  return (trace.bugs.length > 0 ? [trace.constants] : variants).flatMap((constants) => {
+    try {
+      const sim = simulation(program(model, { constants, properties: propertiesOf(trace) }))
+      return run(sim, initialStateOf(sim, trace.initial) ?? sim.initialStates()[0] ?? [])
+    } catch (error) {
+      // The model may reject the combination, or lack the property in it.
+      if (isUserError(error)) return []
+      throw error
+    }
   })
 }
 
@@ -70,9 +94,8 @@ function behavesAlike(one: DesignRun, other: DesignRun): boolean {
   return cells.every(({ name }) => sameJson(mine[name], theirs[name]))
 }
 
-function runWithoutViolation(model: Model, trace: Replay['trace']): DesignRun | null {
-  const sim = simulation(program(model, { constants: trace.constants, properties: propertiesOf(trace) }))
-  const states = [initialStateOf(sim, trace.initial) ?? sim.initialStates()[0] ?? []]
+function runWithoutViolation(sim: Simulation, initial: State, trace: Replay['trace']): DesignRun | null {
+  const states = [initial]
   for (const step of trace.steps) {
     const before = states.at(-1) as State
     const after = take(sim, before, step)

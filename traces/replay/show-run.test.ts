@@ -1,6 +1,10 @@
 import { expect, it } from 'vitest'
 import { textWidth } from '../../core/text/text.ts'
 import type { RecordedRow } from '../document/recorded-run.ts'
+import type { Adapter } from './adapter.ts'
+import { recordedRun } from './recorded-run.ts'
+import { replayOn } from './replayer.ts'
+import type { Scenario } from './scenario.ts'
 import { showRun } from './show-run.ts'
 
 /** Returns the lines of the table, starting with its heading. */
@@ -32,4 +36,23 @@ it.each([1, 40, 80, 200])('loses no character of any cell at the width %i', (wid
   ] as const)
     expect(lines.join('').split(character).length).toBe(cells[name].split(character).length)
   expect(Math.max(...lines.map((line) => textWidth(line)))).toBeLessThanOrEqual(Math.max(width, 40))
+})
+
+it('does not call the violation of another property reproduced', async () => {
+  const adapter: Adapter = {
+    name: 'store',
+    capabilities: new Set(['operation']),
+    setup: async () => {},
+    step: async () => ({ outcome: { kind: 'ok', value: null }, completed: [] }),
+    teardown: async () => {},
+  }
+  const scenario: Scenario = {
+    name: 'fresh of store',
+    steps: [{ step: { kind: 'operation', actor: 'A', operation: 'read', argument: null }, text: 'read', of: 1, allowed: [{ kind: 'ok' }] }],
+    history: () => [],
+    judge: () => ({ violated: true, otherProperty: 'durable', text: 'durable violated' }),
+  }
+  const run = await replayOn(adapter, scenario)
+  expect(run).toMatchObject({ verdict: 'reproduced', otherProperty: 'durable' })
+  expect(showRun(recordedRun(run, scenario), { width: 80, colours: false })).toContain('✗ found another violation: durable violated')
 })

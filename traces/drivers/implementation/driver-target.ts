@@ -8,6 +8,7 @@ import { type AdaptedTransition, isWalk } from '../../document/adapt-trace.ts'
 import { findDecisiveSlots, type Replay, stepText } from '../../document/replay.ts'
 import { type CallStep, describeStep } from '../../fuzz/call-step.ts'
 import { assessMatchingRun } from '../../fuzz/matching-run.ts'
+import { findRequiredSteps } from '../../fuzz/required-steps.ts'
 import { correctStates, findCorrectDesigns } from '../../replay/correct-model.ts'
 import type { HistoryFinding, Scenario } from '../../replay/scenario.ts'
 import { type OpenTarget, openInProcess, type Target, type TargetOptions } from '../../replay/target.ts'
@@ -76,8 +77,12 @@ export class DriverTarget implements Target {
           .filter((variables) => this.adapter.variables.compared.every((name) => variables.has(name))),
       ])
     })
+    const required = findRequiredSteps(this.#model, replayed)
     const steps = transitions.map((transition, i) => {
-      const planStep = (): CallStep => this.#planStep(sim, states[i] as State, transition, i + 1, () => withoutBugs()[i] ?? [])
+      const planStep = (): CallStep => ({
+        ...this.#planStep(sim, states[i] as State, transition, i + 1, () => withoutBugs()[i] ?? []),
+        ...(required[i] && { isRequired: true }),
+      })
       return trace.kind === 'path' ? getOrMake(this.#steps, transition, planStep) : planStep()
     })
     return {

@@ -70,7 +70,7 @@ describe('fuzzDriver', () => {
 
   it('counts a refusal as prevented, and an exception as a divergence', async () => {
     const second = (reply: string) => service(`if (s.charged === 1) return ${reply}; s.charged = 1`)
-    expect(await fuzzPayments(second("{ refused: 'busy' }"))).toMatchObject({ verdict: 'conforms', prevented: { 'error refused': 2 } })
+    expect(await fuzzPayments(second("{ refused: 'busy' }"))).toMatchObject({ verdict: 'inconclusive', prevented: { 'error refused': 2 } })
     expect(await fuzzPayments(second("{ failed: 'KeyError' }"))).toMatchObject({
       verdict: 'diverged',
       reason: expect.stringContaining('KeyError'),

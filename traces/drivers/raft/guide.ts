@@ -103,7 +103,10 @@ function buildGuide(trace: TraceDocument, { phases, heartbeats, duplicates }: Gu
     duplicates,
     timers: Math.max(1, count('election')),
   }
-  return { stages, constants, acceptsWholeChannels: isFifo }
+  // A library need not have pre-votes. The other messages of a FIFO channel only make way for the one that a phase waits for.
+  const last = phases.findLast(({ is }) => is !== 'preVote' && is !== 'delivery')
+  const decisive: Guide['decisive'] = last && { step: last.step, match: (event) => matchPhase(last, event, false) }
+  return { stages, decisive, constants, acceptsWholeChannels: isFifo }
 }
 
 function clusterOf({ constants, initial }: TraceDocument): { servers: number; members: number; isElected: boolean } {

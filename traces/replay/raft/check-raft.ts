@@ -75,7 +75,9 @@ export function checkRaft(history: readonly HistoryEvent<Value>[], preferred: st
   )
   for (const property of new Set([preferred, ...safetyProperties])) {
     const [violation] = checks[property]?.(observations) ?? []
-    if (violation !== undefined) return { violated: true, text: property === preferred ? violation : `${property} violated: ${violation}` }
+    if (violation === undefined) continue
+    if (property === preferred) return { violated: true, text: violation }
+    return { violated: true, otherProperty: property, text: `${property} violated: ${violation}` }
   }
   return { violated: false, text: `${preferred} holds in the states that the servers reported` }
 }
