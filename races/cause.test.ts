@@ -202,4 +202,32 @@ describe('findCause', () => {
       /31 +ann +GET n.*32 +bob +SET n 1.*other steps/,
     )
   })
+
+  it.each([
+    ['RPUSH inbox a', 'ann changed inbox at step 2, and bob changed it at step 4, before ann had finished'],
+    ['RPUSH inbox second', 'ann read post at step 1, and bob changed it at step 3'],
+  ])('blames a read of other data only if its call would otherwise go on differently, with %s', (next, sentence) => {
+    const listSteps = (count: number, write: string) => [`ann: GET post → ${count}`, `ann: ${write}`, 'ann: RPUSH thread a']
+    const first = listSteps(0, 'RPUSH inbox a')
+    const log = parseLog('redis/', first.toSpliced(2, 0, 'bob: INCR post', 'bob: RPUSH inbox b', 'bob: RPUSH thread b'))
+    const serial = [
+      { order: ['ann', 'bob'], log: parseLog('redis/', first) },
+      { order: ['bob', 'ann'], log: parseLog('redis/', listSteps(1, next)) },
+    ]
+    expect(findCause(log, serial, ['inbox', 'thread'])?.sentence).toBe(sentence)
+  })
+
+  it('names a stale read whose result is the same in all serial orders, because only the last call writes', () => {
+    const deliver = (call: string) => `${call}: update parcels set done = true where courier = '${call}' → 1 row`
+    const read = (call: string, open: number) => [
+      `${call}: select count(*) from parcels where not done → [ { count: ${open} } ]`,
+      `${call}: select paid from orders where id = 1 → [ { paid: false } ]`,
+    ]
+    const pay = (call: string) => `${call}: update orders set paid = true where id = 1 → 1 row`
+    const runInOrder = (first: string, last: string) => [deliver(first), ...read(first, 1), deliver(last), ...read(last, 0), pay(last)]
+    const lines = [deliver('ann'), deliver('bob'), ...read('bob', 0), ...read('ann', 0), pay('ann'), pay('bob')]
+    expect(explain('postgres/', lines, runInOrder('ann', 'bob'), runInOrder('bob', 'ann'))).toBe(
+      'bob read orders at step 4, and ann changed it at step 7',
+    )
+  })
 })

@@ -75,8 +75,14 @@ const unchangedResults: Readonly<Record<StepAccess['kind'], RegExp>> = {
 /**
  * Returns the cause of a race, or `undefined` if the schedule does not show one.
  * @param differing the lowercase names of the tables, keys and files that differ from the serial orders
+ * @param differingCalls the calls that may contribute to the difference in ways that their steps do not show, such as their results
  */
-export function findCause(log: readonly RaceLogEntry[], serial: readonly SerialLog[], differing: readonly string[]): RaceCause | undefined {
+export function findCause(
+  log: readonly RaceLogEntry[],
+  serial: readonly SerialLog[],
+  differing: readonly string[],
+  differingCalls: readonly string[] = [],
+): RaceCause | undefined {
   const entries = listSteps(log)
   const steps = entries.map((entry, i): Step => {
     const { kind, reads = [], writes = [] } = parseAccess(entry) ?? {}
@@ -95,7 +101,7 @@ export function findCause(log: readonly RaceLogEntry[], serial: readonly SerialL
     explainDeadlock(steps) ??
     explainFault(steps) ??
     explainExpiry(steps) ??
-    explainConflict(steps, serial, differing) ??
+    explainConflict(steps, serial, differing, differingCalls) ??
     explainLateReply(steps)
   if (found === undefined) return undefined
   const [sentence, ...numbers] = found
@@ -190,7 +196,19 @@ function explainLateReply(steps: readonly Step[]): StatedCause | undefined {
   ]
 }
 
-function explainConflict(steps: readonly Step[], serial: readonly SerialLog[], differing: readonly string[]): StatedCause | undefined {
+function explainConflict(
+  steps: readonly Step[],
+  serial: readonly SerialLog[],
+  differing: readonly string[],
+  differingCalls: readonly string[],
+): StatedCause | undefined {
+  // A read of other data can explain the difference only through what its call does next.
+  const isRelevant = ({ shape, step, write, subject }: Conflict): boolean =>
+    shape === 'interleavedWrites' ||
+    differing.length + differingCalls.length === 0 ||
+    differing.includes(subject.toLowerCase()) ||
+    differingCalls.includes(step.call) ||
+    mayAffectLaterSteps(steps, step, write.call, serial)
   const criteria: readonly ((conflict: Conflict) => number | boolean)[] = [
     ({ isConfirmed }) => !isConfirmed,
     ({ shape }) => shapes.indexOf(shape),
@@ -200,7 +218,10 @@ function explainConflict(steps: readonly Step[], serial: readonly SerialLog[], d
     ({ step }) => -steps.slice(0, step.at).filter(({ call }) => call === step.call).length,
     ({ step, write }) => -measureAffinity(step, write),
   ]
-  const [best] = criteria.reduceRight((conflicts, criterion) => sortBy(conflicts, criterion), listConflicts(steps, serial, differing))
+  const [best] = criteria.reduceRight(
+    (conflicts, criterion) => sortBy(conflicts, criterion),
+    listConflicts(steps, serial, differing).filter(isRelevant),
+  )
   if (best === undefined) return undefined
   const { shape, step, write, subject } = best
   const isCall = step.kind === 'function'
@@ -222,7 +243,8 @@ function listConflicts(steps: readonly Step[], serial: readonly SerialLog[], dif
     return selectRivalWrites(step, writes).flatMap(({ write, subject }): Conflict[] => {
       const { dependency } = getOrMake(dependencies, write.call, () => ({ dependency: findDependency(steps, step, write.call, serial) }))
       const isRead = step.reads.includes(subject) && !(step.kind === 'function' && isSetter(step))
-      const read = isRead ? classifyRead(steps, step, write, dependency) : undefined
+      const isMissedClaim = isRead && dependency !== undefined && missesClaim(steps, { step, write, subject }, serial)
+      const read = isRead ? classifyRead(steps, step, write, isMissedClaim ? { ...dependency, missesChange: true } : dependency) : undefined
       if (read !== undefined) return [{ ...read, step, write, subject }]
       const mayMatter = differing.length === 0 || differing.includes('observed') || differing.includes(subject.toLowerCase())
       const isInterleaved = mayMatter && step.writes.includes(subject) && areWritesInterleaved(steps, step, write)
@@ -303,27 +325,76 @@ function followsUse(steps: readonly Step[], candidates: readonly Step[], call: s
   )
 }
 
-/** Compares a step's result with its results in the serial orders that differ only by swapping its call with `rival`. */
-function findDependency(steps: readonly Step[], step: Step, rival: string, serial: readonly SerialLog[]): Dependency | undefined {
-  const maskIds = (text: string): string => text.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word))
+/**
+ * Returns whether a call reads a row and then repeats another call's write to it, which the serial runs have only after that read.
+ * They then cannot show the dependency, as when only the last of the calls completes an order.
+ */
+function missesClaim(
+  steps: readonly Step[],
+  { step, write, subject }: Pick<Conflict, 'step' | 'write' | 'subject'>,
+  serial: readonly SerialLog[],
+): boolean {
+  const isRepeated = listLaterSteps(steps, step.call, step.at).some(
+    ({ text, writes }) => writes.includes(subject) && maskIds(text) === maskIds(write.text),
+  )
+  if (!isRepeated || !isSameRow(step, write)) return false
+  const distances = serial.flatMap(({ log }) => {
+    const [written, read] = [findCounterpart(steps, write, log), findCounterpart(steps, step, log)]
+    return written && read ? log.indexOf(written) - log.indexOf(read) : []
+  })
+  return distances.length > 0 && distances.every((distance) => distance > 0)
+}
+
+/** Returns false if the serial runs show that a call sends the same operations after a read, whether or not `rival` has run before it. */
+function mayAffectLaterSteps(steps: readonly Step[], read: Step, rival: string, serial: readonly SerialLog[]): boolean {
+  const formatRest = (log: readonly RaceLogEntry[], from: RaceLogEntry): string =>
+    log
+      .slice(log.indexOf(from) + 1)
+      .flatMap(({ call, text, replyTo }) => (call !== read.call || replyTo !== undefined || text === 'stops waiting' ? [] : text))
+      .join('\n')
+  const dependencies = compareSwappedOrders(steps, read, rival, serial, formatRest)
+  const isAbridged = formatRest(steps, read).includes('…')
+  return isAbridged || dependencies.length === 0 || dependencies.some(({ missesChange, seesChange }) => missesChange || seesChange)
+}
+
+/** Returns the entry of a serial run that corresponds to a step. */
+function findCounterpart(steps: readonly Step[], step: Step, log: readonly RaceLogEntry[]): RaceLogEntry | undefined {
   const template = maskIds(step.text)
   const isAlike = ({ call, text }: RaceLogEntry): boolean => call === step.call && maskIds(text) === template
-  const occurrence = steps.filter(isAlike).indexOf(step)
-  const dependencies = serial.flatMap(({ order, log }): Dependency[] => {
+  return log.filter(isAlike)[steps.filter(isAlike).indexOf(step)]
+}
+
+/**
+ * Compares a step with its counterparts in each pair of serial orders that differ only by swapping its call with `rival`.
+ * @param format returns the text to compare
+ */
+function compareSwappedOrders(
+  steps: readonly Step[],
+  step: Step,
+  rival: string,
+  serial: readonly SerialLog[],
+  format: (log: readonly RaceLogEntry[], entry: RaceLogEntry) => string,
+): Dependency[] {
+  return serial.flatMap(({ order, log }): Dependency[] => {
     const position = order.indexOf(step.call)
     if (position < 0 || order[position + 1] !== rival) return []
     const swapped = order.toSpliced(position, 2, rival, step.call)
-    const other = serial.find((one) => one.order.every((name, i) => name === swapped[i]))
-    const [before, after] = [log, other?.log].map((entries) => entries?.filter(isAlike)[occurrence])
-    return before && after ? [compareResults(step, before, after)] : []
+    const other = serial.find((one) => one.order.every((name, i) => name === swapped[i]))?.log ?? []
+    const [before, after] = [findCounterpart(steps, step, log), findCounterpart(steps, step, other)]
+    return before && after ? [compareTexts(format(steps, step), format(log, before), format(other, after))] : []
   })
+}
+
+/** Returns how a step's result depends on `rival`, or `undefined` if the serial runs lack the step. */
+function findDependency(steps: readonly Step[], step: Step, rival: string, serial: readonly SerialLog[]): Dependency | undefined {
+  const dependencies = compareSwappedOrders(steps, step, rival, serial, (_, { result = '' }) => result)
   if (dependencies.length === 0) return undefined
   return { missesChange: dependencies.some((one) => one.missesChange), seesChange: dependencies.some((one) => one.seesChange) }
 }
 
-/** Compares three results word by word. A word with digits that differs in all of them counts as generated. */
-function compareResults(...entries: [actual: RaceLogEntry, before: RaceLogEntry, after: RaceLogEntry]): Dependency {
-  const all = entries.map(({ result = '' }): string[] => maskTimes(result).match(/[\p{L}\w.+/-]+/gu) ?? [])
+/** Compares three texts word by word. A word with digits that differs in all of them counts as generated. */
+function compareTexts(...texts: [actual: string, before: string, after: string]): Dependency {
+  const all = texts.map((text): string[] => maskTimes(text).match(/[\p{L}\w.+/-]+/gu) ?? [])
   const [actual = [], before = [], after = []] = all
   const isGenerated = (i: number): boolean => new Set(all.map((words) => words[i])).size === 3 && /\d|.{16}/.test(actual[i] as string)
   const differs = (words: readonly string[]): boolean =>
@@ -365,6 +436,10 @@ function isSetter({ text }: Step): boolean {
 
 function listValues(text: string): string[] {
   return text.match(/'[^']*'|(?<![\w$]|limit:? )\d+\b/gi)?.map((value) => value.replaceAll("'", '')) ?? []
+}
+
+function maskIds(text: string): string {
+  return text.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word))
 }
 
 function maskTimes(text: string): string {

@@ -7,6 +7,7 @@ import { clip } from '../core/text/text.ts'
 import { SharedConnections } from './adapters/shared-connections.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isJsonObject } from './oracle/outcome.ts'
+import { recordCallStart } from './oracle/real-time-order.ts'
 import { isRejection } from './oracle/refusal.ts'
 import type { SerialOracle } from './oracle/serial-oracle.ts'
 import { maxLeadMs } from './scheduler/clock.ts'
@@ -44,9 +45,10 @@ export class SearchCoverage {
     this.#options = options
   }
 
-  /** Returns the calls, wrapped to record whether they await anything. */
+  /** Returns the calls, wrapped to record when they start and whether they await anything. */
   watchCalls(): AnyRaceOptions['calls'] {
     const watch = (call: (app: unknown) => unknown) => (app: unknown) => {
+      recordCallStart()
       const result = call(app)
       // Calling `then` instead would start a lazy query.
       this.#hasAwaited ||= types.isPromise(result) && inspect(result, { depth: 0 }).includes('<pending>')
@@ -125,9 +127,13 @@ export class SearchCoverage {
       throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
     const verdict = `No race in ${plural(searched.schedules, 'schedule')}${exhausted ? ', and the search is exhaustive' : ', but one may remain'}.`
     const skipped = this.#hasSkippedTimer ? ['No schedule fired a timeout that a call left pending.'] : []
-    const shared = summarize([verdict], { warnings, untested: [...this.untested, ...this.#connections.listUntested(), ...skipped] })
+    const shared = summarize([verdict], {
+      warnings,
+      untested: [...this.untested, ...this.#connections.listUntested(), ...oracle.untested, ...skipped],
+    })
     enforceFailOnWarning('checkRaces', shared, this.#options)
-    printCaveats('checkRaces', { warnings: shared.warnings })
+    // A varying field may be state that `setup` does not reset, so it must show in a test that passes.
+    printCaveats('checkRaces', { warnings: shared.warnings, untested: oracle.untested })
     const serverOrders = searched.serverOrders && { ...searched.serverOrders, exhausted: searched.serverOrders.exhausted && isComplete }
     return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes, ...shared }
   }

@@ -9,7 +9,7 @@ import { formatBriefSchedule } from './format-schedule.ts'
 import { isEffectName } from './oracle/effects.ts'
 import { formatDifference } from './oracle/format-outcome.ts'
 import { errorOf, type RaceOutcome } from './oracle/outcome.ts'
-import type { OutcomeDifference } from './oracle/outcome-pattern.ts'
+import { isWithinPath, type OutcomeDifference } from './oracle/outcome-pattern.ts'
 import type { RaceProblem, SerialOutcome } from './oracle/serial-oracle.ts'
 import type { RaceFaultKind } from './scheduler/faults.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
@@ -98,15 +98,25 @@ export function summarizeRace(report: RaceReport): RaceSummary {
   ]
   const fault = report.fault === undefined ? '' : `${faultPhrases[report.fault]}, `
   const deadlock = victim === undefined ? '' : `a database deadlock aborts ${victim}, and `
-  const cause = findCause(log, report.serial, listDifferingData(report, report.serial))
-  return { cause, headline: fault + deadlock + headline, outcomes, notes: [...new Set([...remedies, ...report.notes])] }
+  const differingCalls = findClosestOrder(report).flatMap(({ pattern }) => {
+    const paths = pattern.listDifferingPaths(report.outcome)
+    // The steps do not show what a call keeps in memory, or what it puts into a file or a request.
+    const isOpaque = problem.kind !== 'outcome' || paths.some((path) => /^(observed|effect|file)\b/.test(path))
+    return Object.keys(report.outcome.results).filter((name) => isOpaque || paths.some((path) => isWithinPath(path, name)))
+  })
+  const cause = findCause(log, report.serial, listDifferingData(report, report.serial), differingCalls)
+  return {
+    cause,
+    headline: fault + deadlock + headline,
+    outcomes,
+    notes: [...new Set([...describeDifferingPaths(report), ...remedies, ...report.notes])],
+  }
 }
 
 function formatReport(report: RaceReport): string {
   const { cause, headline, outcomes, notes } = summarizeRace(report)
   const isLong = outcomes.join().length > maxBrief.characters
-  // The differences from the most similar order are the fewest that explain the race.
-  const closest = sortBy(report.serial, ({ pattern }) => countDifferences(pattern.compare(report.outcome))).slice(0, 1)
+  const closest = findClosestOrder(report)
   return [
     cause === undefined ? `Race: ${headline}` : `Race: ${cause.sentence}\n  ${headline}`,
     ...(isLong ? formatOutcomes({ ...report, serial: closest }, true) : outcomes).map((line) => `  ${line}`),
@@ -118,12 +128,30 @@ function formatReport(report: RaceReport): string {
   ].join('\n')
 }
 
+/** Returns the most similar serial order, if there is any. The differences from it are the fewest that explain the race. */
+function findClosestOrder({ serial, outcome }: RaceReport): SerialOutcome[] {
+  return sortBy(serial, ({ pattern }) => countDifferences(pattern.compare(outcome))).slice(0, 1)
+}
+
+/** Returns a sentence that says where the outcome differs from the closest serial order, unless the printed outcomes make that plain. */
+function describeDifferingPaths(report: RaceReport): string[] {
+  const { problem, outcome } = report
+  if (problem.kind !== 'outcome') return []
+  return findClosestOrder(report).flatMap(({ order, pattern }) => {
+    const paths = pattern.listDifferingPaths(outcome)
+    const isCrossed = pattern.listCrossedPaths(outcome).length > 0
+    if (!isCrossed && paths.every((path) => path in outcome.state || path in outcome.results)) return []
+    const subject = isCrossed ? 'the order or the identity of generated values' : 'the outcome'
+    return visible(`Compared with "${order.join(', then ')}", ${subject} differs at ${paths.join(', ')}.`)
+  })
+}
+
 /** Lists the data that differs from any of these orders, in lower case and as steps name it: `users` for `table public.users`. */
 function listDifferingData({ outcome }: RaceReport, serial: readonly SerialOutcome[]): string[] {
-  return serial
-    .map(({ pattern }) => pattern.compare(outcome))
-    .flatMap(({ actualState, expectedState }) => [...actualState, ...expectedState])
-    .map((name) => name.replace(/^file .*\/|^(table|collection) [^.]+\.|^effect [A-Z]+ |^\S+ /, '').toLowerCase())
+  return formatDifference(
+    outcome,
+    serial.map(({ pattern }) => pattern),
+  ).names.map((name) => name.replace(/^file .*\/|^(table|collection) [^.]+\.|^effect [A-Z]+ |^\S+ /, '').toLowerCase())
 }
 
 /** Scores how far two outcomes are apart. A difference in stored data weighs far more than one in a result. */

@@ -374,10 +374,10 @@ describe('files', () => {
     ],
   ])
 
-  it('a file whose content varies between serial runs is compared only by its path', async () => {
+  it('a file whose content varies between serial runs is still compared by its path', async () => {
     const [first, second] = [appendNumber('a.txt'), appendNumber('b.txt')]
     expect((await raceOf(checkRaces(replace(second, first)))).message).toMatch(/file \S*b\.txt = /)
-    expect((await checkRaces(replace(first, first))).warnings).toEqual([expect.stringMatching(/content of file \S*a\.txt, which varies/)])
+    expect((await checkRaces(replace(first, first))).untested).toEqual([expect.stringMatching(/not compared: file \S*a\.txt/)])
   })
 })
 

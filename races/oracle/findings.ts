@@ -14,6 +14,8 @@ export class OracleFindings {
   hasUntriedVariants = false
   /** The first case in the search in which a call deleted a lock that had already expired and passed to another call. */
   lateUnlock: LateUnlock | undefined
+  /** The warning about the first schedule that matched only orders which contradict real time. */
+  reversal: string | undefined
   /** The sentences that tell the user which calls overlapped even in the serial runs. */
   readonly #overlaps: Set<string> = new Set()
 
@@ -44,6 +46,10 @@ export class OracleFindings {
 
   /** Lists the findings which mean that a race may have passed. An overlap is harmless if `check` judges the outcomes. */
   listWarnings(hasCheck: boolean): string[] {
-    return [...(hasCheck ? [] : this.#overlaps), ...(this.lateUnlock === undefined ? [] : [describeLateUnlock(this.lateUnlock)])]
+    return [
+      ...(hasCheck ? [] : this.#overlaps),
+      ...(this.lateUnlock === undefined ? [] : [describeLateUnlock(this.lateUnlock)]),
+      ...(this.reversal === undefined ? [] : [this.reversal]),
+    ]
   }
 }

@@ -56,13 +56,13 @@ describe('formatDifference', () => {
       ['a = { n: 1, m: [ 1 ] }', 'a = { n: 2, m: [ 1 ] }'],
     ],
     [
-      'all parts if only references differ for one order',
+      'the parts whose references differ for one order',
       [
         { a: '$1', k: '$2', l: 1 },
         { a: '$1', k: '$1', l: 1 },
         { a: '$1', k: 0, l: 1 },
       ],
-      [`a = '${token}'; k = '${otherToken}'; l = 1`, "a = 'aaaa1111'; k = 'aaaa1111'; l = 1", "a = 'aaaa1111'; k = 0; l = 1"],
+      [`a = '${token}'; k = '${otherToken}'`, "a = 'aaaa1111'; k = 'aaaa1111'", "a = 'aaaa1111'; k = 0"],
     ],
     ['data that only one side has changed', [{ k: 1 }, { l: 1 }], ['k = 1; l unchanged', 'l = 1; k unchanged']],
     [

@@ -6,7 +6,7 @@ import { plural } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { isEffectName } from './effects.ts'
 import { elementsOf, errorOf, isJsonObject, type RaceOutcome } from './outcome.ts'
-import type { RaceOutcomePattern } from './outcome-pattern.ts'
+import { isWithinPath, type RaceOutcomePattern } from './outcome-pattern.ts'
 
 export interface FormattedDifference {
   /** The parts of the outcome, such as `sell = 9` and `table stock = [ { quantity: 9 } ]`. */
@@ -30,15 +30,17 @@ const maxSampleColumns = 4
 type GeneratedTest = (path: string) => boolean
 
 export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOutcomePattern[]): FormattedDifference {
+  const crossed = patterns.flatMap((pattern) => pattern.listCrossedPaths(outcome))
+  const isCrossed = (name: string): boolean => patterns.some((pattern) => crossed.some((path) => isWithinPath(path, pattern.pathOf(name))))
   const differences = patterns.map((pattern) => pattern.compare(outcome))
-  // If only the references differ for some order, any part may be the culprit.
-  const showsAll = differences.some(
-    ({ results, expectedState, actualState }) => results.length + expectedState.length + actualState.length === 0,
+  // An outcome that equals a serial one has failed `check`, for which any part may be the reason.
+  const showsAll = patterns.some((pattern) => pattern.matches(outcome))
+  const calls = Object.keys(outcome.results).filter(
+    (name) => showsAll || isCrossed(name) || differences.some(({ results }) => results.includes(name)),
   )
-  const calls = Object.keys(outcome.results).filter((name) => showsAll || differences.some(({ results }) => results.includes(name)))
   const differing = new Set(differences.flatMap(({ expectedState, actualState }) => [...expectedState, ...actualState]))
   const hasGeneratedName = (name: string): boolean => patterns.some((pattern) => pattern.isGeneratedName(name))
-  const isGenerated: GeneratedTest = (path) => !showsAll && patterns.some(({ generated }) => generated.has(path))
+  const isGenerated: GeneratedTest = (path) => !showsAll && !crossed.includes(path) && patterns.some(({ generated }) => generated.has(path))
   const serial = patterns.map((pattern) => pattern.outcome)
 
   const formatParts = ({ results, state }: RaceOutcome, others: readonly RaceOutcome[], listRows: (name: string) => number[]): string[] => {
@@ -52,13 +54,14 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
     const formatState = (name: string): string => {
       const [value = null, ...counterparts] = [state, ...others.map((other) => other.state)].map((all) => all[name] ?? null)
       if (isEffectName(name)) return `${name} ${formatEffects(value, counterparts, name, isGenerated)}`
-      return `${name} = ${formatData(value, counterparts, name, isGenerated, () => listRows(name), others === serial)}`
+      const listShown = (): number[] => (isCrossed(name) ? [...(elementsOf(value) ?? []).keys()] : listRows(name))
+      return `${name} = ${formatData(value, counterparts, name, isGenerated, listShown, others === serial)}`
     }
     // A name with a generated ID occurs in one outcome only, so the others say nothing about it.
     const absent = [...differing].filter((name) => !(name in state) && !hasGeneratedName(name))
     const parts = [
       ...calls.flatMap(formatResult),
-      ...Object.keys(state).flatMap((name) => (showsAll || differing.has(name) ? [formatState(name)] : [])),
+      ...Object.keys(state).flatMap((name) => (showsAll || isCrossed(name) || differing.has(name) ? [formatState(name)] : [])),
       ...absent.map((name) => `${name} ${isEffectName(name) ? 'sent 0 times' : 'unchanged'}`),
     ]
     return parts.length === 0 && differing.size > 0 ? ['no such data'] : parts
@@ -68,7 +71,7 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
     expected: patterns.map((pattern) =>
       formatParts(pattern.outcome, [outcome], (name) => [...pattern.compareRows(name, outcome).expected]),
     ),
-    names: [...differing],
+    names: [...new Set([...differing, ...Object.keys(outcome.state).filter(isCrossed)])],
   }
 }
 

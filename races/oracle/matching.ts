@@ -4,9 +4,9 @@
 export interface MatchConditions {
   /**
    * IDs or rows of the pattern, and their counterparts in the value. Over a whole outcome, each must have one counterpart, and no two may
-   * have the same `claim`, which is the counterpart within the scope in which it is unique.
+   * have the same `claim`, which is the counterpart within the scope in which it is unique. An ID also has the `path` of its field.
    */
-  readonly pairs: (readonly [expected: unknown, actual: unknown, claim: unknown])[]
+  readonly pairs: (readonly [expected: unknown, actual: unknown, claim: unknown, path?: string])[]
   /** The alternative pairings of each row of an unordered collection. One alternative of each must hold. */
   readonly choices: (readonly MatchConditions[])[]
 }
@@ -59,4 +59,22 @@ export function isSatisfiable(conditions: MatchConditions): boolean | undefined 
     }
   }
   return undefined
+}
+
+/** Returns a minimal set of paths whose IDs cannot all be paired. The conditions must be unsatisfiable. */
+export function findConflictingPaths(conditions: MatchConditions): string[] {
+  const listPaths = ({ pairs, choices }: MatchConditions): string[] => [
+    ...pairs.flatMap(([, , , path]) => path ?? []),
+    ...choices.flat().flatMap(listPaths),
+  ]
+  const kept = new Set(listPaths(conditions))
+  const restrict = ({ pairs, choices }: MatchConditions): MatchConditions => ({
+    pairs: pairs.filter(([, , , path]) => path === undefined || kept.has(path)),
+    choices: choices.map((alternatives) => alternatives.map(restrict)),
+  })
+  for (const path of [...kept]) {
+    kept.delete(path)
+    if (isSatisfiable(restrict(conditions)) !== false) kept.add(path)
+  }
+  return [...kept]
 }

@@ -110,7 +110,7 @@ describe('a pattern of one value', () => {
       [table({ t: a, r: table(a) }, { t: b, r: table(b) })],
       [table({ t: a, r: table(b) }, { t: b, r: table(a) })],
     ],
-    ['noise', [0.123_456_789_01], [0.987_654_321_09], [[0.5]], [['0.5']]],
+    ['noise', ['9ms'], ['8ms'], [['120ms']], [['120']]],
     [
       'a duration that varies',
       { ttl: 5, queueMs: 5, took: 5, ms: 5 },

@@ -6,9 +6,10 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { expiredValue } from '../adapters/adapter.ts'
 import { isIssued } from './id-origin.ts'
-import { findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
+import { findConflictingPaths, findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
 import { elementsOf, isJsonObject, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
 import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
+import { FieldSamples, type FieldVariation, maskVaryingWords, type Scalar, type VaryingFields } from './varying-fields.ts'
 
 interface ValuePattern {
   /** The canonical text of the only value that matches, if the pattern has no holes. */
@@ -46,23 +47,18 @@ export class RaceOutcomePattern {
   /** Whether a fraction other than a duration differs between the runs, as the level of a token bucket does if time moves. */
   hasVaryingFraction = false
   readonly #ids: ReadonlySet<string>
+  readonly #varying: VaryingFields | undefined
+  /** The places of all values and names of the outcome, each before those within it. */
+  readonly #places: Set<Place> = new Set()
   readonly #results: Map<string, ValuePattern>
   readonly #state: readonly { readonly name: string; readonly key: ValuePattern; readonly entry: ValuePattern; readonly place: Place }[]
 
   /** @param runs all runs of the serial order, including `outcome` */
-  constructor(outcome: RaceOutcome, runs: readonly RaceOutcome[]) {
+  constructor(outcome: RaceOutcome, runs: readonly RaceOutcome[], varying?: VaryingFields) {
     this.outcome = outcome
-    this.#ids = new Set(listIds([outcome.results, outcome.state], ''))
-    const clocks = runs.map(({ clock }) => clock)
-    const [results, state] = (['results', 'state'] as const).map(
-      (part) =>
-        new Place(
-          runs.map((run) => [run[part]]),
-          clocks,
-          '',
-          '',
-        ),
-    ) as [Place, Place]
+    this.#ids = collectIds(outcome)
+    this.#varying = varying
+    const [results, state] = [Place.createRoot(runs, 'results'), Place.createRoot(runs, 'state')]
     this.#results = new Map(Object.entries(outcome.results).map(([name, value]) => [name, this.#compile(value, results.member(name))]))
     this.#state = Object.entries(outcome.state).map(([name, value]) => ({ name, ...this.#compileEntry(name, value, state) }))
   }
@@ -72,13 +68,66 @@ export class RaceOutcomePattern {
    * @param ignores returns whether the result of a call may differ
    */
   matches(actual: RaceOutcome, ignores: (call: string) => boolean = () => false): boolean | 'assumed' {
+    const conditions = this.#matchValues(actual, ignores)
+    return conditions !== null && (isSatisfiable(conditions) ?? 'assumed')
+  }
+
+  /** Returns the conditions on the IDs under which an outcome matches, or `null` if its other values differ. */
+  #matchValues(actual: RaceOutcome, ignores: (call: string) => boolean = () => false): MatchConditions | null {
     const conditions: MatchConditions = { pairs: [], choices: [] }
     const { expected, entries } = this.#listLiveState(actual)
     const patterns = expected.map(({ entry }) => entry)
     if (![...this.#results].every(([name, { match }]) => ignores(name) || match(actual.results[name] ?? null, actual.clock, conditions)))
-      return false
-    if (!matchUnordered(patterns, entries, actual.clock, conditions)) return false
-    return isSatisfiable(conditions) ?? 'assumed'
+      return null
+    return matchUnordered(patterns, entries, actual.clock, conditions) ? conditions : null
+  }
+
+  /** Returns the paths of the IDs that refer to each other differently in an outcome, if nothing else differs. */
+  listCrossedPaths(actual: RaceOutcome): string[] {
+    const conditions = this.#matchValues(actual)
+    return conditions !== null && isSatisfiable(conditions) === false ? findConflictingPaths(conditions) : []
+  }
+
+  /** Returns the paths at which an outcome differs, such as `table orders.status`. If the number of rows differs, the path is the table's. */
+  listDifferingPaths(actual: RaceOutcome): string[] {
+    const { results, expectedState, actualState } = this.compare(actual)
+    const roots = new Set([...actualState, ...expectedState, ...results].map((name) => this.pathOf(name)))
+    if (roots.size === 0) return this.listCrossedPaths(actual)
+    const paths = [...new Set([...this.#places].filter((place) => this.#comparePlace(place, actual) !== 'equal').map(({ path }) => path))]
+    const outermost = paths.filter((path) => !paths.some((other) => other !== path && isWithinPath(path, other)))
+    return [...roots].flatMap((root) => {
+      const inner = outermost.filter((path) => isWithinPath(path, root))
+      return inner.length > 0 ? inner : root
+    })
+  }
+
+  /** Returns the path of a result or of stored data, which is its name with `*` for each generated part. */
+  pathOf(name: string): string {
+    return (
+      this.#state.find(({ key }) => !isExact(key) && key.match(name, this.outcome.clock, { pairs: [], choices: [] }))?.place.path ?? name
+    )
+  }
+
+  /** Describes the fields in which other runs of the same schedule have as many values, but different ones. */
+  listVariations(others: readonly RaceOutcome[], ignoresResults = false): FieldVariation[] {
+    return [...this.#places]
+      .filter((place) => !(ignoresResults && place.part === 'results'))
+      .filter((place) => others.some((other) => this.#comparePlace(place, other) === 'values'))
+      .map((place) => place.words().describeVariation(place.name))
+  }
+
+  /** Lists the paths of the fields that hold a value. */
+  listFields(): string[] {
+    return [...this.#places].flatMap((place) => (!place.isKey && place.read(this.outcome).some(isScalar) ? place.path : []))
+  }
+
+  /** Returns whether an outcome differs at a place in the number or the kinds of its values, or only in the values. */
+  #comparePlace(place: Place, actual: RaceOutcome): 'structure' | 'values' | 'equal' {
+    const [own, other] = [place.read(this.outcome), place.read(actual)]
+    const [expected, values] = [own.filter(isScalar), other.filter(isScalar)]
+    if (own.length !== other.length || expected.length !== values.length) return 'structure'
+    const patterns = expected.map((value) => this.#compile(value, place))
+    return pairRows(patterns, values, actual.clock).expected.length > 0 ? 'values' : 'equal'
   }
 
   /** Returns whether any call has this result. */
@@ -109,7 +158,7 @@ export class RaceOutcomePattern {
 
   /** Returns whether a name of stored data fits one that has a generated part in this pattern. */
   isGeneratedName(name: string): boolean {
-    return this.#state.some(({ key }) => !isExact(key) && key.match(name, this.outcome.clock, { pairs: [], choices: [] }))
+    return this.pathOf(name) !== name
   }
 
   /** Returns the stored data of the expected and the actual outcome, without the keys that have expired early in either. */
@@ -129,7 +178,9 @@ export class RaceOutcomePattern {
   }
 
   #compile(value: Json, place: Place): ValuePattern {
-    if (typeof value === 'string' || typeof value === 'number') return this.#compileText(value, place)
+    this.#places.add(place)
+    if (isScalar(value))
+      return place.isKey ? this.#compileParts(value, this.#split(value, place), place) : this.#compileScalar(value, place)
     const elements = elementsOf(value)?.map((element) => this.#compile(element, place.elements()))
     if (elements === undefined) return isJsonObject(value) ? this.#compileObject(value, place) : createLiteral(value)
     if (elements.every(isExact)) return createLiteral(value)
@@ -159,7 +210,8 @@ export class RaceOutcomePattern {
   }
 
   #compileEntry(name: string, value: Json, parent: Place): Record<'key' | 'member' | 'entry', ValuePattern> & { readonly place: Place } {
-    const parts = parent.keys().samples().split(name, this.outcome.clock, this.#ids)
+    this.#places.add(parent.keys())
+    const parts = this.#split(name, parent.keys())
     const key = this.#compileParts(name, parts, parent.keys())
     const place = isExact(key) ? parent.member(name) : parent.member(maskHoles(parts), compileRegExp(parts))
     const member = this.#compile(value, place)
@@ -167,9 +219,16 @@ export class RaceOutcomePattern {
     return { key, member, place, entry: isExact(key) && isExact(member) ? createLiteral([name, value]) : createTuple([key, member]) }
   }
 
-  #compileText(value: string | number, place: Place): ValuePattern {
+  /** Splits a value into literal text and holes. */
+  #split(value: Scalar, place: Place): readonly (string | TextHole)[] {
+    const parts = place.split(value, this.outcome.clock, this.#ids)
+    const field = this.#varying?.get(place.name)
+    return field === undefined ? parts : maskVaryingWords(value, parts, field, place.words(), place.isKey)
+  }
+
+  #compileScalar(value: Scalar, place: Place): ValuePattern {
     const { clock } = this.outcome
-    const parts = place.samples().split(value, clock, this.#ids)
+    const parts = this.#split(value, place)
     const isMeasured = measuredField.test(place.field)
     const isDuration = isMeasured || durationField.test(place.field)
     const isVarying = !place.samples().stable.has(String(value))
@@ -191,29 +250,31 @@ export class RaceOutcomePattern {
     return pattern
   }
 
-  #compileParts(value: string | number, parts: readonly (string | TextHole)[], place: Place): ValuePattern {
+  #compileParts(value: Scalar, parts: readonly (string | TextHole)[], place: Place): ValuePattern {
     const holes = parts.filter((part) => typeof part !== 'string')
     if (holes.length === 0) return createLiteral(value)
     const expression = compileRegExp(parts)
     const { stable } = place.samples()
     const scope = `${place.path} ${maskHoles(parts)}`
+    const path = place.path || maskHoles(parts)
     return {
       match: (other, clock, { pairs }) => {
         const found = typeof other === typeof value ? expression.exec(String(other)) : null
         if (found === null) return false
         return holes.every(({ kind, text, generators }, i) => {
           const actual = found[i + 1] as string
-          if (kind !== 'id') return kind === 'noise' || isSameOffset(text, this.outcome.clock, actual, clock)
+          if (kind === 'code') pairs.push([text, actual, clock.mayShareDates ? text : actual, path])
+          if (kind !== 'id') return kind !== 'time' || isSameOffset(text, this.outcome.clock, actual, clock)
           // Different sequences can yield the same number, unless they have skipped IDs as in the pattern's run.
           const qualify = (id: string): string => `${scope} ${i} ${id}`
           if (generators !== undefined) {
-            pairs.push([`${generators} ${Number(text)}`, Number(actual), qualify(`${generators} ${actual}`)])
+            pairs.push([`${generators} ${Number(text)}`, Number(actual), qualify(`${generators} ${actual}`), path])
             return !stable.has(actual) || generators.some((name) => isIssued(Number(actual), clock.idRanges?.get(name)))
           }
           const isShort = text.length < minUniqueIdLength
           const expected = isShort ? qualify(text) : text
           const claim = isShort || /^\d+$/.test(actual) ? qualify(actual) : actual
-          pairs.push([expected, actual, clock.mayShareDates ? expected : claim])
+          pairs.push([expected, actual, clock.mayShareDates ? expected : claim, path])
           return !stable.has(actual)
         })
       },
@@ -221,23 +282,47 @@ export class RaceOutcomePattern {
   }
 }
 
+/** Returns whether a path equals another or leads through it. */
+export function isWithinPath(path: string, outer: string): boolean {
+  return path === outer || path.startsWith(`${outer}.`)
+}
+
+/** The position of a place within an outcome. */
+type PlaceAddress = Pick<Place, 'part' | 'path' | 'field' | 'isKey' | 'read'>
+
 /** The values at one path, such as a column of a table, in each run of a serial order. */
 class Place {
+  readonly part: 'results' | 'state'
   readonly path: string
   /** The name of the nearest enclosing member. */
   readonly field: string
-  readonly #runs: readonly (readonly Json[])[]
-  readonly #clocks: readonly RunClock[]
+  /** Whether the values are the names of the members at `path`. */
+  readonly isKey: boolean
+  /** Returns the values of an outcome at this place. */
+  readonly read: (outcome: RaceOutcome) => readonly Json[]
+  readonly #runs: readonly RaceOutcome[]
   readonly #members: Map<string, Place> = new Map()
   #elements: Place | undefined
   #keys: Place | undefined
   #samples: TextSamples | undefined
+  #words: FieldSamples | undefined
 
-  constructor(runs: readonly (readonly Json[])[], clocks: readonly RunClock[], path: string, field: string) {
+  constructor(runs: readonly RaceOutcome[], { part, path, field, isKey, read }: PlaceAddress) {
     this.#runs = runs
-    this.#clocks = clocks
+    this.part = part
     this.path = path
     this.field = field
+    this.isKey = isKey
+    this.read = read
+  }
+
+  static createRoot(runs: readonly RaceOutcome[], part: Place['part']): Place {
+    return new Place(runs, { part, path: '', field: '', isKey: false, read: (outcome) => [outcome[part]] })
+  }
+
+  /** The name by which a result refers to the place. */
+  get name(): string {
+    return this.isKey ? `the names in ${this.path || 'the stored data'}` : this.path
   }
 
   elements(): Place {
@@ -246,7 +331,7 @@ class Place {
   }
 
   keys(): Place {
-    this.#keys ??= this.#descend((value) => (isJsonObject(value) ? Object.keys(value) : []), this.path, '')
+    this.#keys ??= this.#descend((value) => (isJsonObject(value) ? Object.keys(value) : []), this.path, '', true)
     return this.#keys
   }
 
@@ -264,17 +349,41 @@ class Place {
   samples(): TextSamples {
     const isText = (value: Json): value is string | number => typeof value === 'string' || typeof value === 'number'
     this.#samples ??= new TextSamples(
-      this.#runs.map((values) => values.filter(isText)),
-      this.#clocks,
+      this.#runs.map((run) => this.read(run).filter(isText)),
+      this.#runs.map(({ clock }) => clock),
       this.field,
     )
     return this.#samples
   }
 
-  #descend(select: (value: Json) => readonly Json[], path: string, field: string): Place {
-    const runs = this.#runs.map((values) => values.flatMap(select))
-    return new Place(runs, this.#clocks, path, field)
+  words(): FieldSamples {
+    if (this.#words !== undefined) return this.#words
+    const ids = this.#runs.map(collectIds)
+    this.#words = new FieldSamples(
+      this.#runs.map((run) => this.read(run).filter(isScalar)),
+      (value, i) => this.split(value, (this.#runs[i] as RaceOutcome).clock, ids[i] as Set<string>),
+    )
+    return this.#words
   }
+
+  /** Like `TextSamples.split`, for any value at this place. */
+  split(value: Scalar, clock: RunClock, ids: ReadonlySet<string>): (string | TextHole)[] {
+    return typeof value === 'boolean' ? [String(value)] : this.samples().split(value, clock, ids)
+  }
+
+  #descend(select: (value: Json) => readonly Json[], path: string, field: string, isKey = false): Place {
+    const values = new WeakMap<RaceOutcome, readonly Json[]>()
+    const read = (outcome: RaceOutcome): readonly Json[] => getOrMake(values, outcome, () => this.read(outcome).flatMap(select))
+    return new Place(this.#runs, { part: this.part, path, field, isKey, read })
+  }
+}
+
+function isScalar(value: Json): value is Scalar {
+  return typeof value !== 'object'
+}
+
+function collectIds({ results, state }: RaceOutcome): Set<string> {
+  return new Set(listIds([results, state], ''))
 }
 
 function isExact({ exact }: ValuePattern): boolean {

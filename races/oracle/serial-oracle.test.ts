@@ -242,3 +242,21 @@ it('counts the calls of a function that is marked as an effect, and equal keys o
   expect((await raceOf(search())).message).toContain('effect mail sent 2 times')
   expect((await search((to) => to)).exhausted).toBe(true)
 })
+
+it('names the field of a large row in which a race shows', async () => {
+  const setup = () => ({ text: 'x'.repeat(400), likes: 0, thread: [] as string[], inbox: [] as string[] })
+  type Post = ReturnType<typeof setup>
+  const search = async (call: (post: Post) => unknown) =>
+    (await raceOf(checkRaces({ setup, calls: { a: call, b: call }, observe: (post) => new Set([post]) }))).message
+  const like = async (post: Post) => {
+    post.likes += await pause().then(() => 1)
+  }
+  const comment = async (post: Post) => {
+    const id = randomUUID()
+    post.thread.push(id)
+    await pause()
+    post.inbox.push(id)
+  }
+  expect(await search(like)).toContain('Compared with "a, then b", the outcome differs at observed.likes.')
+  expect(await search(comment)).toMatch(/observed = \[ \{ thread: \[ '.*generated values differs at observed.thread, observed.inbox\./s)
+})

@@ -13,7 +13,7 @@
  * A *variant* of a serial order is a run in which keys expire, jobs are postponed or the background polls between the calls. Its *answers*
  * say yes or no to each such opportunity. A *follow-up* is a further run derived from a schedule; see late-retry.ts and late-unlock.ts.
  */
-import { sortBy } from '../../core/collections.ts'
+import { sortBy, uniqBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { formatCount } from '../../core/text/quantities.ts'
@@ -24,6 +24,7 @@ import type { AnyRaceOptions } from '../options.ts'
 import { CallSleeps } from '../scheduler/call-sleeps.ts'
 import { leasesOf } from '../scheduler/leases.ts'
 import type { RaceLogEntry, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import { ReplayStrategy } from '../search/replay-string.ts'
 import {
   type ComparisonRules,
   compareExecution,
@@ -41,7 +42,9 @@ import { LateRetryProbe } from './late-retry.ts'
 import { LateUnlockProbe } from './late-unlock.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
+import { type CallPrecedence, describeReversal, listPrecedences, respectsPrecedences } from './real-time-order.ts'
 import { containsWholeSeconds, listIntegers } from './text-pattern.ts'
+import { type FieldVariation, VaryingFields } from './varying-fields.ts'
 
 export interface SerialOutcome {
   /** The names of the calls, in the order in which they ran. */
@@ -59,6 +62,11 @@ interface SerialSamples extends SerialReference {
   /** The outcomes of the runs that skipped some IDs. Their IDs do not coincide by chance, so they become the patterns. */
   readonly varied: RaceOutcome[]
   patterns: readonly RaceOutcomePattern[]
+}
+
+/** A run that may match only the serial orders in which these pairs of calls keep their order. */
+interface OrderedExecution extends RaceExecution {
+  readonly precedences?: readonly CallPrecedence[]
 }
 
 interface SerialRun {
@@ -94,10 +102,12 @@ export type RaceProblem = SerialViolation &
 /** The most serial orders to run if the test has a `check`. They then only show which errors are normal, so a sample is enough. */
 const maxOrdersWithCheck = 24
 /**
- * The most repetitions of a serial order whose outcome varies. Two runs may differ by chance, for example if a rate limiter's window ends
- * between them.
+ * The repetitions of a serial order in one round, after which its varying fields are sought. Two runs may differ by chance, for example if
+ * a rate limiter's window ends between them.
  */
-const maxRepetitions = 3
+const repetitionsPerRound = 3
+/** The most further runs of a schedule that may show a field to vary. A field with few possible values often repeats by chance. */
+const maxProbes = 12
 /**
  * The most variants of a serial order that run in advance, since there can be exponentially many. Further ones run only to explain an
  * outcome, up to `maxDeferredVariants` in a search.
@@ -120,7 +130,8 @@ export class SerialOracle {
   readonly #samples: Map<string, SerialSamples> = new Map()
   /** The latest log of each order, by that order as JSON. */
   readonly #logs: Map<string, readonly RaceLogEntry[]> = new Map()
-  /** The effects and files whose contents differ between runs of one serial order, so that only their number can be compared. */
+  readonly #varying: VaryingFields = new VaryingFields()
+  /** The effects and files whose structure differs between runs of one serial order, so that only their number can be compared. */
   readonly #counted: Set<string> = new Set()
   /** The variants of serial runs that have yet to run. The key of each is its order and answers as JSON, as in `#samples`. */
   readonly #deferred: Map<string, SerialVariant> = new Map()
@@ -164,9 +175,23 @@ export class SerialOracle {
     )
   }
 
-  /** The effects and files whose contents are not compared, as noun phrases. */
+  /** The data that is not compared although a race is likely to show in it, as noun phrases. */
   get unseen(): string[] {
-    return [...this.#counted].map((name) => `the content of ${name}, which varies between serial runs`)
+    return [
+      ...[...this.#counted].map((name) => `the content of ${name}, which varies between serial runs`),
+      ...this.#varying.all.flatMap(({ name, isCounter }) =>
+        isCounter ? `${name}, which looks like a counter that setup does not reset` : [],
+      ),
+    ]
+  }
+
+  /** The sentence that names the other varying fields, if there are any. */
+  get untested(): string[] {
+    const names = this.#varying.all.flatMap(({ name, isCounter }) => (isCounter ? [] : name))
+    if (names.length === 0) return []
+    return [
+      `These fields differ between runs of the same schedule, so their varying parts were not compared: ${names.join(', ')}. If one is not generated, make setup reset it.`,
+    ]
   }
 
   get notes(): string[] {
@@ -247,7 +272,25 @@ export class SerialOracle {
       if (problem !== null)
         return { ...problem, ...(await this.#diagnose(execution, problem)), ...(execution !== schedule && { followUp: execution }) }
     }
+    if (!ignoresMinor) this.#findings.reversal ??= await this.#findReversal(schedule)
     return null
+  }
+
+  /** Returns a warning if an acceptable schedule matches only serial orders that contradict real time. */
+  async #findReversal(schedule: RaceExecution): Promise<string | undefined> {
+    const { run, outcome, replay } = schedule
+    const precedences = listPrecedences(run)
+    // A retry takes effect after its call has started, and a lagging replica is stale by definition.
+    if (this.#rules.hasCheck || run.fault !== undefined || precedences.length === 0) return undefined
+    const execution = { ...schedule, precedences }
+    if (this.#compare(execution) === null) return undefined
+    // Work that outlasts its call, such as an entry in an audit log, promises no order unless a result shows it.
+    const hasResults = (pattern: RaceOutcomePattern): boolean => this.#rules.ignoresResults || pattern.compare(outcome).results.length === 0
+    const isDeferred = run.trace.some(({ isDetached }) => isDetached)
+    if (isDeferred && this.#listSamples(precedences).some(({ patterns }) => patterns.some(hasResults))) return undefined
+    if ((await this.#confirmProblem(execution, false)) === null) return undefined
+    const reversed = precedences.find((pair) => this.#compare({ ...schedule, precedences: [pair] }) !== null)
+    return describeReversal(reversed === undefined ? precedences : [reversed], replay)
   }
 
   /** Compares a run with the serial runs so far. Unlike `findProblem`, it does not confirm a difference with fresh ones. */
@@ -302,7 +345,7 @@ export class SerialOracle {
    * Returns why a run is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
    * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
    */
-  async #confirmProblem(execution: RaceExecution, ignoresMinor: boolean): Promise<SerialViolation | null> {
+  async #confirmProblem(execution: OrderedExecution, ignoresMinor: boolean): Promise<SerialViolation | null> {
     const problem = await this.#compareWithOmissions(execution)
     if (problem === null && execution.conflicts.length > 0 && this.#compare({ ...execution, conflicts: [] }) !== null)
       for (const name of execution.conflicts) this.#findings.aborted.add(name)
@@ -311,15 +354,120 @@ export class SerialOracle {
     const mayBeVariant = execution.run.hasExpiredKey || execution.run.hasStartedJob || execution.run.earlyPolls > 0
     if (mayBeVariant && (await this.#explainByVariant(execution))) return null
     const { results, state, clock } = execution.outcome
-    if (!this.#hasWaitedForSecond && clock.virtualMs > 0 && containsWholeSeconds(JSON.stringify([results, state]))) {
+    const hasReadSkippedTime = execution.run.nowMs > 0 && execution.run.callClock.ticks > 0
+    if (
+      !this.#hasWaitedForSecond &&
+      clock.virtualMs > 0 &&
+      (hasReadSkippedTime || containsWholeSeconds(JSON.stringify([results, state])))
+    ) {
       this.#hasWaitedForSecond = true
       await waitForNext(1000)
     }
     await this.runSerialOrders()
-    const confirmed = await this.#compareWithOmissions(execution)
+    let confirmed = await this.#compareWithOmissions(execution)
+    for (let hasWidened = true; confirmed !== null && hasWidened; confirmed = this.#compare(execution))
+      hasWidened = await this.#widenByReplay(execution)
     const hasUntriedVariants = [...this.#deferred.values()].some(({ polls }) => polls <= execution.run.earlyPolls)
     if (confirmed !== null && mayBeVariant && hasUntriedVariants) this.#findings.hasUntriedVariants = true
     return confirmed?.isMinor && ignoresMinor ? null : confirmed
+  }
+
+  /**
+   * Replays a failing schedule to find its varying fields, and returns whether less is compared from now on. A field must vary between the
+   * serial runs too. If it varies only in the schedule, it shows the race, and if it varies only in the serial runs, that was by chance.
+   */
+  async #widenByReplay(execution: OrderedExecution): Promise<boolean> {
+    if (this.#rules.hasCheck) return false
+    const { replay, run, outcome, precedences = [] } = execution
+    let hasPassed = false
+    const repeat = async (): Promise<RaceOutcome> => {
+      const settings = { expiryLimitMs: this.expiryLimitMs, startsTogether: run.startsTogether }
+      const again = await this.#executor.execute(new ReplayStrategy(replay), settings)
+      // A follow-up has the replay string of its schedule, but other steps.
+      const [steps, repeatedSteps] = [run, again.run].map(({ trace }) => String(trace.map(({ id }) => id)))
+      hasPassed ||= steps === repeatedSteps && this.#compare({ ...again, precedences }) === null
+      return this.restrict(again.outcome)
+    }
+    const outcomes = [this.restrict(outcome), await repeat()]
+    // The schedule may have met a rare value, which the serial runs have yet to show.
+    for (let i = 0; hasPassed && i < maxProbes && this.#listVariations().length === 0; i++) await this.runSerialOrders()
+    const fresh = this.#listVariations()
+    if (fresh.length > 0) await waitForNext(1000)
+    const candidates = uniqBy([...fresh, ...this.#varying.all], ({ name }) => name)
+    return this.#widen(await this.#selectVarying(candidates, outcomes, repeat), hasPassed)
+  }
+
+  /** Lists the fields that have differed between any two runs of a serial order, in parts that are still compared. */
+  #listVariations(): FieldVariation[] {
+    return this.#listSamples().flatMap(
+      ({ patterns, outcomes }) => patterns.at(-1)?.listVariations(outcomes, this.#rules.ignoresResults) ?? [],
+    )
+  }
+
+  /** Like `#widenByReplay`, for a serial run that differs from the previous run of its order. */
+  async #widenByRepetition(
+    { patterns, outcomes }: SerialSamples,
+    previous: RaceOutcome,
+    repeat: () => Promise<RaceOutcome>,
+  ): Promise<boolean> {
+    const pattern = patterns.at(-1) as RaceOutcomePattern
+    const candidates = pattern.listVariations(outcomes, this.#rules.ignoresResults)
+    if (pattern.listFields().every((path) => candidates.some(({ name, isCounter }) => name === path && isCounter))) return false
+    if (
+      this.#widen(
+        candidates.filter(({ name }) => this.#varying.get(name) !== undefined),
+        false,
+      )
+    )
+      return true
+    // A field that depends on elapsed time can still be compared if time stands still, so it must not count as varying.
+    const { movingTime } = this.#executor
+    const { isAllowed } = movingTime
+    movingTime.isAllowed = false
+    try {
+      return this.#widen(await this.#selectVarying(candidates, [], repeat), pattern.listCrossedPaths(previous).length > 0)
+    } finally {
+      movingTime.isAllowed = isAllowed
+    }
+  }
+
+  /**
+   * Repeats a schedule, and returns the candidates that differ between its runs.
+   * @param outcomes the runs so far, to which the new ones are added
+   */
+  async #selectVarying(
+    candidates: readonly FieldVariation[],
+    outcomes: RaceOutcome[],
+    repeat: () => Promise<RaceOutcome>,
+  ): Promise<FieldVariation[]> {
+    let varying: FieldVariation[] = []
+    while (varying.length < candidates.length && outcomes.length <= maxProbes) {
+      await waitForNext(1)
+      const outcome = await repeat()
+      outcomes.push(outcome)
+      const seen = new RaceOutcomePattern(outcome, outcomes, this.#varying).listVariations(outcomes)
+      varying = candidates.filter(({ name }) => seen.some((field) => field.name === name))
+    }
+    return varying
+  }
+
+  /**
+   * Compares less of the varying fields, and returns whether that was possible.
+   * @param mayCoincide whether runs of one schedule seem to differ in which of their values are equal
+   */
+  #widen(fields: readonly FieldVariation[], mayCoincide: boolean): boolean {
+    if (!this.#varying.widen(fields) && !(mayCoincide && this.#varying.dropReferences())) return false
+    for (const samples of this.#samples.values()) this.#compilePatterns(samples)
+    return true
+  }
+
+  #compilePatterns(samples: SerialSamples): void {
+    const outcomes = [...samples.outcomes]
+    samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, outcomes, this.#varying))
+  }
+
+  #listSamples(precedences: readonly CallPrecedence[] = []): SerialSamples[] {
+    return [...this.#samples.values()].filter(({ order }) => respectsPrecedences(order, precedences))
   }
 
   /** Returns the part of an outcome that is compared. */
@@ -328,7 +476,7 @@ export class SerialOracle {
   }
 
   /** Runs deferred variants until one explains a schedule, and returns whether one does. */
-  async #explainByVariant(execution: RaceExecution): Promise<boolean> {
+  async #explainByVariant(execution: OrderedExecution): Promise<boolean> {
     for (const [key, variant] of this.#deferred) {
       if (variant.polls > execution.run.earlyPolls) continue
       if (this.#deferredBudget-- <= 0) break
@@ -340,7 +488,7 @@ export class SerialOracle {
   }
 
   /** Like `#compare`, but first runs as many of the orders without the omittable calls as it takes to explain the outcome. */
-  async #compareWithOmissions(execution: RaceExecution, settings: ExecutionSettings = {}): Promise<SerialViolation | null> {
+  async #compareWithOmissions(execution: OrderedExecution, settings: ExecutionSettings = {}): Promise<SerialViolation | null> {
     let problem = this.#compare(execution)
     if (this.#rules.hasCheck || problem?.kind === 'stuck') return problem
     for (const omitted of listSubsets(listOmittable(execution, this.#rules))) {
@@ -359,9 +507,9 @@ export class SerialOracle {
   }
 
   /** Compares a run with the serial runs so far, and keeps the notes of the comparison. */
-  #compare(execution: RaceExecution, rules: ComparisonRules = this.#rules): SerialViolation | null {
+  #compare(execution: OrderedExecution, rules: ComparisonRules = this.#rules): SerialViolation | null {
     const restricted = { ...execution, outcome: this.restrict(execution.outcome) }
-    const { violation, reworded, assumed } = compareExecution(restricted, [...this.#samples.values()], rules)
+    const { violation, reworded, assumed } = compareExecution(restricted, this.#listSamples(execution.precedences), rules)
     for (const name of reworded) this.#findings.reworded.add(name)
     for (const pattern of assumed) this.#findings.assumed.add(pattern)
     return violation
@@ -376,12 +524,12 @@ export class SerialOracle {
 
   /** Lists the outcomes of the orders that have all calls, with and without expiries. */
   #listPatterns(): RaceOutcomePattern[] {
-    return selectPatterns([...this.#samples.values()], this.#rules.calls, true, [])
+    return selectPatterns(this.#listSamples(), this.#rules.calls, true, [])
   }
 
   /**
    * Repeats a serial run to find its generated values, and rebuilds the patterns of its order from all runs so far.
-   * @throws ElapsedTimeError if the runs differ in anything else while time moves, and UserError if they do while it stands still
+   * @throws ElapsedTimeError if the runs differ in more than varying fields while time moves, and UserError if they do while it stands still
    */
   async #learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, hasExpiry = false): Promise<void> {
     const create = (): SerialSamples => ({ order, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
@@ -399,14 +547,15 @@ export class SerialOracle {
     }
     const addSample = (sample: RaceOutcome): RaceOutcomePattern => {
       samples.outcomes.push(sample)
-      samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, samples.outcomes))
+      this.#compilePatterns(samples)
       return samples.patterns.at(-1) as RaceOutcomePattern
     }
     for (let repetition = 1, previous = outcome; ; repetition++) {
       await waitForNext(1)
       const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
-      const tickMs = !hasCheck && repetition % 2 === 1 ? slowTickMs : 1
-      const repeated = (await this.#runInOrder(order, answers, { avoidedIds, tickMs })).execution.outcome
+      const tickMs = !hasCheck && repetition % repetitionsPerRound !== 2 ? slowTickMs : 1
+      const repeat = async (): Promise<RaceOutcome> => (await this.#runInOrder(order, answers, { avoidedIds, tickMs })).execution.outcome
+      const repeated = await repeat()
       samples.varied.push(repeated)
       const pattern = addSample(repeated)
       const hasTimeMoved = this.#executor.movingTime.isSet
@@ -415,8 +564,10 @@ export class SerialOracle {
       // A run that skips no IDs shows which numbers are computed from them.
       if (repeated.clock.idRanges?.size && this.#matches(addSample((await this.#runInOrder(order, answers)).execution.outcome), previous))
         return
-      if (repetition === maxRepetitions) {
-        if (hasTimeMoved) throw new ElapsedTimeError()
+      const isUnexplained = repetition % repetitionsPerRound === 0 && !(await this.#widenByRepetition(samples, previous, repeat))
+      if (isUnexplained && hasTimeMoved) throw new ElapsedTimeError()
+      // Rows can swap their random values several times in a row, so that no field seems to vary in the first round.
+      if (isUnexplained && repetition > repetitionsPerRound) {
         const { expectedState, actualState } = pattern.compare(previous)
         const differing = [...expectedState, ...actualState]
         const candidates = differing.length > 0 ? differing : Object.keys(previous.state)

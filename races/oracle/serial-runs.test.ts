@@ -90,12 +90,12 @@ it('runs only 24 of the serial orders with check', async () => {
 })
 
 describe('serial runs that differ', () => {
-  const mail = controlled(async (_text: string) => {}, 'mail', { effect: true })
+  const mail = controlled(async (_content: unknown) => {}, 'mail', { effect: true })
 
   it('are rejected with both outcomes', async () => {
     let runs = 0
     const search = checkRaces({ setup: () => runs++, calls: { a: (run) => pause().then(() => run) }, observe: (run) => -run })
-    await expect(search).rejects.toThrow('two runs of one serial order differ (first a = 3, observed = -3; then a = 4, observed = -4)')
+    await expect(search).rejects.toThrow('two runs of one serial order differ (first a = 6, observed = -6; then a = 7, observed = -7)')
   })
 
   it('are accepted if they differ only once', async () => {
@@ -117,11 +117,11 @@ describe('serial runs that differ', () => {
     expect(notes).toEqual(['Some schedules refuse b in other words than the serial orders do.'])
   })
 
-  it('are compared by the number of their effects if the content varies', async () => {
+  it('are compared by the number of their effects if the structure varies', async () => {
     let mails = 0
     const search = (isRacy: boolean) => {
       const remind = async (store: Store) => {
-        if (store.count === 0 && (isRacy || ++store.count)) await mail(`number ${mails++}`)
+        if (store.count === 0 && (isRacy || ++store.count)) await mail(Array(mails++).fill('line'))
         store.count = 1
       }
       return checkRaces({ setup, calls: { a: remind, b: remind } })
@@ -131,10 +131,10 @@ describe('serial runs that differ', () => {
     expect((await raceOf(search(true))).message).toContain('this schedule: effect mail sent 2 times\n')
   })
 
-  it('are rejected if their results vary beside their effects', async () => {
+  it('are rejected if the structure of their results varies beside their effects', async () => {
     let mails = 0
-    const search = checkRaces({ setup, calls: { a: () => mail(`number ${mails}`).then(() => mails++) } })
-    await expect(search).rejects.toThrow(/two runs of one serial order differ \(first a = \d+; then a = \d+\)/)
+    const search = checkRaces({ setup, calls: { a: () => mail(`number ${mails}`).then(() => Array(++mails).fill(0)) } })
+    await expect(search).rejects.toThrow(/two runs of one serial order differ \(first a = \[.*; then a = \[/)
   })
 
   it('make a note name the generated values, unless check decides', async () => {

@@ -29,16 +29,6 @@ function format(parts: readonly (string | TextHole)[]): string {
   return parts.map((part) => (typeof part === 'string' ? part : formatHole(part))).join('')
 }
 
-it.each([
-  ['myeecfts', 'myeecftv'],
-  ['MYEECFTS', 'MYEECFTV'],
-  ['myeecftsqx', 'myeecftvjk'],
-])('recognizes %s as generated only if it starts with the date of its run in base 36', (...tokens) => {
-  const clocks = tokens.map((token) => createClock(Number.parseInt(token.slice(0, 8), 36)))
-  expect(format(split(tokens, '', clocks))).toBe(`<id ${tokens[1]}>`)
-  expect(format(split(tokens))).toBe(tokens[1])
-})
-
 describe('a text that differs between two runs', () => {
   it.each<[Text, Text, string, string?]>([
     [uuidA, uuidA, uuidA],
@@ -55,7 +45,6 @@ describe('a text that differs between two runs', () => {
     [1_893_456_000, 1_893_457_000, '<noise 1893457000>'],
     [1_893_456_000, 1_893_457_000, '<id 1893457000>', 'id'],
     ['2030-01-01T00:00Z', '2030-01-01T09:00Z', '<noise 2030-01-01T09:00Z>', 'id'],
-    [0.123_456_789_01, 0.987_654_321_09, '<noise 0.98765432109>'],
     [0.123_456_789_1, 0.987_654_321_1, '0.9876543211'],
     ['took 9ms', 'took 12ms', 'took <noise 12ms>'],
     ['v9ms 9msg', 'v8ms 8msg', 'v8ms 8msg'],
@@ -90,7 +79,6 @@ describe('a text that differs between two runs', () => {
     [1_893_456_000, 1_893_456_060, '', ['1893456000123', '2030-01-01T00:00Z'], ['7']],
     [1_893_456_000, 1_893_457_000, '', ['7', '1893456000.5'], ['never']],
     [1_893_456_000, 1_893_457_000, 'id', ['17'], ['none']],
-    [0.123_456_789_01, 0.987_654_321_09, '', ['1e-7'], ['']],
     ['9ms', '8ms', '', ['120ms'], ['120']],
     ['aB3-x_Q', 'k9+Z/aa', '', ['a.b-', 'a'.repeat(10)], ['abc', 'a'.repeat(11), 'a b c d']],
     ['3f9a1c07', 'b2e4d6a8', '', ['01234', 'abcdef01234'], ['0123', 'rejected']],

@@ -10,9 +10,9 @@ import type { RunClock } from './outcome.ts'
 export interface TextHole {
   /**
    * The kind of generated value. An `id` may be referred to elsewhere, a `time` has a fixed distance from the clock, and `noise` matches
-   * anything of its shape.
+   * anything of its shape. A `code` is like an `id`, but of no known form; see varying-fields.ts.
    */
-  readonly kind: 'id' | 'time' | 'noise'
+  readonly kind: 'id' | 'code' | 'time' | 'noise'
   readonly text: string
   readonly source: string
   /** The sequences or counters that can have issued an ID, if any are known. Empty if it is computed from another ID. */
@@ -78,8 +78,7 @@ export class TextSamples {
   split(value: string | number, clock: RunClock, ids: ReadonlySet<string>): (string | TextHole)[] {
     const text = String(value)
     if (this.stable.has(text)) return [text]
-    if (typeof value === 'number' && !Number.isInteger(value) && parseTime(text) === null)
-      return [text.length > 2 * minGeneratedLength ? { kind: 'noise', text, source: '.+' } : text]
+    if (typeof value === 'number' && !Number.isInteger(value) && parseTime(text) === null) return [text]
     const splitWord = (word: string): (string | TextHole)[] => {
       // Punctuation is part of a random token that has letters of both cases.
       const letters = word.split(pieces).filter((piece, i) => i % 2 === 1 && !this.stable.has(piece))
@@ -137,20 +136,10 @@ export class TextSamples {
   /** Returns the shape of the varying tokens of about this length, or `null` if all are numbers or look like words. */
   #describeTokens(length: number): string | null {
     const kin = this.#varying.flatMap(({ token }) => (/^[a-zA-Z\d]+$/.test(token) && Math.abs(token.length - length) <= 1 ? [token] : []))
-    const dates = new Set(this.#varying.flatMap(({ token, clock }) => (startsWithBase36Date(token, clock) ? [token] : [])))
-    const isPlain = (token: string): boolean => /^(\d+|[A-Z]?[a-z]{1,15}|[A-Z]{1,15})$/.test(token) && !dates.has(token)
+    const isPlain = (token: string): boolean => /^(\d+|[A-Z]?[a-z]{1,15}|[A-Z]{1,15})$/.test(token)
     if (this.#isIdField ? kin.every((token) => /^\d+$/.test(token)) : length < minGeneratedLength || kin.every(isPlain)) return null
     return `${length >= 8 && kin.every((token) => /^[\da-f]+$/.test(token)) ? '[\\da-f]' : '[a-zA-Z\\d]'}${repeatAbout(length)}`
   }
-}
-
-/**
- * Returns whether a token starts with a run's `Date.now().toString(36)`, which has eight characters until 2059. At some times it has no
- * digit, and looks like a word.
- */
-function startsWithBase36Date(token: string, { firstMs, lastMs }: RunClock): boolean {
-  const dateMs = Number.parseInt(token.slice(0, 8), 36)
-  return firstMs <= dateMs && dateMs <= lastMs
 }
 
 /** Returns the integers that end the words of a text or precede a short suffix, except within dates and UUIDs. */

@@ -350,12 +350,12 @@ describe('outgoing effects', () => {
     await raceOf(checkRaces({ ...twice(() => fetch(url)), setup: () => ids.clear(), check: () => ids.size === 2 }))
   })
 
-  it('says that it only counts requests, also with observe', async () => {
+  it('names the varying part of a request, also with observe', async () => {
     const url = await serve(answer)
     let length = 0
     const call = async () => void (await fetch(url, { method: 'POST', body: 'x '.repeat(++length) }))
-    const { exhausted, notes } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
-    expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('which varies between serial runs; give check.')])
+    const { untested } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
+    expect(untested).toEqual([expect.stringContaining('not compared: effect POST /.body')])
   })
 
   it('counts requests with new idempotency keys separately', async () => {
