@@ -7,7 +7,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { keyOf, type Value } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
 import { initialStateOf, keyName, type Problem } from './problem.ts'
-import { precedesInSession, SessionFrontier } from './session-order.ts'
+import { linkSession, precedesInSession } from './session-order.ts'
 
 /** One value of one key. Accesses of equal values share the object. */
 export interface KeyedValue {
@@ -19,17 +19,19 @@ export interface KeyedValue {
   orderedWrites: number
 }
 
-/** A read or a write. A successful compare-and-set is a read followed by a write. */
+/** A read, a write or a barrier of `linkSession`. A successful compare-and-set is a read followed by a write. */
 export interface AccessNode {
-  /** The index in `AccessGraph.nodes`. */
+  /** The index in `AccessGraph.nodes`. The IDs of barriers follow. */
   readonly id: number
   readonly operation: Operation
   readonly isWrite: boolean
   readonly value: KeyedValue
-  /** The latest earlier reads of the session. There are several only if they overlap. */
-  readonly previousReads: readonly AccessNode[]
-  /** The latest earlier writes of the session that were acknowledged. */
-  readonly previousWrites: readonly AccessNode[]
+  /** The parents of a barrier. It has the operation and the value of the one that returned last, but is no access itself. */
+  readonly joined: readonly AccessNode[] | undefined
+  /** The latest earlier read of the session, or a barrier. */
+  previousRead: AccessNode | undefined
+  /** The latest earlier write of the session that was acknowledged, or a barrier. */
+  previousWrite: AccessNode | undefined
   /** The number of leading `value.writes` that a read may have returned. */
   candidates: number
   /** The write that a read returned, or the earliest candidate if one session issued them all. */
@@ -42,6 +44,7 @@ export interface AccessNode {
 export interface AccessGraph {
   /** The accesses, in invocation order. */
   readonly nodes: readonly AccessNode[]
+  readonly barriers: readonly AccessNode[]
   readonly sessions: readonly (readonly AccessNode[])[]
   /** A cycle of the graph, if it has one. The ranks then ignore an edge of each cycle. */
   readonly cycle: readonly AccessNode[] | undefined
@@ -50,18 +53,12 @@ export interface AccessGraph {
 /** Selects some of the edges that lead to a node, and returns their origins. */
 export type ParentSelector = (node: AccessNode) => readonly (AccessNode | undefined)[]
 
-export const listCausalParents: ParentSelector = (node) => [...node.previousReads, ...node.previousWrites, node.source]
+export const listCausalParents: ParentSelector = (node) => node.joined ?? [node.previousRead, node.previousWrite, node.source]
 
 const unranked = -1
 const beingRanked = -2
 /** The budget steps charged for creating a node. */
 const stepsPerNode = 100
-
-interface Session {
-  readonly nodes: AccessNode[]
-  readonly reads: SessionFrontier<AccessNode>
-  readonly writes: SessionFrontier<AccessNode>
-}
 
 /**
  * Builds the graph of a history, and ranks its nodes.
@@ -69,47 +66,74 @@ interface Session {
  */
 export function buildAccessGraph(problem: Problem, usesTimes: boolean): AccessGraph {
   const nodes: AccessNode[] = []
-  const sessions = new Map<Operation['process'], Session>()
+  const barriers: AccessNode[] = []
+  const sessions = new Map<Operation['process'], AccessNode[]>()
+  const overlapping = new Set<AccessNode[]>()
   const internValue = createValueInterner(problem)
 
-  function addNode(operation: Operation, value: KeyedValue, isWrite: boolean): void {
-    const session = getOrMake(
-      sessions,
-      operation.process,
-      (): Session => ({ nodes: [], reads: new SessionFrontier(), writes: new SessionFrontier() }),
-    )
-    const last = nodes.at(-1)
+  function addNode(operation: Operation, value: KeyedValue, isWrite: boolean, joined?: readonly AccessNode[]): AccessNode {
     const node: AccessNode = {
-      id: nodes.length,
+      id: nodes.length + barriers.length,
       operation,
       isWrite,
       value,
-      previousReads: last?.operation === operation ? [last] : session.reads.listBefore(operation),
-      previousWrites: session.writes.listBefore(operation),
+      joined,
+      previousRead: undefined,
+      previousWrite: undefined,
       candidates: 0,
       source: undefined,
       rank: unranked,
     }
-    problem.budget.spend(stepsPerNode + node.previousReads.length + node.previousWrites.length)
-    nodes.push(node)
-    session.nodes.push(node)
+    problem.budget.spend(stepsPerNode)
+    ;(joined === undefined ? nodes : barriers).push(node)
+    return node
+  }
+
+  /** Links a session until two of its calls overlap. That is much faster than `linkSession`, for which the nodes have left the cache. */
+  function addAccess(operation: Operation, value: KeyedValue, isWrite: boolean): void {
+    const node = addNode(operation, value, isWrite)
+    const session = getOrMake(sessions, operation.process, () => [])
+    const last = session.at(-1)
+    session.push(node)
     if (isWrite) appendWrite(value, node)
-    session[isWrite ? 'writes' : 'reads'].add(node)
+    if (last === undefined) return
+    if (last.operation !== operation && (overlapping.has(session) || !precedesInSession(last.operation, operation)))
+      overlapping.add(session)
+    else {
+      node.previousRead = last.isWrite ? last.previousRead : last
+      node.previousWrite = last.isWrite ? last : last.previousWrite
+    }
+  }
+
+  function addBarrier(parents: readonly AccessNode[]): AccessNode {
+    const { operation, value } = parents.reduce((a, b) => (b.operation.return > a.operation.return ? b : a))
+    return addNode(operation, value, false, parents)
   }
 
   for (const operation of problem.operations.toSorted((a, b) => a.call - b.call)) {
     const { reads, writes } = problem.spec.access?.(operation) ?? {}
     const read = reads === undefined || operation.completion === 'info' ? undefined : internValue(operation, reads)
     const written = writes === undefined ? undefined : internValue(operation, writes)
-    if (read !== undefined) addNode(operation, read, false)
+    if (read !== undefined) addAccess(operation, read, false)
     // A compare-and-set that changes nothing is only a read. As a write, it would explain its own result.
-    if (written !== undefined && written !== read) addNode(operation, written, true)
+    if (written !== undefined && written !== read) addAccess(operation, written, true)
   }
   for (const node of nodes) {
     if (!node.isWrite) linkToWrites(node, usesTimes)
   }
-  const cycle = assignRanks(nodes)
-  return { nodes, sessions: Array.from(sessions.values(), (session) => session.nodes), cycle }
+  for (const session of overlapping) {
+    linkSession(session, listReads(session), addBarrier, (node, previous) => {
+      node.previousRead ??= previous
+    })
+    linkSession(session, session.filter(isAcknowledgedWrite), addBarrier, (node, previous) => {
+      node.previousWrite = previous
+    })
+  }
+  return { nodes, barriers, sessions: [...sessions.values()], cycle: assignRanks(nodes) }
+}
+
+export function listReads(session: readonly AccessNode[]): AccessNode[] {
+  return session.filter(({ isWrite }) => !isWrite)
 }
 
 export function isAcknowledgedWrite({ isWrite, operation }: AccessNode): boolean {
@@ -127,18 +151,21 @@ export function listCandidates({ candidates, value }: AccessNode): AccessNode[] 
 
 /** Returns the distinct operations of the nodes, in invocation order. */
 export function listOperations(nodes: readonly AccessNode[]): Operation[] {
-  return [...new Set(nodes.toSorted((a, b) => a.id - b.id).map(({ operation }) => operation))]
+  const accesses = nodes.filter(({ joined }) => joined === undefined)
+  return [...new Set(accesses.sort((a, b) => a.id - b.id).map(({ operation }) => operation))]
 }
 
 function createValueInterner(problem: Problem): (operation: Operation, value: Value) => KeyedValue {
-  const keys = new Map<string, { readonly key: number; readonly initial: string; readonly values: Map<string, KeyedValue> }>()
+  // A number is its own name, which saves creating and hashing a string.
+  const nameOf = (value: Value): Value => (typeof value === 'number' ? value : keyOf(value))
+  const keys = new Map<string, { readonly key: number; readonly initial: Value; readonly values: Map<Value, KeyedValue> }>()
   return (operation, value) => {
     const { key, initial, values } = getOrMake(keys, keyName(operation), () => ({
       key: keys.size,
-      initial: keyOf(initialStateOf(problem, operation)),
-      values: new Map<string, KeyedValue>(),
+      initial: nameOf(initialStateOf(problem, operation)),
+      values: new Map<Value, KeyedValue>(),
     }))
-    const name = keyOf(value)
+    const name = nameOf(value)
     return getOrMake(values, name, () => ({ key, isInitial: name === initial, writes: [], orderedWrites: 0 }))
   }
 }
@@ -161,19 +188,20 @@ function linkToWrites(read: AccessNode, usesTimes: boolean): void {
 function assignRanks(nodes: readonly AccessNode[]): AccessNode[] | undefined {
   let cycle: AccessNode[] | undefined
   let nextRank = 0
-  for (const root of nodes) {
-    const path = root.rank === unranked ? [root] : []
-    for (let node = path.at(-1); node !== undefined; node = path.at(-1)) {
+  const path: AccessNode[] = []
+  const pending = nodes.toReversed()
+  for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
+    if (node === path.at(-1)) {
+      node.rank = nextRank++
+      path.pop()
+    } else if (node.rank === unranked) {
       node.rank = beingRanked
-      const parents = listCausalParents(node)
-      const onPath = parents.find((parent) => parent?.rank === beingRanked)
-      if (onPath !== undefined) cycle ??= path.slice(path.indexOf(onPath))
-      const next = parents.find((parent) => parent?.rank === unranked)
-      if (next === undefined) {
-        node.rank = nextRank++
-        path.pop()
-      } else {
-        path.push(next)
+      path.push(node)
+      // The node is popped again when its parents have their ranks.
+      pending.push(node)
+      for (const parent of listCausalParents(node)) {
+        if (parent?.rank === unranked) pending.push(parent)
+        else if (parent?.rank === beingRanked) cycle ??= path.slice(path.indexOf(parent))
       }
     }
   }

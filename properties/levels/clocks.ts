@@ -26,15 +26,15 @@ export class OperationClocks {
   private readonly rows: Int32Array
   private low = 0
 
-  constructor({ chain, position, problem }: RegisterHistory, width: number, known: Int32Array) {
+  constructor({ before, chain, position, problem }: RegisterHistory, width: number, known: Int32Array) {
     this.chain = chain
     this.position = position
     this.width = width
     this.budget = problem.budget
-    this.budget.requireBytes(bytesPerClockEntry * chain.length * width)
+    this.budget.requireBytes(bytesPerClockEntry * before.length * width)
     this.visibleLength = known
-    this.state = new Uint8Array(chain.length)
-    this.rows = new Int32Array(chain.length * width)
+    this.state = new Uint8Array(before.length)
+    this.rows = new Int32Array(before.length * width)
   }
 
   /** Computes the clocks for the block that starts at chain `low`. `order` must be a topological order. */
@@ -91,7 +91,8 @@ export class OperationClocks {
   }
 
   private isInBlock(i: number): boolean {
-    const column = (this.chain[i] as number) - this.low
+    // A barrier belongs to no chain.
+    const column = (this.chain[i] ?? -1) - this.low
     return column >= 0 && column < this.width
   }
 }

@@ -7,13 +7,16 @@ import type { Decision, Violated } from '../decision.ts'
 import { checkLinearizable } from '../linearizability/linearizable.ts'
 import type { Operation } from '../spec.ts'
 import { type Element, ElementHistory, isRead, type Read, type Update } from './element-history.ts'
-import { type Conflict, ElementScan, type Preference, type Requirement } from './element-scan.ts'
+import { type Conflict, ElementScan, hasDependencies, type Preference, type Requirement } from './element-scan.ts'
 import type { SessionLevel } from './names.ts'
 import { describeCall, describeObject } from './phrases.ts'
 import { inapplicable, keyName, type LevelOptions, type Problem } from './problem.ts'
+import { countParallelCalls } from './session-order.ts'
 import { realTimeAssumption } from './write-order.ts'
 
 const algorithm = 'elements of each read'
+/** The number of parallel reads of one client from which linearizability is tried first, since the scan tracks dependencies for each. */
+const wideBatch = 256
 
 const anomalies: Readonly<Record<SessionLevel, string>> = {
   'read-your-writes': 'stale read',
@@ -34,14 +37,19 @@ export function checkCollectionGuarantee(problem: Problem, options: LevelOptions
   const history = new ElementHistory(problem, options)
   const impossible = explainImpossibleRead(history)
   if (impossible !== undefined) return impossible
+  // Linearizability implies every guarantee.
+  const isLinearizable = (share: number): boolean => {
+    const parts = operations.map((operation) => ({ ...operation, objectName: history.partOf(operation) }))
+    return checkLinearizable(parts, spec, initial, budget.part(share), { evidence: 'any' }).decision.verdict === 'holds'
+  }
+  const holds: Decision = { verdict: 'holds', algorithm, witness: null }
+  if (hasDependencies(level) && countParallelCalls([...history.reads.keys()]) >= wideBatch && isLinearizable(0.25)) return holds
   const conflict = new ElementScan(history, level).findConflict()
   if (conflict !== undefined) return explainConflict(history, level, conflict)
   const doubt = operations.some(({ f }) => f === 'get')
     ? 'a get does not show which other entries the log had; read the whole log instead'
     : findDoubt(history, options, level)
-  // Linearizability implies every guarantee.
-  if (doubt === undefined || checkLinearizable(operations, spec, initial, budget, { evidence: 'any' }).decision.verdict === 'holds')
-    return { verdict: 'holds', algorithm, witness: null }
+  if (doubt === undefined || isLinearizable(1)) return holds
   return { verdict: 'unknown', algorithm, limit: 'ambiguous', reached: doubt }
 }
 

@@ -3,12 +3,13 @@
  * collection reads all of its elements at once. Each copy of a value in a log is an element of its own.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
+import { groupsOf } from '../../core/groups.ts'
 import { isList, keyOf, type Value } from '../../core/value.ts'
 import type { Operation, Spec } from '../spec.ts'
 import { log } from '../specs/log.ts'
 import { growOnlySet, set } from '../specs/set.ts'
 import { initialStateOf, keyName, type LevelOptions, type Problem } from './problem.ts'
-import { precedesInSession, SessionFrontier, sortByEnd } from './session-order.ts'
+import { linkSession, precedesInSession, sortByEnd } from './session-order.ts'
 
 export interface Element {
   readonly value: Value
@@ -22,13 +23,18 @@ export interface Element {
   listedBy: Read | undefined
 }
 
+/** A step, or a barrier of `linkSession` in the form of its parents. */
+export type Predecessor<T = Read | Update> = T | Predecessor<T>[]
+
 interface Step {
   readonly operation: Operation
-  /** The latest earlier reads of the session. There are several only if they overlap. */
-  readonly previousReads: readonly Read[]
+  /** The latest earlier reads of the session. */
+  previousReads: Predecessor<Read>
   /** The latest earlier updates of the session that were acknowledged. */
-  readonly previousUpdates: readonly Update[]
+  previousUpdates: Predecessor<Update>
 }
+
+const noSteps: never[] = []
 
 export interface Update extends Step {
   /** The element that the update adds or removes. */
@@ -89,13 +95,14 @@ export class ElementHistory {
   readonly usesTimes: boolean
   /** The reads and updates. Unless there is a `cycle`, each comes after all that certainly precede it causally. */
   readonly steps: (Read | Update)[] = []
-  readonly reads = new Map<Operation, Read>()
+  readonly reads: Map<Operation, Read> = new Map()
   /** Steps that each causally follow the next one, while the last follows the first. */
   cycle: readonly (Read | Update)[] | undefined
   /** A read whose result for an element neither an update nor the initial state explains. */
   impossible: { readonly read: Read; readonly element: Element; readonly isPresent: boolean } | undefined
   /** Whether the result of some read for some element has several explanations. */
   isAmbiguous = false
+  readonly #hasLists: boolean
   readonly #collections = new Map<string, Collection>()
   readonly #olderUpdates = new Map<Update, ReadonlySet<Update>>()
 
@@ -103,6 +110,7 @@ export class ElementHistory {
   constructor(problem: Problem, { versions }: LevelOptions, copyOrder?: CopyOrder) {
     this.problem = problem
     this.isLog = problem.spec.operations === log.operations
+    this.#hasLists = this.isLog || problem.operations.some(({ f }) => f === 'read')
     this.usesTimes = versions !== 'sequential'
     const valuesByRead = new Map<Read, readonly ValueHistory[]>()
     const steps = this.#listSteps(valuesByRead)
@@ -118,7 +126,13 @@ export class ElementHistory {
       this.#listElements(read, values)
       this.#findSources(read, known)
     }
+    for (const session of groupsOf(steps, ({ operation }) => operation.process).values()) linkSteps(session)
     this.#sort(steps)
+  }
+
+  /** Names the independent part of the state that an operation accesses: its key, or its element if no read lists a collection. */
+  partOf(operation: Operation): string {
+    return this.#hasLists ? keyName(operation) : keyOf([keyName(operation), operation.input])
   }
 
   /** Returns the updates that may have given the read its result for an element. */
@@ -145,20 +159,13 @@ export class ElementHistory {
    */
   #listSteps(valuesByRead: Map<Read, readonly ValueHistory[]>): (Read | Update)[] {
     const { spec, operations } = this.problem
-    const sessions = new Map<Operation['process'], { readonly reads: SessionFrontier<Read>; readonly updates: SessionFrontier<Update> }>()
     const steps: (Read | Update)[] = []
     for (const operation of operations) {
-      const { f, input, output, completion, process } = operation
-      const session = getOrMake(sessions, process, () => ({ reads: new SessionFrontier<Read>(), updates: new SessionFrontier<Update>() }))
-      const step: Step = {
-        operation,
-        previousReads: session.reads.listBefore(operation),
-        previousUpdates: session.updates.listBefore(operation),
-      }
+      const { f, input, output, completion } = operation
       const collection = this.#collectionOf(operation)
       if (spec.observers.has(f)) {
         if (completion !== 'ok' || output === undefined || (this.isLog && f === 'get')) continue
-        const read: Read = { ...step, listed: [], scope: [], sources: [] }
+        const read: Read = { operation, previousReads: noSteps, previousUpdates: noSteps, listed: [], scope: [], sources: [] }
         const values = f === 'contains' ? [input] : listValues(output)
         this.problem.budget.spend(values.length)
         valuesByRead.set(
@@ -166,13 +173,17 @@ export class ElementHistory {
           values.map((value) => internValue(collection, value, false)),
         )
         this.reads.set(operation, read)
-        session.reads.add(read)
         steps.push(read)
       } else if (completion !== 'fail' && !isUnchanged(operation)) {
         const { additions, removals, elements } = internValue(collection, input, false)
-        const update: Update = { ...step, element: elements[0] as Element, confirmation: operation }
+        const update: Update = {
+          operation,
+          previousReads: noSteps,
+          previousUpdates: noSteps,
+          element: elements[0] as Element,
+          confirmation: operation,
+        }
         ;(f === 'remove' ? removals : additions).push(update)
-        session.updates.add(update)
         steps.push(update)
       }
     }
@@ -227,19 +238,21 @@ export class ElementHistory {
 
   /** Fills `steps` by a depth-first search of the causal order. */
   #sort(steps: readonly (Read | Update)[]): void {
-    const done = new Set<Read | Update>()
+    const done = new Set<Predecessor>([noSteps])
     for (const root of steps) {
-      const path = done.has(root) ? [] : [{ step: root, parents: listParents(root) }]
-      this.problem.budget.spend(root.previousReads.length + root.previousUpdates.length)
-      const open = new Set([root])
+      const path = done.has(root) ? [] : [{ step: root as Predecessor, parents: listParents(root) }]
+      const open = new Set<Predecessor>([root])
       for (let top = path.at(-1); top !== undefined; top = path.at(-1)) {
         const parent = top.parents.pop()
         if (parent === undefined) {
           done.add(top.step)
-          this.steps.push(top.step)
+          if (isStep(top.step)) this.steps.push(top.step)
           path.pop()
         } else if (!done.has(parent) && open.has(parent)) {
-          this.cycle = path.slice(path.findIndex(({ step }) => step === parent)).map(({ step }) => step)
+          this.cycle = path
+            .slice(path.findIndex(({ step }) => step === parent))
+            .map(({ step }) => step)
+            .filter(isStep)
           return
         } else if (!done.has(parent)) {
           open.add(parent)
@@ -256,14 +269,29 @@ export class ElementHistory {
       const parents = listParents(step)
       this.problem.budget.spend(parents.length + 1)
       for (const parent of parents) ancestors.add(parent)
-      if (!isRead(step) && step.element.additions === update.element.additions) older.add(step)
+      if (isStep(step) && !isRead(step) && step.element.additions === update.element.additions) older.add(step)
     }
     return older
   }
 }
 
-function listParents(step: Read | Update): (Read | Update)[] {
-  return [...step.previousReads, ...step.previousUpdates, ...(isRead(step) ? step.sources : [])]
+function linkSteps(session: readonly (Read | Update)[]): void {
+  const join = <T>(parents: readonly Predecessor<T>[]): Predecessor<T> => [...parents]
+  const updates = session.filter((step): step is Update => !isRead(step))
+  linkSession(session, session.filter(isRead), join<Read>, (step, previous) => {
+    step.previousReads = previous
+  })
+  linkSession(session, updates, join<Update>, (step, previous) => {
+    step.previousUpdates = previous
+  })
+}
+
+function isStep(node: Predecessor): node is Read | Update {
+  return !Array.isArray(node)
+}
+
+function listParents(node: Predecessor): Predecessor[] {
+  return isStep(node) ? [node.previousReads, node.previousUpdates, ...(isRead(node) ? node.sources : [])] : [...node]
 }
 
 /** Whether an update of a set reported that it changed nothing. */

@@ -4,8 +4,9 @@
  * violation, or guesses one of them, so that the absence of conflicts proves the guarantee.
  */
 import { groupsOf } from '../../core/groups.ts'
+import { keyOf } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
-import { type Element, type ElementHistory, isRead, markListed, type Read, type Update } from './element-history.ts'
+import { type Element, type ElementHistory, isRead, markListed, type Predecessor, type Read, type Update } from './element-history.ts'
 import type { SessionLevel } from './names.ts'
 import { keyName } from './problem.ts'
 import { precedesInSession, sortByEnd, splitIntoChains } from './session-order.ts'
@@ -68,7 +69,7 @@ interface Session {
   readonly floors: Map<Element, readonly Requirement[]>
   readonly sightings: Map<Element, Sighting>
   /** The steps whose dependencies are in the floors. */
-  readonly visited: Set<Read | Update>
+  readonly visited: Set<Predecessor>
   /** The updates that the session has seen superseded, each with the read that observed it. */
   readonly superseded: Map<Update, Read>
 }
@@ -76,7 +77,7 @@ interface Session {
 /** A sequence of log entries in which none precedes one of its dependencies. */
 interface CheckedEntries {
   readonly entries: Update[]
-  readonly visited: Set<Read | Update>
+  readonly visited: Set<Predecessor>
   readonly required: Map<Update, Requirement>
 }
 
@@ -85,13 +86,17 @@ type Observation = Pick<Sighting, 'element' | 'isPresent' | 'origins'>
 const noFloor: readonly Requirement[] = []
 const noSightings: readonly Sighting[] = []
 
+export function hasDependencies(level: SessionLevel): boolean {
+  return level === 'monotonic-writes' || level === 'writes-follow-reads'
+}
+
 export class ElementScan {
   readonly #history: ElementHistory
   readonly #level: SessionLevel
   readonly #preference: Preference | undefined
   readonly #hasDependencies: boolean
   /** Maps each scanned read to those of its sightings that were new to its session. */
-  readonly #news = new Map<Read, Sighting[]>()
+  readonly #news = new Map<Predecessor<Read>, Sighting[]>()
   readonly #checkedEntries = new Map<string, CheckedEntries>()
 
   /** @param preference how to guess; without it, the scan draws only certain conclusions */
@@ -99,7 +104,7 @@ export class ElementScan {
     this.#history = history
     this.#level = level
     this.#preference = preference
-    this.#hasDependencies = level === 'monotonic-writes' || level === 'writes-follow-reads'
+    this.#hasDependencies = hasDependencies(level)
   }
 
   findConflict(): Conflict | undefined {
@@ -121,11 +126,14 @@ export class ElementScan {
   /** Returns the session of each read. */
   #createSessions(): ReadonlyMap<Read, Session> {
     const sessions = new Map<Read, Session>()
-    for (const own of groupsOf(this.#history.steps, ({ operation }) => operation.process).values()) {
+    // Without dependencies, each part is a session of its own, so parallel reads of different parts need no chains.
+    const groupOf = ({ operation }: Read | Update): Operation['process'] =>
+      this.#hasDependencies ? operation.process : keyOf([operation.process, this.#history.partOf(operation)])
+    for (const own of groupsOf(this.#history.steps, groupOf).values()) {
       const reads = own.filter(isRead).sort((a, b) => a.operation.call - b.operation.call)
       const steps = sortByEnd<Read | Update>(this.#level === 'read-your-writes' ? own.filter((step) => !isRead(step)) : reads)
       const operations = reads.map(({ operation }) => operation)
-      for (const chain of splitIntoChains(operations, this.#history.problem.budget)) {
+      for (const chain of splitIntoChains(operations)) {
         const session = createSession(steps)
         for (const i of chain) sessions.set(reads[i] as Read, session)
       }
@@ -227,12 +235,23 @@ export class ElementScan {
     const rank = this.#preference
     // A floor of dependencies may stem from another replica, so it cannot rule out an origin with certainty.
     if (rank === undefined) return !this.#hasDependencies ? allowed : mayBeInitial ? [] : all
-    const isKnown = ({ previousReads }: Update): boolean =>
-      this.#level !== 'writes-follow-reads' || previousReads.every((earlier) => this.#news.has(earlier))
+    const isKnown = ({ previousReads }: Update): boolean => this.#level !== 'writes-follow-reads' || this.#isScanned(previousReads)
     const guesses = allowed.filter((update) => !rejected.has(update) && isKnown(update))
     // An update that the floor demands anyway brings no further dependencies.
     const demanded = guesses.find((update) => floor.some(({ updates }) => updates[0] === update))
     return guesses.length === 0 ? undefined : [demanded ?? guesses.reduce((a, b) => (rank(b) < rank(a) ? b : a))]
+  }
+
+  /** Whether the reads have been scanned. A barrier then gets an empty entry in `#news`, which ends later searches. */
+  #isScanned(reads: Predecessor<Read>): boolean {
+    const pending = [reads]
+    for (const node of pending) {
+      if (this.#news.has(node)) continue
+      if (!Array.isArray(node)) return false
+      for (const parent of node) pending.push(parent)
+    }
+    if (Array.isArray(reads)) this.#news.set(reads, [])
+    return true
   }
 
   #describeConflict(session: Session, conflict: Conflict): Conflict {
@@ -260,7 +279,7 @@ export class ElementScan {
   }
 
   /** Lists what an observed update depends on, and skips the steps that were visited before. */
-  *#listDependencies(dependent: Update, observer: Read, visited: Set<Read | Update>): Generator<Requirement> {
+  *#listDependencies(dependent: Update, observer: Read, visited: Set<Predecessor>): Generator<Requirement> {
     const start: Trail = { operation: dependent.operation, rest: { operation: observer.operation, rest: undefined } }
     if (this.#level === 'monotonic-writes') {
       for (const update of this.#visitEarlier(dependent, (step) => step.previousUpdates, visited)) {
@@ -285,20 +304,21 @@ export class ElementScan {
   /** Marks and returns the unvisited steps of one kind that precede an update in its session, the nearest first. */
   #visitEarlier<T extends Read | Update>(
     update: Update,
-    listPrevious: (step: Read | Update) => readonly T[],
-    visited: Set<Read | Update>,
+    listPrevious: (step: Read | Update) => Predecessor<T>,
+    visited: Set<Predecessor>,
   ): T[] {
     const found: T[] = []
-    const expand = (step: Read | Update): void => {
-      const previous = listPrevious(step)
-      this.#history.problem.budget.spend(previous.length)
-      for (const earlier of previous) {
-        if (!visited.has(earlier)) found.push(earlier)
-        visited.add(earlier)
+    const pending = [listPrevious(update)]
+    for (const node of pending) {
+      if (visited.has(node)) continue
+      visited.add(node)
+      if (Array.isArray(node)) for (const parent of node) pending.push(parent)
+      else {
+        found.push(node)
+        pending.push(listPrevious(node))
       }
     }
-    expand(update)
-    for (const step of found) expand(step)
+    this.#history.problem.budget.spend(pending.length)
     return found
   }
 

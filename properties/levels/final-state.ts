@@ -214,7 +214,7 @@ function findReorderedSession(problem: Problem, updates: readonly Operation[], r
   // Real time implies session order, and its search is much faster.
   if (!hasSessionOrder(updates) || findUnreachableState(problem, updates, reads, false) === null) return null
   const operations = [...updates, ...reads].sort((a, b) => a.call - b.call)
-  const layout = buildSessionThreads(operations, budget, (one) => (spec.observers.has(one.f) ? one : { ...one, output: undefined }))
+  const layout = buildSessionThreads(operations, (one) => (spec.observers.has(one.f) ? one : { ...one, output: undefined }))
   const forced = [...layout.forced]
   for (const read of reads.map((one) => operations.indexOf(one)))
     for (const [update, { f, completion }] of operations.entries())

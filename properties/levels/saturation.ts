@@ -58,7 +58,7 @@ export interface Saturation {
   readonly contradiction: Contradiction | null
   /** The inferred edges, which exclude program order and reads-from. */
   readonly forced: readonly PrecedenceEdge[]
-  /** A topological order of the operations; empty if there is a contradiction. */
+  /** A topological order of the operations and barriers; empty if there is a contradiction. */
   readonly order: readonly number[]
 }
 
@@ -98,6 +98,7 @@ class PrecedenceGraph {
   private readonly history: RegisterHistory
   private readonly rules: SaturationRules
   private readonly budget: Budget
+  /** The number of operations and barriers. */
   private readonly size: number
   /** The writes to each key, grouped and sorted by chain. */
   private readonly writesOf: ChainWrites[][]
@@ -112,7 +113,7 @@ class PrecedenceGraph {
     this.history = history
     this.rules = rules
     this.budget = history.problem.budget
-    this.size = history.operations.length
+    this.size = history.before.length
     this.writesOf = chainWrites(history)
     this.lastReaders = rules.antidependencies ? lastReaders(history) : new Map()
     this.base = baseEdges(history, rules)
@@ -161,7 +162,7 @@ class PrecedenceGraph {
   private visibleLengths(): Int32Array {
     const { chain, position, chains } = this.history
     const lengths = new Int32Array(chains.length)
-    for (let i = 0; i < this.size; i++)
+    for (let i = 0; i < chain.length; i++)
       this.eachSuccessor(i, (to) => {
         const own = chain[i] as number
         if (chain[to] !== own) lengths[own] = Math.max(lengths[own] as number, (position[i] as number) + 1)
@@ -171,11 +172,11 @@ class PrecedenceGraph {
 
   /** Returns the shortest cycle through any of up to 40 sampled operations. */
   findCycle(): Contradiction {
-    const inside = this.cyclicPart()
+    const allowed = new Set(this.cyclicPart())
+    const inside = [...allowed].filter((i) => i < this.history.operations.length)
     let best: PrecedenceEdge[] | null = null
     const starts =
       inside.length <= 40 ? inside : Array.from({ length: 40 }, (_, i) => inside[Math.floor((i * inside.length) / 40)] as number)
-    const allowed = new Set(inside)
     for (const start of starts) {
       const path = this.path(start, start, Number.POSITIVE_INFINITY, allowed)
       if (path !== null && (best === null || path.length < best.length)) best = path
@@ -188,7 +189,7 @@ class PrecedenceGraph {
     const { key, source, writes, chain, position } = this.history
     const isInBlock = (i: number): boolean => (chain[i] as number) >= low && (chain[i] as number) < low + width
     const precedes = (a: number, b: number): boolean => a !== b && clocks.count(b, chain[a] as number) > (position[a] as number)
-    for (let i = 0; i < this.size; i++) {
+    for (let i = 0; i < source.length; i++) {
       const from = source[i] as number
       const forces = from >= fromInitial && this.rules.forces(i)
       const overwrites = this.rules.antidependencies && writes[i] === 1
@@ -273,6 +274,8 @@ class PrecedenceGraph {
    */
   path(from: number, to: number, edges: number, allowed?: ReadonlySet<number>): PrecedenceEdge[] | null {
     const { first, to: targets } = this.base
+    const { operations, before } = this.history
+    const barriers = new Set<number>()
     const reachedBy = new Map<number, PrecedenceEdge>()
     const pending = [from]
     const visit = (edge: PrecedenceEdge): void => {
@@ -282,11 +285,18 @@ class PrecedenceGraph {
     }
     for (let done = 0; done < pending.length && !reachedBy.has(to); done++) {
       const i = pending[done] as number
-      for (let e = first[i] as number; e < (first[i + 1] as number); e++) {
-        const next = targets[e] as number
-        const kind = this.history.source[next] !== i || this.history.before[next]?.includes(i) ? 'program' : 'read'
-        visit({ from: i, to: next, kind, because: next })
-      }
+      // The edges that leave a barrier count as edges of the first operation that reaches it.
+      const origins = [i]
+      for (const origin of origins)
+        for (const next of targets.subarray(first[origin], first[origin + 1])) {
+          if (next < operations.length) {
+            const kind = before[next]?.includes(origin) ? 'program' : 'read'
+            visit({ from: i, to: next, kind, because: next })
+          } else if (!barriers.has(next)) {
+            barriers.add(next)
+            origins.push(next)
+          }
+        }
       for (let e = this.forcedFirst[i] as number; e >= 0; e = this.forcedNext[e] as number)
         if (e < edges) visit(this.forced[e] as PrecedenceEdge)
     }

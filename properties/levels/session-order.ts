@@ -2,8 +2,8 @@
  * Session order, also called program order: an operation follows every operation of its client that finished before it began. Overlapping
  * operations of a client are unordered, and an indeterminate operation precedes none.
  */
-import type { Budget } from '../../core/budget.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { groupsOf } from '../../core/groups.ts'
 import type { Operation } from '../spec.ts'
 
 /** An operation, or a part of one, in the form that a checker gives it. */
@@ -31,86 +31,108 @@ export function hasSessionOrder(operations: readonly Operation[]): boolean {
 }
 
 /** Sorts items by their ends. Within a session, the predecessors of any operation are then a prefix. */
-export function sortByEnd<T extends SessionItem>(items: readonly T[]): T[] {
-  return items.toSorted((a, b) => endOf(a.operation) - endOf(b.operation) || 0)
+export function sortByEnd<T extends SessionItem>(items: readonly T[]): readonly T[] {
+  const isSorted = items.every((item, i) => i === 0 || endOf((items[i - 1] as T).operation) <= endOf(item.operation))
+  return isSorted ? items : items.toSorted((a, b) => endOf(a.operation) - endOf(b.operation) || 0)
 }
 
-/** Yields the items of one session, which must be in invocation order, each with those that finished since the previous one began. */
-export function* walkSession<T extends SessionItem>(items: readonly T[]): Generator<readonly [item: T, finished: readonly T[]]> {
-  const byEnd = sortByEnd(items)
-  let count = 0
+/** The items of one session, in the order in which they finish. */
+export class CompletionQueue<T extends SessionItem> {
+  readonly #items: readonly T[]
+  #taken = 0
+
+  constructor(items: readonly T[]) {
+    this.#items = sortByEnd(items)
+  }
+
+  /** Removes and returns the next item, if it precedes `later`. */
+  takeBefore(later: SessionItem): T | undefined {
+    const item = this.#items[this.#taken]
+    if (item === undefined || endOf(item.operation) >= later.operation.call) return undefined
+    this.#taken++
+    return item
+  }
+}
+
+/**
+ * Gives each item of one session a single predecessor, whose ancestors, with itself, are exactly the `earlier` items that precede it. If
+ * calls overlap, that is a *barrier*: a node that only joins others. Two batches of parallel calls would otherwise need an edge for each pair.
+ * @param items the session, in invocation order
+ * @param earlier those of the items that count as predecessors
+ * @param createBarrier receives the parents of a barrier, the last of which finished last
+ */
+export function linkSession<T extends SessionItem, Earlier extends T, Barrier>(
+  items: readonly T[],
+  earlier: readonly Earlier[],
+  createBarrier: (parents: readonly (Earlier | NoInfer<Barrier>)[]) => Barrier,
+  link: (item: T, previous: Earlier | Barrier) => void,
+): void {
+  const queue = new CompletionQueue(earlier)
+  let previous: Earlier | Barrier | undefined
+  /** The latest end among the items that `previous` stands for. */
+  let previousEnd = Number.NEGATIVE_INFINITY
   for (const item of items) {
-    const start = count
-    while (count < byEnd.length && endOf((byEnd[count] as T).operation) < item.operation.call) count++
-    yield [item, byEnd.slice(start, count)]
+    const first = queue.takeBefore(item)
+    if (first !== undefined) {
+      const parents = previous === undefined || first.operation.call > previousEnd ? [first] : [previous, first]
+      for (let done = queue.takeBefore(item); done; done = queue.takeBefore(item)) parents.push(done)
+      previousEnd = endOf((parents.at(-1) as Earlier).operation)
+      previous = parents.length === 1 ? first : createBarrier(parents)
+    }
+    if (previous !== undefined) link(item, previous)
   }
 }
 
-/** The latest finished items of one session. Its methods must be called in invocation order. */
-export class SessionFrontier<T extends SessionItem> {
-  #latest: readonly T[] = []
-  #open: T[] = []
-  /** The earliest end among the open items. */
-  #nextEnd = Number.POSITIVE_INFINITY
+interface IndexedItem extends SessionItem {
+  readonly index: number
+}
 
-  add(item: T): void {
-    if (item.operation.completion === 'info') return
-    this.#open.push(item)
-    this.#nextEnd = Math.min(this.#nextEnd, endOf(item.operation))
-  }
+export function listSessions(operations: readonly Operation[]): Iterable<readonly IndexedItem[]> {
+  const items = operations.map((operation, index) => ({ operation, index }))
+  return groupsOf(items, ({ operation }) => operation.process).values()
+}
 
-  /** Returns the items that precede the operation with no other item in between. */
-  listBefore({ call }: Operation): readonly T[] {
-    if (call <= this.#nextEnd) return this.#latest
-    const items = this.#latest.concat(this.#open)
-    this.#open = []
-    this.#nextEnd = Number.POSITIVE_INFINITY
-    let lastCall = Number.NEGATIVE_INFINITY
-    for (const item of items) {
-      if (endOf(item.operation) < call) lastCall = Math.max(lastCall, item.operation.call)
-      else this.add(item)
-    }
-    // Callers retain the list, and the copy drops the spare capacity that `filter` reserves.
-    this.#latest = items.filter(({ operation }) => endOf(operation) < call && endOf(operation) >= lastCall).slice()
-    return this.#latest
+/** Returns the most completed calls that one client had open at once. The operations must be in invocation order. */
+export function countParallelCalls(operations: readonly Operation[]): number {
+  let most = 0
+  for (const session of listSessions(operations.filter(({ completion }) => completion !== 'info'))) {
+    const queue = new CompletionQueue(session)
+    most = Math.max(most, session.filter((item) => queue.takeBefore(item) === undefined).length)
   }
+  return most
 }
 
 /**
  * Splits operations, which must be in invocation order, into chains that session order orders totally. Returns their indexes. A client has
  * as many chains as it had calls open at once, and one more for each indeterminate operation.
  */
-export function splitIntoChains(operations: readonly Operation[], budget: Budget): number[][] {
-  const chains: number[][] = []
-  const chainsByClient = new Map<Operation['process'], number[][]>()
-  for (const [i, operation] of operations.entries()) {
-    const own = operation.completion === 'info' ? [] : getOrMake(chainsByClient, operation.process, () => [])
-    budget.spend(own.length)
-    const chain = own.find((other) => precedesInSession(operations[other.at(-1) as number] as Operation, operation)) ?? []
-    if (chain.push(i) > 1) continue
-    own.push(chain)
-    chains.push(chain)
+export function splitIntoChains(operations: readonly Operation[]): number[][] {
+  const chainOf = new Array<number[]>(operations.length)
+  for (const session of listSessions(operations)) {
+    const queue = new CompletionQueue(session)
+    for (const item of session) {
+      const previous = item.operation.completion === 'info' ? undefined : queue.takeBefore(item)
+      const chain = previous === undefined ? [] : (chainOf[previous.index] as number[])
+      chain.push(item.index)
+      chainOf[item.index] = chain
+    }
   }
-  return chains
+  return chainOf.filter((chain, index) => chain[0] === index)
 }
 
-/** The memory that a checker needs for an edge of session order. Two batches of parallel calls have an edge for every pair. */
-const bytesPerEdge = 80
-
-/** Returns the indexes of each operation's direct predecessors. The operations must be in invocation order. */
-export function listPredecessors(operations: readonly Operation[], budget: Budget): number[][] {
-  const frontiers = new Map<Operation['process'], SessionFrontier<SessionItem & { readonly index: number }>>()
-  let extraEdges = 0
-  return operations.map((operation, index) => {
-    const frontier = getOrMake(frontiers, operation.process, () => new SessionFrontier())
-    const latest = frontier.listBefore(operation)
-    frontier.add({ operation, index })
-    if (latest.length > 1) {
-      extraEdges += latest.length - 1
-      budget.requireBytes(bytesPerEdge * extraEdges)
-    }
-    return latest.map((item) => item.index)
-  })
+/**
+ * Returns the indexes of each operation's direct predecessors. The operations must be in invocation order. The indexes from
+ * `operations.length` on are those of barriers; see `linkSession`.
+ */
+export function listPredecessors(operations: readonly Operation[]): (readonly number[])[] {
+  const before = new Array<readonly number[]>(operations.length).fill([])
+  type Indexed = Pick<IndexedItem, 'index'>
+  const createBarrier = (parents: readonly Indexed[]): Indexed => ({ index: before.push(parents.map(({ index }) => index)) - 1 })
+  for (const session of listSessions(operations))
+    linkSession(session, session, createBarrier, ({ index }, previous) => {
+      before[index] = [previous.index]
+    })
+  return before
 }
 
 /** A read at which a session saw an object take a value. `from` is an earlier read of another value, if there is one. */
@@ -131,6 +153,7 @@ export function findRevisit<T extends SessionItem & { readonly value: unknown }>
   limitOf: (read: T) => number,
   isInitial: (read: T) => boolean = () => false,
 ): readonly ValueChange<T>[] | undefined {
+  if (reads.length < 3) return undefined
   const changesByValue = new Map<unknown, ValueChange<T>[]>()
   const pending = new Map<T, { readonly from: T | undefined; readonly count: number }>()
   /** The finished read with the latest invocation. */
@@ -138,8 +161,9 @@ export function findRevisit<T extends SessionItem & { readonly value: unknown }>
   /** The finished read with the latest invocation among those whose value differs from that of `latest`. */
   let latestOther: T | undefined
   const beginsAfter = (read: T, other: T | undefined): boolean => other === undefined || read.operation.call > other.operation.call
-  for (const [read, finished] of walkSession(reads)) {
-    for (const done of finished) {
+  const queue = new CompletionQueue(reads)
+  for (const read of reads) {
+    for (let done = queue.takeBefore(read); done; done = queue.takeBefore(read)) {
       const [change, changes] = [pending.get(done), changesByValue.get(done.value)]
       if (change !== undefined && change.count === changes?.length) changes.push({ from: change.from, to: done })
       pending.delete(done)

@@ -1,14 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { Operation } from '../spec.ts'
-import { parseColumns, problemOf } from '../testing/levels-histories.ts'
+import { parseColumns } from '../testing/levels-histories.ts'
 import { buildSessionThreads } from './session-threads.ts'
 
-const { budget } = problemOf([])
 const keep = (operation: Operation): Operation => operation
 
 describe('buildSessionThreads', () => {
   it('gives each process a thread in program order, and numbers the keys', () => {
-    const { tasks, threads, keys } = buildSessionThreads(parseColumns('A: wx1 ry0\nB: wy1 rx1 rz0'), budget, keep)
+    const { tasks, threads, keys } = buildSessionThreads(parseColumns('A: wx1 ry0\nB: wy1 rx1 rz0'), keep)
     expect(threads).toEqual([
       [0, 2],
       [1, 3, 4],
@@ -19,7 +18,7 @@ describe('buildSessionThreads', () => {
   })
 
   it('lets an indeterminate operation follow the earlier ones of its process, and precede none', () => {
-    const { tasks, threads, forced } = buildSessionThreads(parseColumns('A: wy1\nB: wx1 wx2? rx1'), budget, keep, () => -1)
+    const { tasks, threads, forced } = buildSessionThreads(parseColumns('A: wy1\nB: wx1 wx2? rx1'), keep, () => -1)
     expect(threads).toEqual([[0], [1, 3], [2]])
     expect(forced).toEqual([
       [1, 2],
@@ -33,7 +32,6 @@ describe('buildSessionThreads', () => {
     const operations = parseColumns('A: wy1 wz1 wx1 rx1 ry1')
     const { tasks, keys } = buildSessionThreads(
       operations,
-      budget,
       (operation) => (operation.id === 0 ? null : { ...operation, output: undefined }),
       ({ f, key }) => (f === 'read' ? (operations.find((write) => write.key === key) as Operation) : -1),
     )

@@ -1,5 +1,4 @@
 /** Converts operations to the input of `findOrder`: one thread per chain of session order, and the edges of that order. */
-import type { Budget } from '../../core/budget.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Operation } from '../spec.ts'
 import type { OrderProblem, Task } from './order-search.ts'
@@ -15,7 +14,6 @@ export type ThreadedTasks = Pick<OrderProblem, 'tasks' | 'threads' | 'forced' | 
  */
 export function buildSessionThreads(
   operations: readonly Operation[],
-  budget: Budget,
   project: (operation: Operation) => Operation | null,
   sourceOf: (operation: Operation) => Operation | -1 | -2 = () => -2,
 ): ThreadedTasks {
@@ -34,6 +32,6 @@ export function buildSessionThreads(
     return { recorded, operation, key, optional, source: typeof source === 'number' ? source : (numbers.get(source) ?? -2) }
   })
   const originals = included.map(({ recorded }) => recorded)
-  const forced = listPredecessors(originals, budget).flatMap((earlier, task) => earlier.map((other): [number, number] => [other, task]))
-  return { tasks, threads: splitIntoChains(originals, budget), forced, keys: keys.size }
+  const forced = listPredecessors(originals).flatMap((earlier, task) => earlier.map((other): [number, number] => [other, task]))
+  return { tasks, threads: splitIntoChains(originals), forced, keys: keys.size }
 }

@@ -3,14 +3,13 @@
  * the client's operations in the order of their ends, and each overlapping read as soon as its write is in place. That fails if such a read
  * also writes, as a compare-and-set does, because taking it early overwrites a value.
  */
-import { groupsOf } from '../../core/groups.ts'
 import type { Value } from '../../core/value.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
 import { defineSpec, type Operation, type Spec } from '../spec.ts'
 import { findOrder, type OrderResult, type Task } from './order-search.ts'
 import { fromInitial, fromNothing, type RegisterHistory } from './register-history.ts'
 import type { PrecedenceEdge, SaturationRules } from './saturation.ts'
-import { precedesInSession, walkSession } from './session-order.ts'
+import { CompletionQueue, listSessions, precedesInSession } from './session-order.ts'
 
 /** A register whose state is the index of its latest write. An access names the write that it must find, or `fromNothing`. */
 const indexRegister: Spec = defineSpec<Value>({
@@ -28,15 +27,14 @@ export function findClientsToSearch({ operations, source, writes }: RegisterHist
   const clients = new Set<Operation['process']>()
   const readsAndWrites = (i: number): boolean => writes[i] === 1 && source[i] !== fromNothing
   if (!operations.some((_, i) => readsAndWrites(i))) return clients
-  const items = operations.map((operation, index) => ({ operation, index }))
-  for (const [client, session] of groupsOf(items, ({ operation }) => operation.process)) {
-    let [begun, ended] = [0, 0]
-    for (const [{ operation, index }, finished] of walkSession(session)) {
-      ended += finished.length
+  for (const session of listSessions(operations)) {
+    const queue = new CompletionQueue(session)
+    let ended = 0
+    for (const [begun, { operation, index }] of session.entries()) {
+      while (queue.takeBefore({ operation })) ended++
       const next = session[begun + 1]?.operation
       const overlaps = ended < begun || (next !== undefined && !precedesInSession(operation, next))
-      if (overlaps && readsAndWrites(index)) clients.add(client)
-      begun++
+      if (overlaps && readsAndWrites(index)) clients.add(operation.process)
     }
   }
   return clients
@@ -46,9 +44,9 @@ export function findClientsToSearch({ operations, source, writes }: RegisterHist
 export function searchView(history: RegisterHistory, rules: SaturationRules, inferred: readonly PrecedenceEdge[]): OrderResult {
   const { operations, key, keys, writes, before, chains, problem } = history
   const forced = inferred.map(({ from, to }): [number, number] => [from, to])
+  for (const [i, predecessors] of before.entries()) for (const earlier of predecessors) forced.push([earlier, i])
   const tasks = operations.map((recorded, i): Task => {
     const origin = history.source[i] as number
-    for (const earlier of before[i] as readonly number[]) forced.push([earlier, i])
     if (origin >= 0 && rules.follows(i)) forced.push([origin, i])
     const source = rules.forces(i) ? origin : fromNothing
     const access = writes[i] === 1 ? { f: 'write', input: [source, i] } : { f: 'read', input: source }
