@@ -7,11 +7,24 @@ import { getOrMake } from '../core/get-or-make.ts'
 import { snapshotValue } from './engine/values.ts'
 import { interceptReads } from './intercept-reads.ts'
 
+/** The property that a probe is evaluating, if any. */
+let evaluation: { readonly probe: PropertyProbe; readonly property: string } | undefined
+
+/**
+ * Records a query of a store, such as a database, if a probed property is making it. A query for violating rows always has the same result,
+ * so the store's version counts as read too.
+ */
+export function observeStore(store: object, readVersion: () => unknown): void {
+  evaluation?.probe.observeVersion(evaluation.property, store, readVersion())
+}
+
 export class PropertyProbe {
   /** Maps each property that is not known to be exercised to the first value of each expression that it has read. */
   readonly #unexercised: Map<string, Map<string, string>>
   /** The view of each object for each property. A property that walks a cyclic structure relies on their identity. */
   readonly #views: WeakMap<object, Map<string, unknown>> = new WeakMap()
+  /** The version of each store when each property first queried it. */
+  readonly #versions: WeakMap<object, Map<string, unknown>> = new WeakMap()
 
   constructor(properties: readonly string[]) {
     this.#unexercised = new Map(properties.map((name) => [name, new Map()]))
@@ -23,6 +36,21 @@ export class PropertyProbe {
 
   markExercised(property: string): void {
     this.#unexercised.delete(property)
+  }
+
+  /** Calls a property's function, and attributes to it the stores that are queried until it returns. */
+  evaluate<T>(property: string, check: () => T): T {
+    evaluation = { probe: this, property }
+    try {
+      return check()
+    } finally {
+      evaluation = undefined
+    }
+  }
+
+  observeVersion(property: string, store: object, version: unknown): void {
+    const versions = getOrMake(this.#versions, store, () => new Map())
+    if (getOrMake(versions, property, () => version) !== version) this.markExercised(property)
   }
 
   /**

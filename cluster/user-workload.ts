@@ -24,6 +24,8 @@ export interface ClusterTest {
   readonly options: AnyClusterOptions
   readonly host: NodeHost
   readonly sandbox: Sandbox
+  /** Called before each event, as a sign that no node is stuck. */
+  readonly onEvent?: () => void
 }
 
 export interface RunMode {
@@ -151,6 +153,7 @@ export class UserWorkload implements ClusterWorkload {
   }
 
   execute(node: Incarnation, event: () => void): Promise<void> {
+    this.#test.onEvent?.()
     if (this.#mode.probe !== undefined) return this.#executeWithProbe(node, event, this.#mode.probe)
     const idle = this.#test.sandbox.run(node, event, this.#checkInvariants)
     // Every promise is costly while the sandbox watches for I/O, so the common case creates no further one.
@@ -261,7 +264,10 @@ export class UserWorkload implements ClusterWorkload {
     const views = this.#listViews(property, isVisible)
     try {
       const history = probe?.watch(property, 'history', this.history.events) ?? this.history.events
-      const result = check(views, history, probe?.watch(property, 'files', this.#files) ?? this.#files)
+      const result =
+        probe === undefined
+          ? check(views, history, this.#files)
+          : probe.evaluate(property, () => check(views, history, probe.watch(property, 'files', this.#files)))
       if (!isThenable(result)) return this.#interpret(property, result)
       // An asynchronous property can exercise a protocol itself, and still get the same answer every time.
       if (this.simulator.deliveryCount > 0) probe?.markExercised(property)

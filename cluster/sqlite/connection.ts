@@ -4,9 +4,11 @@
  */
 import { clip } from '../../core/text/characters.ts'
 import type { Incarnation } from '../engine/simulator.ts'
+import { observeStore } from '../property-probe.ts'
 import { releaseWithNode } from '../sandbox/node-resources.ts'
+import { inspectStatement, type StatementFacts } from './bytecode.ts'
 import { type DatabaseFile, type LockHolder, lockLevels } from './database-file.ts'
-import { type Database, type Row, readValue, type Statement } from './native.ts'
+import { createSqliteError, type Database, type Row, readValue, type Statement } from './native.ts'
 import { replaceSqlFunctions } from './sql-functions.ts'
 
 export interface ConnectionSettings {
@@ -23,6 +25,7 @@ export interface ConnectionSettings {
 /** Matches the white space, comments and empty statements before a statement. */
 const leadingTrivia = /^(?:[\s;]|--.*|\/\*[\s\S]*?(?:\*\/|$))*/
 const journalPragma = /^pragma\s+(?:main\.)?journal_mode\b(?:\s*[=(]\s*['"]?(\w+))?/i
+const journalModes = ['delete', 'truncate', 'persist', 'memory', 'wal', 'off']
 /** These settings keep uncommitted pages private, temporary data in memory, and the replaced functions usable in a schema. */
 const requiredPragmas = 'pragma cache_spill = off; pragma locking_mode = normal; pragma temp_store = memory; pragma trusted_schema = on'
 const maxLoggedColumns = 120
@@ -37,6 +40,10 @@ export class Connection implements LockHolder {
   #outerSavepoint: string | undefined
   /** The number of running statements. A node can crash inside a user-defined function, when closing the connection is unsafe. */
   #depth = 0
+  /** Whether a statement of the open transaction has written. */
+  #hasWritten = false
+  /** The impure calls of the statement that began last. */
+  #impureCalls: StatementFacts['impureCalls'] | undefined
 
   constructor(settings: ConnectionSettings) {
     const { node, native, file } = settings
@@ -52,7 +59,10 @@ export class Connection implements LockHolder {
   /** Sets up a connection that has just been opened. */
   configure(): void {
     this.#native.exec(requiredPragmas)
-    replaceSqlFunctions(this.#native, this.#settings.calculator, this.#settings.node)
+    const { calculator, node, file } = this.#settings
+    replaceSqlFunctions(this.#native, calculator, node, (name) => this.#impureCalls?.get(name))
+    if (file !== undefined)
+      this.#native.function('counterpoint_journal_mode', {}, (mode) => this.#changeJournalMode(file, String(mode).toLowerCase()))
   }
 
   /** Closes the connection if its node has stopped, and releases the locks that it no longer needs. */
@@ -82,19 +92,19 @@ export class Connection implements LockHolder {
   prepare(source: string, ...options: unknown[]): Statement {
     const { file, refuse } = this.#settings
     const journalMatch = journalPragma.exec(skipTrivia(source))
-    if (file !== undefined && journalMatch !== null) {
-      file.journalMode = journalMatch[1]?.toLowerCase() ?? file.journalMode
-      return this.#native.prepare(`select '${file.journalMode}' as journal_mode`, ...options)
-    }
+    if (file !== undefined && journalMatch !== null)
+      return this.#native.prepare(`select counterpoint_journal_mode('${journalMatch[1] ?? ''}') as journal_mode`, ...options)
     const statement = this.#native.prepare(source, ...options)
     if (skipTrivia(source) === '') return statement
     const sql = skipTrivia(statement.sourceSQL)
     const { run, get, all, iterate } = statement
-    const level = file === undefined ? lockLevels.none : this.#findLockLevel(sql)
+    const { lockLevel, impureCalls } = inspectStatement(this.#native, sql)
+    const level = file === undefined ? lockLevels.none : lockLevel
     const execute = <T>(method: (...parameters: unknown[]) => T, parameters: unknown[]): T => {
       if (/^attach\b(?!\s+(database\s+)?'(:memory:)?'\s+as\b)/i.test(sql)) refuse('ATTACH', 'open that file with a second connection')
       if (/^vacuum\b.*\binto\b/is.test(sql)) refuse('VACUUM INTO', copyRemedy)
       this.#iterating.delete(statement)
+      this.#impureCalls = impureCalls
       return this.execute(sql, level, () => method.apply(statement, parameters), statement)
     }
     const startIterator = (...parameters: unknown[]): IterableIterator<Row> => {
@@ -125,11 +135,13 @@ export class Connection implements LockHolder {
     if (isOfNodeFile && (writes || commits)) node.beginEffect()
     if (!node.isAlive) throw new Error('database is not open')
     const isLogged = isOfNodeFile && node.simulator.log !== null && (writes || /^(begin|commit|end|rollback|savepoint|release)/i.test(sql))
+    observeStore(file ?? this, () => file?.readVersion() ?? readValue(this.#native.prepare('select total_changes()')))
     this.#depth++
     try {
       file?.lock(this, isWriting ? lockLevels.write : level)
       if (commits) file?.prepareCommit(this)
       const result = body()
+      this.#hasWritten = isTransaction && (this.#hasWritten || writes)
       if (verb === 'pragma') this.#native.exec(requiredPragmas)
       if (commits && isOfNodeFile) onCommit()
       if (isLogged) node.simulator.logOutput('disk', formatSql(statement?.expandedSQL ?? sql))
@@ -160,15 +172,14 @@ export class Connection implements LockHolder {
     }
   }
 
-  /** Reads from a statement's bytecode which lock it takes on the main database. */
-  #findLockLevel(sql: string): number {
-    if (/^(select|explain)\b/i.test(sql)) return /^select\b.*\bfrom\b/is.test(sql) ? lockLevels.read : lockLevels.none
-    for (const instruction of this.#native.prepare(`explain ${sql}`).all()) {
-      const [, opcode, schema, mode] = Object.values(instruction)
-      if (opcode === 'Vacuum') return lockLevels.write
-      if (opcode === 'Transaction' && Number(schema) === 0) return lockLevels.read + Number(mode)
-    }
-    return lockLevels.none
+  /** Executes `PRAGMA journal_mode`, and returns the resulting mode. SQLite ignores an unknown mode, and a change after a write. */
+  #changeJournalMode(file: DatabaseFile, mode: string): string {
+    const { isTransaction } = this.#native
+    if (!journalModes.includes(mode) || (isTransaction && this.#hasWritten)) return file.journalMode
+    if ((mode === 'wal') !== (file.journalMode === 'wal') && (isTransaction || this.#iterating.size > 0))
+      throw createSqliteError('logic', `cannot change ${mode === 'wal' ? 'into' : 'out of'} wal mode from within a transaction`)
+    file.journalMode = mode
+    return mode
   }
 }
 

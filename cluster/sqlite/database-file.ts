@@ -46,7 +46,7 @@ export class DatabaseFile {
     // The levels are numbered so that two locks conflict if their sum exceeds the highest.
     for (const [other, held] of this.#locks)
       if (other !== holder && held.level + wanted > lockLevels.exclusive) throw createSqliteError('busy')
-    if (lock.version !== undefined && lock.version !== this.#readVersion()) throw createSqliteError('staleSnapshot')
+    if (lock.version !== undefined && lock.version !== this.readVersion()) throw createSqliteError('staleSnapshot')
     this.#locks.set(holder, { level: wanted })
   }
 
@@ -65,7 +65,7 @@ export class DatabaseFile {
         throw createSqliteError('busy')
       }
       reader.cacheAllPages()
-      lock.version = this.#readVersion()
+      lock.version = this.readVersion()
     }
   }
 
@@ -73,7 +73,8 @@ export class DatabaseFile {
     this.#keeper.close()
   }
 
-  #readVersion(): unknown {
+  /** Returns a value that changes whenever a commit has changed the contents. */
+  readVersion(): unknown {
     return readValue(this.#keeper.prepare('pragma data_version'))
   }
 }

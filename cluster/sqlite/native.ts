@@ -47,11 +47,12 @@ export function readValue(statement: Statement, ...parameters: unknown[]): unkno
 }
 
 const failures = {
+  logic: { errcode: 1, errstr: 'SQL logic error' },
   busy: { errcode: 5, errstr: 'database is locked' },
   staleSnapshot: { errcode: 517, errstr: 'database is locked' },
   cannotOpen: { errcode: 14, errstr: 'unable to open database file' },
 } as const
 
-export function createSqliteError(kind: keyof typeof failures): Error {
-  return Object.assign(new Error(failures[kind].errstr), { code: 'ERR_SQLITE_ERROR', ...failures[kind] })
+export function createSqliteError(kind: keyof typeof failures, message: string = failures[kind].errstr): Error {
+  return Object.assign(new Error(message), { code: 'ERR_SQLITE_ERROR', ...failures[kind] })
 }

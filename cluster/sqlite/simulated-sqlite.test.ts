@@ -175,6 +175,47 @@ describe.skipIf(isMissing)(`node:sqlite${isMissing ? ' (skipped: needs Node 22.1
     await expect(check).rejects.toThrow('export its connection')
   })
 
+  it.each([
+    'begin; pragma journal_mode = wal; commit; pragma journal_mode',
+    'begin immediate; pragma journal_mode = wal; insert into t values (1); pragma journal_mode = wal',
+    'pragma journal_mode = wal; begin; pragma journal_mode = wal; pragma journal_mode = delete; pragma journal_mode = other',
+    "create index i on t (datetime('now')); insert into t values (1); select * from t",
+    "insert into t values (1); create index i on t (a) where a < unixepoch(); create index j on t (date(a, 'localtime'))",
+    "create table u (a check (a is null or a < datetime('now', '+1 day'))); insert into u values (null); insert into u values (1)",
+    "create table u (a, b as (strftime('%s', 'now')) stored); insert into u values (1)",
+    "create table u (a check (date(a) = a)); create index i on u (date(a, '+1 day')); insert into u values (date('now'))",
+  ])('throws where a real database does in: %s', async (script) => {
+    const { observe, locate } = createApp()
+    const run = ({ db }: Untyped) =>
+      script.split('; ').map((sql) => {
+        try {
+          return JSON.stringify(db.prepare(sql).all())
+        } catch (error) {
+          return `${error} ${JSON.stringify(error)}`
+        }
+      })
+    const db = new sqlite.DatabaseSync(locate('real.db'))
+    db.exec('create table t (a)')
+    const expected = run({ db })
+    db.close()
+    expect(await observe(run)).toEqual([expected])
+  })
+
+  it.each(["path + '2'", "':memory:'"])(
+    'counts a property as tested only if its database changes, with a database at %s',
+    async (location) => {
+      const isValid = (db: Untyped) => db.prepare('select * from t where a < 0').all().length === 0
+      const { untested } = await createApp(
+        `export const busy = new DatabaseSync(${location}); busy.exec('create table if not exists t (a)')`,
+      ).check({
+        calls: { add: ({ busy }) => busy.exec('insert into t values (1)') },
+        always: { ofBusy: ({ app }) => isValid(app[0].busy), ofIdle: ({ app }) => isValid(app[0].db) },
+        runs: 10,
+      })
+      expect(untested).toEqual(['ofIdle'])
+    },
+  )
+
   it('warns if only a real power failure would lose commits', async () => {
     const { warnings } = await createApp(`db.exec('pragma journal_mode = WAL; pragma synchronous = NORMAL')`).check({
       loseUnsyncedWrites: true,

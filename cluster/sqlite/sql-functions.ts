@@ -3,7 +3,8 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { currentNode } from '../sandbox/context.ts'
-import { type Database, readValue } from './native.ts'
+import { isImpureArgument } from './bytecode.ts'
+import { createSqliteError, type Database, readValue } from './native.ts'
 
 /** The position of the time value among the arguments of each date function. */
 const timePositions = { date: 0, time: 0, datetime: 0, julianday: 0, unixepoch: 0, strftime: 1 } as const
@@ -12,8 +13,21 @@ const keywordFunctions = { current_date: 'date', current_time: 'time', current_t
 const streams = new WeakMap<Incarnation, RandomStream>()
 const streamKey = -30
 
-/** @param calculator a connection that still has the built-in functions */
-export function replaceSqlFunctions(database: Pick<Database, 'function'>, calculator: Database, node: Incarnation): void {
+/**
+ * @param calculator a connection that still has the built-in functions
+ * @param findImpureCall looks a function up in the `impureCalls` of the running statement
+ */
+export function replaceSqlFunctions(
+  database: Pick<Database, 'function'>,
+  calculator: Database,
+  node: Incarnation,
+  findImpureCall: (name: string) => string | undefined,
+): void {
+  const requirePure = (name: string, args: readonly unknown[]): void => {
+    const place = findImpureCall(name)
+    if (place !== undefined && args.some(isImpureArgument))
+      throw createSqliteError('logic', `non-deterministic use of ${name}() in ${place}`)
+  }
   const resolveNow = (value: unknown): unknown => (/^now$/i.test(String(value)) ? new Date(node.dateMs).toISOString() : value)
   const callBuiltin = (name: string, args: unknown[]): unknown => {
     const statement = calculator.prepare(`select ${name}(${args.map(() => '?').join()})`)
@@ -25,9 +39,13 @@ export function replaceSqlFunctions(database: Pick<Database, 'function'>, calcul
   for (const [name, position] of Object.entries(timePositions))
     database.function(name, options, (...args) => {
       if (args.length === position || /^subsec(ond)?$/i.test(String(args[position]))) args.splice(position, 0, 'now')
+      requirePure(name, args)
       return callBuiltin(name, args.with(position, resolveNow(args[position])))
     })
-  database.function('timediff', options, (...args) => callBuiltin('timediff', args.map(resolveNow)))
+  database.function('timediff', options, (...args) => {
+    requirePure('timediff', args)
+    return callBuiltin('timediff', args.map(resolveNow))
+  })
   for (const [keyword, name] of Object.entries(keywordFunctions))
     database.function(keyword, {}, () => callBuiltin(name, [resolveNow('now')]))
 
