@@ -18,31 +18,26 @@
  */
 import * as fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
+import { printCaveats } from '../core/caveats.ts'
+import { memoize } from '../core/collections.ts'
 import { badArgument, badOption } from '../core/errors.ts'
 import { badHistoryOption, pickOptions } from '../core/history-options.ts'
 import { type OptionRules, validateOptions } from '../core/options.ts'
+import { visible } from '../core/text/text.ts'
 import {
-  type CallSummary,
   type ConsistencyLevel,
   type ConsistencyOptions,
   checkRecordedConsistency,
   consistencyOptionNames,
 } from '../histories/verdicts/consistency.ts'
-import { type History, HistoryError, keyOf, type Operation, operations, type Spec, semaphore, type Value } from '../properties/index.ts'
+import { type History, HistoryError, keyOf, type Operation, type Spec, semaphore, type Value } from '../properties/index.ts'
+import { type CaveatSet, findVacuity, isRefutable, mergeCaveatSets, noCaveats, toWarnings } from '../properties/review/caveat.ts'
 import { BlockingJudge } from '../races/concurrent/blocking.ts'
-import { byDelays, type Choose, createRoundRobinStrategy } from '../races/concurrent/delay-bounding.ts'
 import { type ClientCall, ConcurrentProgram, replaceCall, shrinkProgram } from '../races/concurrent/program.ts'
-import type { ProgramCounts } from '../races/concurrent/run-program.ts'
-import {
-  type AttemptOptions,
-  attemptProgram,
-  type ClientSchedule,
-  type ProgramAttempt,
-  type ProgramRun,
-  type RunOptions,
-  withProgramRuntime,
-} from '../races/concurrent/run-program.ts'
+import { ProgramSearch } from '../races/concurrent/program-search.ts'
+import type { ClientSchedule, ProgramAttempt, ProgramCounts, RunOptions } from '../races/concurrent/run-program.ts'
 import { formatSchedule } from '../races/format-schedule.ts'
+import { listCallerFiles } from '../runtime/caller-files.ts'
 import { PathArbitrary, type ShrunkValues, toShrunkValues } from '../traces/fast-check-paths.ts'
 
 export type { Schedule, Scheduled } from '../races/concurrent/dependency-wrapper.ts'
@@ -127,11 +122,11 @@ export interface ConcurrentOptions<C extends Commands>
     RunOptions {
   /** Maps each operation that clients may call to an arbitrary for its input. List the simplest operations first. */
   readonly commands: C
-  /** Creates a fresh system for each interleaving. Every asynchronous dependency must be wrapped by `schedule`. */
+  /** Creates a fresh system for each interleaving. Wrap its dependencies in `schedule`, except for files and supported clients. */
   readonly system: (schedule: ClientSchedule) => SystemOf<C> | Promise<SystemOf<C>>
   /**
-   * The maximum number of interleavings per generated test, tried in order of increasing delays. By default up to 100, within a step budget
-   * that grows with the length of the operations. Setting the option removes that budget.
+   * The maximum number of interleavings per generated test. By default up to 100, within a step budget that grows
+   * with the length of the operations. Setting the option removes that budget.
    */
   readonly interleavings?: number
   /** Allows any operation to block forever. By default, it may do so only if the specification forbids it in the final state. */
@@ -157,13 +152,6 @@ const concurrentNames: OptionRules<ConcurrentOptions<Commands>> = {
 /** A fast-check property that reports its coverage. A pass applies only to the interleavings that were tried. */
 export type ConcurrentProperty = ReturnType<typeof fc.asyncProperty<[ConcurrentProgram]>> & { readonly tried: ProgramCounts }
 
-/** The default budget per generated test. The step limit keeps the test's duration roughly independent of the system. */
-const [interleavingsMax, stepsMax] = [100, 300]
-/**
- * The runs to make for each step of the longest operation before the step limit applies. A race late in a long operation needs a late
- * delay.
- */
-const minRunsPerOperationStep = 2
 /** An operation that polls until it counts as blocked takes thousands of steps. */
 const maxReportedSteps = 200
 /**
@@ -176,7 +164,7 @@ const maxProgramsWithoutSchedulingPoint = 10
 
 /**
  * Creates the property that every history of concurrent clients is linearizable. Each generated test runs in many interleavings. A failure
- * shrinks to a minimal generated test, and shows the failing interleaving with the fewest delays.
+ * shrinks to a minimal generated test, and shows a failing interleaving with few context switches.
  *
  * @example
  * const commands = { write: fc.nat(), read: fc.constant(null) }
@@ -198,85 +186,75 @@ export function consistent<S extends Value, C extends Commands>(
   options: ConcurrentOptions<C>,
 ): ConcurrentProperty {
   validateOptions<ConcurrentOptions<C>>(level, options, concurrentNames, badHistoryOption)
-  const { commands, system, interleavings = interleavingsMax } = options
-  const isLimited = options.interleavings === undefined
+  const { commands, system, interleavings } = options
   const unknown = Object.keys(commands).find((f) => !Object.hasOwn(spec.operations, f))
   if (unknown !== undefined)
     throw new HistoryError(
       'option',
       `commands: ${spec.name}: unknown operation "${unknown}"; expected one of ${Object.keys(spec.operations).join(', ')}`,
     )
-  const passed = new Set<string>()
   const tried = { programs: 0, whole: 0, interleavings: 0 }
   let [hasAnswered, hasScheduled] = [false, false]
-  const tally: CallTally = { reads: { hasSucceeded: false, failure: null }, updates: { hasSucceeded: false, failure: null } }
+  const sample: HistorySample = { passed: new Set(), review: noCaveats }
   /** Maps each command to the number of generated tests that invoked it without completing it, or to null once any has completed it. */
   const incomplete = new Map<string, number | null>()
   const blocking = new BlockingJudge(spec as unknown as Spec, options)
-  const findStuck = (history: History): Operation | null => (options.mayBlock ? null : blocking.findStuck(history))
-  const runOptions: AttemptOptions = { ...options, mayBlock: (history) => findStuck(history) === null }
+  // Most interleavings of a program produce equivalent histories.
+  const findStuckOnce = memoize(blocking.findStuck.bind(blocking), spec.timed ? keyOf : precedenceKey)
+  const findStuck = (history: History): Operation | null => (options.mayBlock || !hasPending(history) ? null : findStuckOnce(history))
   // A semaphore without permits is a signal, which a client releases without having acquired it.
   const isSignal = spec.precondition === semaphore.precondition && blocking.initial === 0
-  const runClients = (program: ConcurrentProgram, choose: Choose): Promise<ProgramAttempt> =>
-    attemptProgram(
-      program,
-      createRoundRobinStrategy(choose),
-      system,
-      { ...runOptions, chooseSameTick: choose },
-      isSignal ? undefined : spec.precondition,
-    )
+  const precondition = isSignal ? undefined : spec.precondition
+  const runOptions = { ...options, precondition, mayBlock: (history: History) => findStuck(history) === null }
+  const searches = new ProgramSearch(system, runOptions, listCallerFiles(consistent, 2))
+  const warnOnce = memoize((sentence: string) => printCaveats(level, { warnings: [sentence] }))
 
   /** Runs each new removal alone, because one specification describes both the queues that wait for an item and those that return null. */
   async function tryRemovals({ clients }: ConcurrentProgram): Promise<void> {
     for (const call of options.mayBlock ? [] : clients.flat()) {
       if (blocking.waitsIfEmpty.has(call.f) || !blocking.findsEmpty(call)) continue
-      const { history } = await withProgramRuntime(() => runClients(new ConcurrentProgram([[call]]), () => 0))
-      // A removal that was cancelled or timed out has waited too.
-      blocking.waitsIfEmpty.set(call.f, history.at(-1)?.type !== 'ok')
+      const recordWait = ({ history }: ProgramAttempt): null => {
+        // A removal that was cancelled or timed out has waited too.
+        blocking.waitsIfEmpty.set(call.f, history.at(-1)?.type !== 'ok')
+        return null
+      }
+      await searches.search(new ConcurrentProgram([[call]]), recordWait, 1)
     }
   }
 
   const property = fc.asyncProperty(programs(commands, pickOptions(options, shapeNames)), async (program) => {
     await tryRemovals(program)
-    let [runs, steps, minRuns] = [0, 0, 0]
+    findStuckOnce.cache.clear?.()
     const invoked = new Set<string>()
-    const isBudgetSpent = (): boolean => isLimited && steps >= stepsMax && runs >= minRuns
-    const attempt = async (choose: Choose): Promise<Error | null> => {
-      const choices: number[] = []
-      const recordChoice: Choose = (candidates) => {
-        choices.push(choose(candidates))
-        return choices.at(-1) ?? 0
-      }
-      const replayChoice: Choose = () => choices.shift() ?? 0
-      const run = await runClients(program, recordChoice)
-      if (runs++ === 0) minRuns = minRunsPerOperationStep * measureLongestOperation(run.history)
-      steps += run.steps.length
+    const judge = (run: ProgramAttempt): string | null => {
       // The operations of a lock interleave by waiting for each other, without any dependency.
-      hasScheduled ||= run.hasSchedulingPoint || operations(run.history).some(({ completion }) => completion === null)
+      hasScheduled ||= run.hasSchedulingPoint || hasPending(run.history)
       for (const { type, f } of run.history) {
         hasAnswered ||= type !== 'invoke'
         if (type === 'invoke') invoked.add(f)
         else if (type !== 'info') incomplete.set(f, null)
       }
-      const problem = describeFailure(run, level, spec, options, passed, tally) ?? describeStuck(findStuck(run.history))
-      if (problem === null) return null
-      const again = await runClients(program, replayChoice)
-      return new Error(`${problem}\n${describeInterleaving(run, isSameRun(run, again))}`, { cause: run.failures[0] })
+      return describeFailure(run, level, spec, options, sample) ?? describeStuck(findStuck(run.history))
     }
-    const failure = await withProgramRuntime(() => byDelays(attempt, interleavings, isBudgetSpent))
+    const { failure, runs, isExhausted } = await searches.search(program, judge, interleavings)
     tried.programs++
     tried.interleavings += runs
-    if (failure === null && runs < interleavings && !isBudgetSpent()) tried.whole++
-    if (failure !== null) throw failure
+    if (isExhausted) tried.whole++
+    if (failure !== undefined)
+      throw new Error(`${failure.problem}\n${describeInterleaving(failure.run, failure.isReproducible)}`, {
+        cause: failure.run.failures[0],
+      })
     if (tried.programs === maxProgramsWithoutSchedulingPoint && !hasScheduled)
-      console.warn(
-        `${level}: warning: no race was found, but one may remain. In ${tried.programs} programs, no operation reached a scheduling point; wrap the system's asynchronous dependencies in schedule().`,
+      warnOnce(
+        `In ${tried.programs} programs, no operation reached a scheduling point; wrap the system's asynchronous dependencies in schedule().`,
       )
     if (!hasAnswered && tried.programs >= maxProgramsWithoutResult)
       throw badOption(`nothing was checked: no operation completed in ${tried.programs} programs; check that the system responds`)
-    for (const { failure: reason, hasSucceeded } of [tally.reads, tally.updates])
-      if (reason !== null && !hasSucceeded && tried.programs >= maxProgramsWithoutResult)
-        throw badOption(`nothing was checked: in ${tried.programs} programs, ${reason}`)
+    // A property is not told which program is the last, so a caveat that later programs may refute waits for a fixed number of them.
+    const caveats = sample.review.caveats.filter((caveat) => tried.programs >= maxProgramsWithoutResult || !isRefutable(caveat))
+    const vacuity = findVacuity(caveats)
+    if (vacuity !== null) throw badOption(`nothing was checked in ${tried.programs} programs. ${vacuity}`)
+    for (const sentence of [...searches.warnings, ...toWarnings(caveats)]) warnOnce(sentence)
     for (const f of invoked) if (incomplete.get(f) !== null) incomplete.set(f, (incomplete.get(f) ?? 0) + 1)
     for (const [f, count] of incomplete)
       if (count !== null && count >= maxProgramsWithoutResult)
@@ -285,50 +263,47 @@ export function consistent<S extends Value, C extends Commands>(
   return Object.assign(property, { tried })
 }
 
-/**
- * Whether any read, and any update, has succeeded in the generated tests run so far. In one generated test all reads or all updates may
- * fail, but a property in which they always do checks nothing.
- */
-type CallTally = Readonly<Record<'reads' | 'updates', CallSummary>>
-
-/** Returns the greatest number of steps between the invocation and the completion of an operation. */
-function measureLongestOperation(history: History): number {
-  const lengths = operations(history).map(({ invocation, completion }) => Number(completion?.time ?? 0) - Number(invocation.time) + 1)
-  return Math.max(0, ...lengths)
+/** The histories that a property has passed so far. */
+interface HistorySample {
+  /** Their precedence keys. */
+  readonly passed: Set<string>
+  /** Their merged caveats. */
+  review: CaveatSet
 }
 
 /**
  * Describes why a run fails the test, or returns null if it passes.
- * @param passed the precedence keys of the histories that have passed already; this function adds to it
+ * @param sample receives the history if it passes
  */
 function describeFailure<S extends Value>(
   { history, failures }: ProgramAttempt,
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConcurrentOptions<Commands>,
-  passed: Set<string>,
-  tally: CallTally,
+  sample: HistorySample,
 ): string | null {
   if (failures.length > 0) return `✗ an operation threw: ${String(failures[0])}\n`
   // Most interleavings of a program produce equivalent histories, so each is checked only once.
   const seen = spec.timed || level !== 'linearizable' ? null : precedenceKey(history)
-  if (seen !== null && passed.has(seen)) return null
-  const { verdict, isEmpty, text, save, ...outcomes } = checkRecordedConsistency(
+  if (seen !== null && sample.passed.has(seen)) return null
+  const { verdict, isEmpty, text, save, ...review } = checkRecordedConsistency(
     history,
     level,
     spec,
     pickOptions(options, historyOptionNames),
   )
-  for (const kind of ['reads', 'updates'] as const) {
-    tally[kind].hasSucceeded ||= outcomes[kind].hasSucceeded
-    tally[kind].failure ??= outcomes[kind].failure
-  }
   // A program may be so small that no operation completes, that items stay in a queue, or that no client has two operations. That is not a
   // failure, unless the options allow no program that tests a session guarantee.
   const isTooSmall = isEmpty && !(verdict === 'inapplicable' && options.operations === 1)
-  if (verdict !== 'holds' && !isTooSmall) return `${text()}${save()}`
-  if (seen !== null) passed.add(seen)
+  if (verdict !== 'holds' && !isTooSmall)
+    return [text(), ...review.caveats.map((caveat) => `warning: ${visible(caveat.text)}\n`), save()].join('')
+  sample.review = mergeCaveatSets(sample.review, review)
+  if (seen !== null) sample.passed.add(seen)
   return null
+}
+
+function hasPending(history: History): boolean {
+  return 2 * history.filter(({ type }) => type === 'invoke').length > history.length
 }
 
 function describeStuck(stuck: Operation | null): string | null {
@@ -424,9 +399,4 @@ class ProgramArbitrary extends fc.Arbitrary<ConcurrentProgram> {
     })
     return new fc.Value(new ConcurrentProgram(drafts.map((calls) => calls.map(call))), drafts)
   }
-}
-
-/** Returns whether two runs have equal histories and equal steps. A replay that differs shows that the system is nondeterministic. */
-function isSameRun(one: ProgramRun, other: ProgramRun): boolean {
-  return keyOf(one.history) === keyOf(other.history) && keyOf(one.steps) === keyOf(other.steps)
 }

@@ -5,10 +5,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import fc from 'fast-check'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { assertConsistency, assertInvariant, assertLinearizable, assertSerializable } from '../api/assert.ts'
 import { checkCluster } from '../api/cluster.ts'
 import { defineSystem } from '../api/drivers.ts'
+import { linearizable } from '../api/fast-check.ts'
 import { recorder, saveHistory, verifyFile, verifyTransactionsFile, verifyWorkloadFile } from '../api/histories.ts'
 import '../api/vitest.ts'
 import { checkOperations, checkTransactions } from '../databases/findings.ts'
@@ -312,6 +314,19 @@ describe.each<[string, string, Update, Verdict, CaveatKind[]]>([
     await client.call('read', null, () => cell.value)
     return new Agreement(checkRecordedConsistency(record, 'linearizable', spec), verdict, kinds)
   }
+
+  it('gets the verdict of its recorded history from fast-check', async () => {
+    const property = linearizable(spec, {
+      commands: { read: fc.constant(null), [f]: fc.integer({ min: 1, max: 9 }) },
+      system: (schedule) => {
+        const cell = start()
+        return schedule({ read: async () => cell.value, [f]: async (input: number) => update(cell, input) }) as never
+      },
+      interleavings: 2,
+      errors,
+    })
+    await (await recordAgreement()).expectTest(() => fc.assert(property, { numRuns: 25, seed: 1, endOnFailure: true }))
+  })
 
   it('gets the verdict of its recorded history from checkCluster', async () => {
     const agreement = await recordAgreement()

@@ -2,9 +2,9 @@
 import type { Json } from '../core/json.ts'
 import type { Patches } from '../runtime/patches.ts'
 import { hasStatus, isRejection } from './oracle/refusal.ts'
-import { rawContext, runInContext } from './scheduler/context.ts'
-import { everything } from './scheduler/footprint.ts'
+import { rawContext } from './scheduler/context.ts'
 import type { RunCall, StepSpec } from './scheduler/run.ts'
+import { scheduleStart } from './scheduler/starts.ts'
 
 export interface AttemptPlan {
   /** Performs one attempt. */
@@ -50,10 +50,7 @@ export function runAttempts(plan: AttemptPlan): Promise<unknown> {
         return call.outcome
       },
     }
-    return new Promise((resolve) => {
-      const fire = (): void => resolve(runInContext({ call: attempt }, async () => start()))
-      run.addStep(attempt, { kind: 'start', footprint: () => everything, fire, ...spec })
-    })
+    return scheduleStart(attempt, () => start(), spec)
   }
   const isRetryable = (result: unknown): boolean => isUnsuccessful(result) || isConflict(result)
   const retry = async (start: () => unknown, spec?: Partial<StepSpec>): Promise<unknown> => {

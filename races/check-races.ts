@@ -10,17 +10,13 @@ import { chooseSerially, ElapsedTimeError, type RaceProblem, SerialOracle } from
 import { RaceError, type RaceReport } from './report.ts'
 import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
 import type { Run } from './scheduler/run.ts'
-import type { SchedulingStrategy, StepChoice } from './scheduler/types.ts'
+import type { SchedulingStrategy } from './scheduler/types.ts'
 import { describeRemainder, runSearchParts } from './search/plan.ts'
-import { createRandomStrategy } from './search/random-strategy.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
-import { CostMeter, scheduleCosts, searchSchedules } from './search/search.ts'
+import { simplifySchedule } from './search/simplify.ts'
+import { chooseOldest } from './search/strategies.ts'
 import { withExecutor } from './search-queue.ts'
 
-/** The budget for finding a schedule with fewer preemptions than the first failing one. */
-const maxSimplifyingSchedules = 20
-/** The budget for random schedules, if runs do not repeat. */
-const maxRandomSchedules = 100
 /** The budget for finding damaged data, once a schedule has shown a wrong result. */
 const maxSchedulesAfterMinor = 20
 /** The number of times in a row that a schedule is repeated because operations from outside have entered it. */
@@ -65,8 +61,6 @@ export async function searchForRaces(
 interface FailedExecution {
   readonly execution: RaceExecution
   readonly problem: RaceProblem
-  /** The cost of the schedule, which grows with its preemptions and late replies; see `scheduleCosts`. */
-  readonly cost: number
 }
 
 class RaceSearch {
@@ -74,9 +68,11 @@ class RaceSearch {
   readonly #executor: RaceExecutor
   readonly #oracle: SerialOracle
   readonly #coverage: SearchCoverage
-  /** The number of concurrent schedules so far, and the number at which the search ends. */
+  /** The number of concurrent schedules so far, and how many of them were samples. */
   #schedules = 0
-  #maxSchedules: number
+  #samples = 0
+  /** The number of schedules at which the search ends, once it has found a race. */
+  #lastSchedule: number = Number.POSITIVE_INFINITY
   #deadlineMs: number = Number.POSITIVE_INFINITY
   /** The number of consecutive runs with operations from outside; see `#isDisturbed`. */
   #disturbances = 0
@@ -90,7 +86,6 @@ class RaceSearch {
     this.#executor = executor
     this.#oracle = new SerialOracle(options, executor)
     this.#coverage = coverage
-    this.#maxSchedules = options.schedules ?? raceDefaults.schedules
   }
 
   async run(): Promise<RaceSearchResult | RaceReport> {
@@ -102,30 +97,27 @@ class RaceSearch {
     if (replay !== undefined) return this.#runReplay(replay)
     this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? 1000 * seconds)
 
+    const maxSchedules = budget ?? raceDefaults.schedules
     const parts = await runSearchParts({
-      attempt: async (strategy) => {
+      attempt: async (strategy, isSample) => {
         const failure = await this.#attempt(strategy, {}, this.#found !== undefined)
         const { run } = this.#last as RaceExecution
         if (this.#isDisturbed(run)) return null
-        this.#count(failure)
-        return { trace: run.trace, ticks: run.callClock.ticks }
+        this.#count(failure, isSample)
+        return run.callClock
       },
       isOver: () => this.#isOver(),
-      maxSchedules: this.#maxSchedules,
+      maxSchedules,
+      maxSamples: maxSchedules,
       isBounded: budget === undefined && !requireExhaustive,
       usesServers: first.reached.has('server') || first.reached.has('handler'),
       areCallsSeparate: separate === true,
     })
-    const { ordered, all, singleSwitches } = parts
-    const diverged = (ordered?.diverged ?? 0) + (all?.diverged ?? 0) + (singleSwitches?.diverged ?? 0)
-    // A run that does not repeat its prefix loses all schedules below it, which can end the search after a few runs.
-    for (let seed = 0; diverged > 0 && seed < maxRandomSchedules && !this.#isOver(); seed++) await this.#try(createRandomStrategy(seed))
-    const schedules = this.#schedules
-    // Calls that start in one tick, as with `Promise.all`, also interleave at plain awaits.
-    if (!separate && this.#found === undefined) await this.#try(new ReplayStrategy(''), { startsTogether: true })
-    // Calls that advance in lockstep read the same dates, from which they may derive the same name or ID.
-    if (!separate && this.#found === undefined && first.callClock.ticks > 1)
-      await this.#try({ choose: chooseOldest }, { startsTogether: true })
+    const { ordered, all, diverged } = parts
+    const schedules = this.#schedules - this.#samples
+    // Calls that start together read the same date, from which they may derive the same name or ID. In lockstep they also read later ones.
+    for (const choose of separate ? [] : first.callClock.ticks > 1 ? [() => 0, chooseOldest] : [() => 0])
+      if (this.#found === undefined) this.#count(await this.#attempt({ choose }, { startsTogether: true }), true)
     if (this.#found !== undefined) return this.#explain(await this.#simplify(this.#found), this.#found.schedules)
 
     const isExhausted = all?.isExhausted === true
@@ -135,27 +127,30 @@ class RaceSearch {
       )
     else if (!isExhausted) {
       const timeOption = this.#options.seconds === undefined ? 'timeMs' : 'seconds'
-      const limit = elapsedMs() > this.#deadlineMs && schedules < this.#maxSchedules ? timeOption : 'schedules'
+      const limit = elapsedMs() > this.#deadlineMs && schedules < maxSchedules ? timeOption : 'schedules'
       const { sentence, isNormal } = describeRemainder(parts, schedules, limit)
       this.#coverage[isNormal ? 'untested' : 'assumptions'].add(sentence)
       // A test that passes shows no result, and this bound leaves even some orders at the servers untried.
       if (isNormal && !ordered?.isExhausted) console.log(`checkRaces: not tested: ${sentence}`)
     }
+    if (parts.hasUntriedWakeUps)
+      this.#coverage.notes.add('A call was started at only some of the microtasks in which one call wakes another.')
     const serverOrders = ordered && { schedules: ordered.schedules, exhausted: ordered.isExhausted || isExhausted }
-    return this.#coverage.conclude({ schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }, this.#oracle)
+    const searched = { schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }
+    return { ...(await this.#coverage.conclude(searched, this.#oracle)), samples: this.#samples }
   }
 
   async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
     if (failure !== null) return this.#explain(failure, 1)
-    this.#count(null)
+    this.#count(null, false)
     if (this.#last?.replay !== replay)
       this.#coverage.assumptions.add('The replay string does not fit this code, so a similar schedule was run.')
     return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle)
   }
 
   #isOver(): boolean {
-    return this.#schedules >= this.#maxSchedules || (this.#schedules > 0 && elapsedMs() > this.#deadlineMs)
+    return this.#schedules >= this.#lastSchedule || (this.#schedules > 0 && elapsedMs() > this.#deadlineMs)
   }
 
   /**
@@ -173,39 +168,36 @@ class RaceSearch {
     return false
   }
 
-  async #try(strategy: SchedulingStrategy, settings?: ExecutionSettings): Promise<void> {
-    this.#count(await this.#attempt(strategy, settings, this.#found !== undefined))
-  }
-
   /** Counts a schedule of the search. A failure ends the search, but after a minor one it looks a little further for damaged data. */
-  #count(failure: FailedExecution | null): void {
+  #count(failure: FailedExecution | null, isSample: boolean): void {
+    if (isSample) this.#samples++
     const schedules = ++this.#schedules
     this.#coverage.add((this.#last as RaceExecution).run)
     if (failure === null) return
     this.#found = { ...failure, schedules }
-    this.#maxSchedules = Math.min(this.#maxSchedules, schedules + (failure.problem.isMinor ? maxSchedulesAfterMinor : 0))
+    this.#lastSchedule = Math.min(this.#lastSchedule, schedules + (failure.problem.isMinor ? maxSchedulesAfterMinor : 0))
   }
 
-  /** Looks for a failure that is as bad and has fewer preemptions. The reduction keeps any one of several equivalent schedules. */
+  /** Looks for a failure that is as bad and easier to read. Only the simplest is confirmed, since that repeats the serial orders. */
   async #simplify(found: FailedExecution): Promise<FailedExecution> {
-    const { cost, problem } = found
-    if (cost <= scheduleCosts.preemption || problem.kind === 'stuck') return found
-    const { failure } = await searchSchedules((strategy) => this.#attempt(strategy, {}, !problem.isMinor), {
-      isReduced: false,
-      maxSchedules: maxSimplifyingSchedules,
-      maxCost: Math.min(cost, 100) - 1,
-      shouldStop: () => elapsedMs() > this.#deadlineMs,
+    const { execution, problem } = found
+    if (problem.kind === 'stuck' || problem.followUp !== undefined || execution.run.startsTogether) return found
+    const simplest = await simplifySchedule(execution.replay, async (replay) => {
+      if (elapsedMs() > this.#deadlineMs) return null
+      const candidate = await this.#executor.execute(new ReplayStrategy(replay), { expiryLimitMs: this.#oracle.expiryLimitMs })
+      const difference = await this.#oracle.findDifference(candidate)
+      return difference?.kind === problem.kind && (problem.isMinor || !difference.isMinor) ? candidate.replay : null
     })
-    return failure ?? found
+    if (execution.replay.startsWith(simplest)) return found
+    return (await this.#attempt(new ReplayStrategy(simplest), {}, !problem.isMinor)) ?? found
   }
 
   async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}, ignoresMinor = false): Promise<FailedExecution | null> {
     this.#options.onProgress?.(`${plural(this.#schedules, 'schedule')}${this.#found === undefined ? '' : '; examining a race'}`)
-    const meter = new CostMeter(strategy)
-    const execution = await this.#executor.execute(meter, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
+    const execution = await this.#executor.execute(strategy, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
     const problem = await this.#oracle.findProblem(execution, ignoresMinor)
     this.#last = execution
-    return problem === null ? null : { execution: problem.followUp ?? execution, problem, cost: settings.startsTogether ? 0 : meter.cost }
+    return problem === null ? null : { execution: problem.followUp ?? execution, problem }
   }
 
   /** Replays a failure to record its source locations, and builds the report. */
@@ -226,10 +218,4 @@ class RaceSearch {
     const serial = this.#oracle.serialOutcomes
     return { problem, fault: run.fault?.kind, log: run.log, outcome: this.#oracle.restrict(outcome), serial, replay, schedules, notes }
   }
-}
-
-/** Chooses the step that has waited longest, and a timer only if nothing else can run. */
-function chooseOldest(steps: readonly StepChoice[]): number {
-  const ages = steps.map(({ kind, causes: [creator = -1] }) => (kind === 'timer' ? Number.POSITIVE_INFINITY : creator))
-  return ages.indexOf(Math.min(...ages))
 }

@@ -11,7 +11,7 @@ import { isConflict } from './oracle/refusal.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
 import { settlesWithin } from './scheduler/cancellation.ts'
 import type { ClockMotion } from './scheduler/clock.ts'
-import { runInContext, setAdoptingRun } from './scheduler/context.ts'
+import { runInContext } from './scheduler/context.ts'
 import type { ManagedRun, RunCall } from './scheduler/run.ts'
 import { createRun } from './scheduler/run-loop.ts'
 import { executeRun } from './scheduler/runtime.ts'
@@ -148,8 +148,7 @@ export class RaceExecutor {
 
   async #executeUntilAborted(strategy: SchedulingStrategy, settings: ExecutionSettings): Promise<RaceExecution> {
     const { signal } = this.#adapters.cancellation
-    await this.#adapters.modules.ready
-    await this.#adapters.forEachSession((session) => session.restore?.())
+    await this.#adapters.restore()
     const clockMotion = await this.#clock.beginRun(settings.tickMs ?? 1)
     signal.throwIfAborted()
     return new Promise((resolve, reject) => {
@@ -217,17 +216,11 @@ export class RaceExecutor {
       const app = await runInContext({ call: run.background }, async () => setup())
       try {
         signal.throwIfAborted()
-        this.#adapters.modules.refresh()
-        await this.#adapters.modules.ready
         try {
-          await this.#adapters.forEachSession((session) => session.beginRun?.(run, this.tracksIds ? { avoided: avoidedIds } : undefined))
-          signal.throwIfAborted()
-          setAdoptingRun(run)
+          await this.#adapters.beginRun(run, this.tracksIds ? { avoided: avoidedIds } : undefined)
           await executeRun(run, this.#prepareCalls(run, app, settings), limited, startsTogether)
         } finally {
-          setAdoptingRun(null)
-          run.end()
-          await this.#adapters.forEachSession((session) => session.endRun?.(run))
+          await this.#adapters.endRun(run)
         }
         signal.throwIfAborted()
         if (this.#restartErrors.length > 0) throw this.#restartErrors[0]

@@ -59,8 +59,9 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
   /** Runs only the schedule that this string, the `replay` of a `RaceError`, describes. The other options must be unchanged. */
   readonly replay?: string
   /**
-   * The maximum number of schedules. Without this option, a search runs at most 1,000, and a large one ends sooner, leaving out schedules
-   * with several context switches within calls. The result's `untested` then says so.
+   * The maximum number of schedules of the systematic search. Without this option, it runs at most 1,000, and a large one ends sooner,
+   * leaving out schedules with several context switches within calls. The result's `untested` then says so. Each kind of sample, such as
+   * random schedules, adds at most as many again.
    */
   readonly schedules?: number
   /** An alias of `timeMs`, in seconds. */
@@ -85,8 +86,10 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
 
 /** The coverage of a search that found no race. */
 export interface RaceSearchResult extends SharedCheckResult {
-  /** The number of concurrent schedules that were run. */
+  /** The number of concurrent schedules that the systematic search ran. */
   readonly schedules: number
+  /** The number of further schedules that were sampled: in lockstep, at random, pair by pair, and with calls that start in one tick. */
+  readonly samples?: number
   /**
    * Whether they cover every schedule within `latency` and `maxPause`, all I/O was controlled, all writes were compared, every enabled
    * fault was injected, and no call left a timeout that never fired. If it is false, a race may remain.

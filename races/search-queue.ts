@@ -44,12 +44,15 @@ function addStraggler(straggler: Promise<unknown>, origins: readonly string[]): 
   void straggler.then(remove)
 }
 
-/** Calls `task` with the scheduler's runtime, when no other task is running and no adapter is installed. */
-export function runExclusively<T>(task: () => Promise<T>): Promise<T> {
+/**
+ * Calls `task` with the scheduler's runtime, when no other task is running and no adapter is installed.
+ * @param keepsFakeTimers see `withSchedulerRuntime`
+ */
+export function runExclusively<T>(task: () => Promise<T>, keepsFakeTimers = false): Promise<T> {
   const result = queue.then(async () => {
     await idleExecutor?.close()
     try {
-      return await withSchedulerRuntime(task)
+      return await withSchedulerRuntime(task, keepsFakeTimers)
     } finally {
       idleExecutor = stragglers.size === 0 ? undefined : new RaceExecutor({ setup: () => {}, calls: {} }, [...stragglers.values()].flat())
       // Entering a context also resumes the tracking of contexts, which the runtime has stopped.

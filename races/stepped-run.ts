@@ -1,22 +1,26 @@
 /**
  * A run whose creator starts tasks and lets time pass, as the schedules of `defineSystem` do. Steps run in the order of their creation,
- * except that a client can be paused or crashed between two of them.
+ * except that a client can be paused or crashed between two of them, and that a search can order the steps of tasks that start
+ * together.
  *
  * A task that is pending when no step is left is blocked, however slow the machine is. Only I/O that no adapter controls needs a period of
  * real time. That period is counted in ticks, of which a pause in a debugger uses only one.
  */
-import { sortBy } from '../core/collections.ts'
+import { sortBy, uniqBy } from '../core/collections.ts'
 import { thrownText } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { startTimer } from '../runtime/real-time.ts'
 import type { AdapterSet } from './adapters/adapter-set.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
-import { runInContext, runOutside, setAdoptingRun } from './scheduler/context.ts'
-import { everything } from './scheduler/footprint.ts'
+import { runInContext, runOutside } from './scheduler/context.ts'
+import { everything, sharedMemory } from './scheduler/footprint.ts'
 import type { ManagedRun, PendingStep, RunCall } from './scheduler/run.ts'
 import { createRun } from './scheduler/run-loop.ts'
 import { isStopwatchReading } from './scheduler/search-clock.ts'
-import type { RaceLogEntry } from './scheduler/types.ts'
+import { scheduleStart } from './scheduler/starts.ts'
+import type { RaceLogEntry, SchedulingStrategy, StepChoice } from './scheduler/types.ts'
+import { unmarkedFeature } from './search/replay-string.ts'
+import { replaceChoose } from './search/strategies.ts'
 
 /** The I/O that tasks have been seen to do. The runs of one check share it. */
 export interface IoUsage {
@@ -31,7 +35,9 @@ export interface IoUsage {
 /** The settings of a `SteppedRun`. */
 export interface SteppedRunSettings {
   readonly io: IoUsage
-  readonly adapters?: AdapterSet | undefined
+  readonly adapters: AdapterSet
+  /** Chooses the steps of tasks that start together. Without it, they start in one tick and advance in lockstep. */
+  readonly strategy?: SchedulingStrategy | undefined
   /** Whether to record source locations, which is slow. */
   readonly locates?: boolean | undefined
 }
@@ -49,6 +55,8 @@ export interface PauseCounter {
 const tickMs = 2
 /** The number of steps without a timer after which a client is taken to be polling. */
 const maxBusySteps = 1000
+/** The longest virtual time by which a strategy can delay the start of a task. */
+const maxStartDelayMs = 100
 
 export class SteppedRun {
   /** The work so far, as the number of operations and ticks. Budgets use it because it does not depend on the machine's speed. */
@@ -57,16 +65,17 @@ export class SteppedRun {
   failure: Error | undefined
   readonly #run: ManagedRun
   readonly #io: IoUsage
-  readonly #adapters: AdapterSet | undefined
+  readonly #adapters: AdapterSet
+  readonly #strategy: SchedulingStrategy | undefined
   readonly #locator: SourceLocator | undefined
   readonly #clients: Map<string, RunCall> = new Map()
   readonly #counters: Map<RunCall, PauseCounter> = new Map()
 
-  constructor({ io, adapters, locates }: SteppedRunSettings) {
+  constructor({ io, adapters, strategy, locates }: SteppedRunSettings) {
     const locator = locates ? new SourceLocator() : undefined
-    const feature = { isAllowed: true, admit: () => true }
     this.#io = io
     this.#adapters = adapters
+    this.#strategy = strategy && this.#adaptStrategy(strategy)
     this.#locator = locator
     this.#run = createRun({
       latencyMs: 0,
@@ -78,7 +87,8 @@ export class SteppedRun {
         if (isUnobservable) io.remote ??= what
         else if (what === 'file system calls') io.hasRealClock = true
       },
-      ...(io.hasRealClock && { clockMotion: { feature, tickMs: 1, hasDatabase: false, isStopwatchReading } }),
+      ...(io.hasRealClock && { clockMotion: { feature: unmarkedFeature, tickMs: 1, hasDatabase: false, isStopwatchReading } }),
+      ...(strategy && { extendedSteps: unmarkedFeature, refinedSteps: unmarkedFeature }),
       ...(locator && { locate: () => locator.locate() }),
     })
   }
@@ -110,18 +120,13 @@ export class SteppedRun {
 
   /** Starts the run. It requires `withSchedulerRuntime`, and `end` must follow. */
   async begin(): Promise<void> {
-    await this.#guard(async () => {
-      await this.patchNewModules()
-      await this.#adapters?.forEachSession((session) => session.beginRun?.(this.#run, undefined))
-    })
-    setAdoptingRun(this.#run)
+    await this.#guard(() => this.#adapters.beginRun(this.#run))
     this.#run.begin()
   }
 
   /** Brings the client libraries that have been loaded meanwhile under control. */
-  async patchNewModules(): Promise<void> {
-    this.#adapters?.modules.refresh()
-    await this.#adapters?.modules.ready
+  patchNewModules(): Promise<void> {
+    return this.#adapters.patchNewModules()
   }
 
   /**
@@ -129,19 +134,22 @@ export class SteppedRun {
    * @param stopsTasks whether unfinished tasks must be kept from reaching the servers later
    */
   async end(stopsTasks: boolean): Promise<void> {
-    setAdoptingRun(null)
     this.#locator?.close()
     if (stopsTasks) this.#run.abort()
-    else this.#run.end()
     await this.#guard(async () => {
-      await this.#adapters?.forEachSession((session) => session.endRun?.(this.#run))
-      await this.#adapters?.forEachSession((session) => session.restore?.())
+      await this.#adapters.endRun(this.#run)
+      await this.#adapters.restore()
     }).catch(() => {})
   }
 
   /** Calls `task` as work of a client. */
   enter<T>(client: string, task: () => T): T {
     return runInContext({ call: this.#findCall(client) }, task)
+  }
+
+  /** Like `enter`, but the start is a step if the run has a strategy. `task` receives its offset if it starts within another step's tick. */
+  start(client: string, task: (offset?: number) => Promise<unknown>): Promise<unknown> {
+    return this.#strategy === undefined ? this.enter(client, task) : scheduleStart(this.#findCall(client), task)
   }
 
   /**
@@ -168,7 +176,7 @@ export class SteppedRun {
     call.hasCrashed = true
     this.#counters.delete(call)
     await this.runUntil(() => true, 0)
-    await this.#guard(async () => this.#adapters?.forEachSession((session) => session.endAttempt?.(call)))
+    await this.#guard(() => this.#adapters.forEachSession((session) => session.endAttempt?.(call)))
   }
 
   /** Advances the clock at once, even if time is real. */
@@ -189,7 +197,8 @@ export class SteppedRun {
    */
   async runUntil(isDone: () => boolean, limitMs: number, maxAdvances: number = Number.POSITIVE_INFINITY): Promise<void> {
     const run = this.#run
-    const endMs = run.nowMs + limitMs
+    let endMs = run.nowMs + limitMs
+    let hasOverlap = false
     const busySteps = new Map<RunCall, number>()
     let advances = 0
     // The scheduler counts callbacks per step to recognize polling, so each wait is a step.
@@ -199,7 +208,8 @@ export class SteppedRun {
       const ready = steps.filter(
         ({ kind, call }) => kind !== 'timer' && !(this.#counters.has(call) && busySteps.get(call) === maxBusySteps),
       )
-      const next = sortBy(ready, ({ cause }) => cause)[0] ?? steps.find(({ kind, call }) => kind === 'timer' && !call.hasCrashed)
+      const timer = steps.find(({ kind, call }) => kind === 'timer' && !call.hasCrashed)
+      const next = sortBy(ready, ({ cause }) => cause)[0] ?? timer
       const dueMs = next === undefined ? Number.POSITIVE_INFINITY : (next.dueMs ?? run.nowMs)
       if (dueMs > run.nowMs) {
         if (isDone() || run.nowMs >= endMs || (dueMs > endMs && this.#io.remote === undefined)) return
@@ -211,9 +221,19 @@ export class SteppedRun {
         }
         if (advances++ >= maxAdvances) return
       }
-      const step = next as PendingStep
-      busySteps.set(step.call, step.kind === 'timer' ? 0 : (busySteps.get(step.call) ?? 0) + 1)
-      await this.#take(step)
+      const count = (step: PendingStep): void => {
+        busySteps.set(step.call, step.kind === 'timer' ? 0 : (busySteps.get(step.call) ?? 0) + 1)
+        // A task that starts late still gets its full time.
+        if (step.kind === 'start') endMs = run.nowMs + limitMs
+        this.#count(step)
+      }
+      hasOverlap ||= ready.filter(({ kind }) => kind === 'start').length > 1
+      const strategy = hasOverlap ? this.#strategy : undefined
+      if (strategy !== undefined) await runOutside(() => run.takeChosenStep(this.#listChoices(ready, timer, limitMs), strategy, count))
+      else {
+        count(next as PendingStep)
+        await runOutside(() => run.takeStep(next as PendingStep))
+      }
     }
   }
 
@@ -225,7 +245,42 @@ export class SteppedRun {
     if (!isDone()) this.#io.remote = undefined
   }
 
-  #take(step: PendingStep): Promise<void> {
+  /**
+   * Lists the steps among which a strategy chooses. The steps of one client keep their order. A timer overtakes only starts, and by no more
+   * than `limitMs`, so that no lease or timeout runs out unnoticed.
+   */
+  #listChoices(ready: readonly PendingStep[], timer: PendingStep | undefined, limitMs: number): PendingStep[] {
+    const oldest = uniqBy(
+      sortBy(ready, ({ cause }) => cause),
+      ({ call }) => call,
+    )
+    const steps = sortBy(oldest, ({ call }) => call !== this.#run.runningCall)
+    if (timer === undefined) return steps
+    const maxDelayMs = this.isRealTime ? 0 : Math.min(limitMs, maxStartDelayMs)
+    return ready.every(({ kind, sinceMs }) => kind === 'start' && (timer.dueMs as number) - sinceMs <= maxDelayMs)
+      ? [...steps, timer]
+      : steps
+  }
+
+  /** Presents the steps that a strategy chooses as a whole run, of clients that may share memory. */
+  #adaptStrategy(strategy: SchedulingStrategy): SchedulingStrategy {
+    /** For each step of the run's trace, its index among the chosen steps; -1 before the first. */
+    const positions: number[] = []
+    let choices = 0
+    const adapt = (step: StepChoice): StepChoice => ({
+      ...step,
+      causes: step.causes.map((cause) => positions[cause] as number).filter((position) => position >= 0),
+      writes: step.kind === 'send' ? step.writes : [...step.writes, ...sharedMemory.writes],
+    })
+    return replaceChoose(strategy, (steps, isTimerNear) => {
+      // The steps since the previous choice, such as a start within its tick, count as a part of it.
+      while (positions.length < this.#run.trace.length) positions.push(choices - 1)
+      choices++
+      return strategy.choose(steps.map(adapt), isTimerNear)
+    })
+  }
+
+  #count(step: PendingStep): void {
     const counter = this.#counters.get(step.call)
     if (counter?.isPoint(step)) counter.passed++
     if (step.readsRealClock) this.#io.hasRealClock = true
@@ -233,7 +288,6 @@ export class SteppedRun {
       this.#io.hasOperations = true
       this.cost++
     }
-    return runOutside(() => this.#run.takeStep(step))
   }
 
   #awaitSteps(): Promise<readonly PendingStep[]> {

@@ -40,13 +40,6 @@ export interface RecordingVerdict {
   readonly caveats: readonly Caveat[]
 }
 
-/** How the calls of one kind, reads or updates, have fared. */
-export interface CallSummary {
-  hasSucceeded: boolean
-  /** A description of the failure if such calls were made and none succeeded, and otherwise null. */
-  failure: string | null
-}
-
 const seedHint = '\nhint: if keys had values before the recording began, record the writes of those values too, or set initial\n'
 
 /**
@@ -59,7 +52,7 @@ export function checkRecordedConsistency<S extends Value>(
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConsistencyOptions = {},
-): RecordingVerdict & CaveatSet & { readonly isEmpty: boolean; readonly reads: CallSummary; readonly updates: CallSummary } {
+): RecordingVerdict & CaveatSet & { readonly isEmpty: boolean } {
   validateOptions('matcher', options, consistencyOptionNames, badHistoryOption)
   const events = eventsOf(recorded)
   const { save, ...verifying } = options
@@ -69,8 +62,6 @@ export function checkRecordedConsistency<S extends Value>(
     isEmpty: lacksOperations(result),
     caveats: [...caveats, ...describePendingCalls(recorded)],
     refuted,
-    reads: { hasSucceeded: refuted.includes('no-reads'), failure: caveats.find(({ kind }) => kind === 'no-reads')?.text ?? null },
-    updates: { hasSucceeded: refuted.includes('no-updates'), failure: caveats.find(({ kind }) => kind === 'no-updates')?.text ?? null },
     text: () => {
       const history = numberEvents(events)
       const operations = operationsOf(history, spec as unknown as Spec, options.reading)

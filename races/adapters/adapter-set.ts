@@ -5,8 +5,9 @@
 import { join } from 'node:path'
 import { Patches } from '../../runtime/patches.ts'
 import { SearchCancellation } from '../scheduler/cancellation.ts'
-import { runOutside } from '../scheduler/context.ts'
-import type { AdapterSession, RaceAdapter } from './adapter.ts'
+import { runOutside, setAdoptingRun } from '../scheduler/context.ts'
+import type { Run } from '../scheduler/run.ts'
+import type { AdapterSession, IdTracking, RaceAdapter } from './adapter.ts'
 import { ProjectModules } from './project-modules.ts'
 
 /** The adapters of one search or check. */
@@ -35,6 +36,33 @@ export class AdapterSet {
     modules.refresh()
   }
 
+  /** Brings the client libraries that have been loaded meanwhile under control. */
+  async patchNewModules(): Promise<void> {
+    if (this.#sessions.length > 0) this.modules.refresh()
+    await this.modules.ready
+  }
+
+  /** Puts the operations of a run under control, including those that have lost their context. `endRun` must follow, even if this throws. */
+  async beginRun(run: Run, ids?: IdTracking): Promise<void> {
+    await this.patchNewModules()
+    await this.forEachSession((session) => session.beginRun?.(run, ids))
+    this.cancellation.signal.throwIfAborted()
+    setAdoptingRun(run)
+  }
+
+  /** Ends a run, and the transactions and locks that it has left on servers. */
+  endRun(run: Run): Promise<void> {
+    setAdoptingRun(null)
+    run.end()
+    return this.forEachSession((session) => session.endRun?.(run))
+  }
+
+  /** Undoes what the adapters have changed on the servers for the previous run. */
+  async restore(): Promise<void> {
+    await this.modules.ready
+    await this.forEachSession((session) => session.restore?.())
+  }
+
   /** Closes the sessions, and restores the libraries. */
   async close(): Promise<void> {
     try {
@@ -48,6 +76,7 @@ export class AdapterSet {
 
   /** Calls `use` for every session, even if it throws for one, and then throws the first error. */
   async forEachSession(use: (session: AdapterSession) => unknown): Promise<void> {
+    if (this.#sessions.length === 0) return
     const errors: unknown[] = []
     this.sessionWork = runOutside(async () => {
       for (const session of this.#sessions) await (async () => use(session))().catch((error: unknown) => errors.push(error))

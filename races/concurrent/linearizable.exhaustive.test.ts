@@ -68,21 +68,20 @@ describe('the lost update of a read-modify-write counter', () => {
     expect((await findFailure(property, seed)).program).toBe('client 0: increment, read; client 1: increment')
   })
 
-  it('is shown with the interleaving that has one delay', async () => {
+  it('is shown with the interleaving that has one context switch', async () => {
     const { message } = await findFailure(property, 1)
     expect(message).toContain('✗ not linearizable')
     expect(message).toMatch(/✗ read → 1/)
-    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 9 steps:
+    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 8 steps:
 
    1  client 0  increment
    2  client 0  store.get('n') → undefined
    3  client 1  increment
    4  client 1  store.get('n') → undefined
    5  client 1  store.set('n', 1)
-   6  client 0  gets the reply to step 2
-   7  client 0  store.set('n', 1)
-   8  client 0  read
-   9  client 0  store.get('n') → 1
+   6  client 0  store.set('n', 1)
+   7  client 0  read
+   8  client 0  store.get('n') → 1
 `)
   })
 
@@ -105,7 +104,7 @@ describe('the lost update of a read-modify-write counter', () => {
     for (const seed of seeds) {
       const { program, message } = await findFailure(answering, seed)
       expect(program).toBe('client 0: increment; client 1: increment')
-      expect(message).toContain('the interleaving, 7 steps:')
+      expect(message).toContain('the interleaving, 6 steps:')
     }
   })
 
@@ -131,13 +130,13 @@ describe('the stale read of a cache that races with a write', () => {
   it.each(seeds)('shrinks to two reads and one write, from seed %i', async (seed) => {
     const { program, message } = await findFailure(property, seed)
     expect(program).toBe('client 0: read, read; client 1: write 1')
-    expect(message).toContain('the interleaving, 10 steps:')
+    expect(message).toContain('the interleaving, 9 steps:')
   })
 
-  it('is shown with the interleaving that has one delay', async () => {
+  it('is shown with the interleaving that has one context switch', async () => {
     const { message } = await findFailure(property, 1)
     expect(message).toMatch(/✗ read → 0/)
-    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 10 steps:
+    expect(message.slice(message.indexOf('the interleaving'))).toBe(`the interleaving, 9 steps:
 
    1  client 0  read
    2  client 0  cache.get('x') → undefined
@@ -145,10 +144,9 @@ describe('the stale read of a cache that races with a write', () => {
    4  client 1  write 1
    5  client 1  database.set('x', 1)
    6  client 1  cache.delete('x') → false
-   7  client 0  gets the reply to step 3
-   8  client 0  cache.set('x', 0)
-   9  client 0  read
-  10  client 0  cache.get('x') → 0
+   7  client 0  cache.set('x', 0)
+   8  client 0  read
+   9  client 0  cache.get('x') → 0
 `)
   })
 })
@@ -169,13 +167,9 @@ describe('a read that is torn only if two writes overlap it', () => {
   }
   const property = (interleavings: number) => linearizable(register, { initial: 0, commands, system, interleavings, clients: 2 })
 
-  it('needs three delays, and is found with a large budget', async () => {
-    const { program } = await findFailure(property(600), 1)
+  it.each([10, 600])('needs three context switches, and is found with a budget of %i', async (interleavings) => {
+    const { program } = await findFailure(property(interleavings), 1)
     expect(program).toMatch(/^client 0: write [12], write [12]; client 1: read$/)
-  })
-
-  it('is not found with a small budget', async () => {
-    await fc.assert(property(10), { numRuns: effort(50) })
   })
 })
 
@@ -245,7 +239,7 @@ describe('linearizable', () => {
   it('warns if a failing interleaving is not reproducible', async () => {
     let made = 0
     const system = () => {
-      const answer = made++
+      const answer = Number(made++ === 0)
       return { read: () => answer }
     }
     const { message } = await findFailure(linearizable(counter, { commands: { read: nothing }, system }), 1)

@@ -1,23 +1,24 @@
 /**
  * Runs a generated test of concurrent clients against an asynchronous system, and records its history. The steps are the start of each
- * operation, the request and the reply of each call to a scheduled dependency, and timers.
+ * operation, the request and the reply of each call to a dependency, and timers.
  */
 
 import { memoize } from '../../core/collections.ts'
-import { badArgument, badOption } from '../../core/errors.ts'
+import { badArgument, badOption, thrownText } from '../../core/errors.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
 import { equal } from '../../core/value.ts'
 import { type RecordedCall, type RecordingClient, recorder } from '../../histories/recording/recorder.ts'
 import { type History, isHistoryError, operations, type Value } from '../../properties/index.ts'
 import type { Precondition } from '../../properties/spec.ts'
+import type { AdapterSet } from '../adapters/adapter-set.ts'
 import { rawContext, runInContext } from '../scheduler/context.ts'
-import { everything } from '../scheduler/footprint.ts'
 import type { ManagedRun, RunCall } from '../scheduler/run.ts'
 import { createRun } from '../scheduler/run-loop.ts'
 import { executeRun, withSchedulerRuntime } from '../scheduler/runtime.ts'
+import { describeStart, scheduleStart } from '../scheduler/starts.ts'
 import type { DelegatingStrategy, RaceLogEntry, StepChoice } from '../scheduler/types.ts'
-import type { Choose } from './delay-bounding.ts'
+import { unmarkedFeature } from '../search/replay-string.ts'
 import { DependencyWrapper, type Schedule } from './dependency-wrapper.ts'
 import { createFastCheckStrategy, describeStep, type TaskScheduler } from './fast-check-strategy.ts'
 import { type ClientCall, type ConcurrentProgram, formatCall } from './program.ts'
@@ -43,7 +44,10 @@ export interface ClientSchedule extends Schedule {
 export interface RunOptions {
   /** Classifies an error that an operation throws, as in `recorder`. Without it, such an error ends the run. */
   readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'info'
-  /** The virtual milliseconds by which a timer may overtake other steps; 0 by default. Longer timers fire when nothing else can run. */
+  /**
+   * The virtual milliseconds by which a timer may overtake other steps. Longer timers fire when nothing else can run. By default it is 0,
+   * but a property lets a short timer fire before an operation starts.
+   */
   readonly latency?: number
   /**
    * Releases what `system` created. It runs after every interleaving. A failing one abandons its operations, so destroy the connections
@@ -72,16 +76,23 @@ export interface ProgramAttempt extends ProgramRun {
   readonly log: readonly RaceLogEntry[]
   /** Whether any step did more than start an operation. */
   readonly hasSchedulingPoint: boolean
+  readonly usesAdapters: boolean
+  readonly usesServers: boolean
+  /** The I/O whose order the run did not control, as noun phrases. */
+  readonly uncontrolled: ReadonlySet<string>
 }
 
 export interface AttemptOptions extends RunOptions {
   /** Returns whether the unfinished operations of a history may stay blocked. If not, the run waits longer for them. */
   readonly mayBlock: (history: History) => boolean
-  /** Chooses the operation that starts in the same tick as another, or 0 for none. Without it, each starts in a tick of its own. */
-  readonly chooseSameTick?: Choose
+  /** Rejects the calls that a client skips. */
+  readonly precondition?: Precondition | undefined
 }
 
-type SystemFactory = (schedule: ClientSchedule) => object
+/** The error of an adapter that cannot control its server. */
+export class AdapterFailure extends Error {}
+
+export type SystemFactory = (schedule: ClientSchedule) => object
 type SystemUnderTest = Readonly<Record<string, ((input: Value, key?: Value) => unknown) | undefined>>
 
 const maxSteps = 10_000
@@ -90,6 +101,13 @@ const maxSteps = 10_000
  * being tested.
  */
 const defaultLatencyMs = 0
+/**
+ * The time by which a search delays the start of an operation, unless `latency` is set. If no operation is running, a longer timer is
+ * probably the end of a lease or of a cached value, which the specification does not expect.
+ */
+const startLatenciesMs = { whileRunning: 1000, whileIdle: 100 } as const
+/** The number of steps that the adapters' operations get after the clients have finished, so that they return their connections. */
+const maxFinalSteps = 200
 
 /**
  * The limits after which unfinished operations count as blocked: `idleTimeoutMs` of real time without a step, or `maxIdleTimers` timers
@@ -112,26 +130,26 @@ export async function runProgram(
   options: RunOptions = {},
 ): Promise<ProgramRun> {
   validateOptions('runProgram', options, { errors: true, latency: true, teardown: true }, badHistoryOption)
-  const { history, steps, failures } = await withProgramRuntime(() =>
-    attemptProgram(program, createFastCheckStrategy(scheduler), system, { ...options, mayBlock: () => true }),
-  )
+  const attempt = (): Promise<ProgramAttempt> =>
+    attemptProgram(program, createFastCheckStrategy(scheduler), system, { ...options, mayBlock: () => true })
+  const { history, steps, failures } = await withSchedulerRuntime(attempt, true)
   if (failures.length > 0) throw failures[0]
   return { history, steps }
 }
 
-/** Installs the scheduler's patches while `body` runs. A test that uses fake timers advances them itself, so they are left in place. */
-export function withProgramRuntime<T>(body: () => Promise<T>): Promise<T> {
-  return withSchedulerRuntime(body, true)
-}
-
-/** Like `runProgram`, but returns the error of an operation instead of throwing it. It requires `withProgramRuntime`. */
+/**
+ * Like `runProgram`, but returns the error of an operation instead of throwing it. It requires `withSchedulerRuntime`.
+ * @param adapters those of a search. Without them, the run has only the kinds of step that saved fast-check schedulers were recorded with.
+ * @throws AdapterFailure
+ */
 export async function attemptProgram(
   program: ConcurrentProgram,
   strategy: DelegatingStrategy,
   createSystem: SystemFactory,
-  { errors, latency = defaultLatencyMs, teardown, mayBlock, chooseSameTick }: AttemptOptions,
-  precondition?: Precondition,
+  options: AttemptOptions,
+  adapters?: AdapterSet,
 ): Promise<ProgramAttempt> {
+  const { errors, latency = defaultLatencyMs, teardown, mayBlock, precondition } = options
   if (!(typeof latency === 'number' && latency >= 0))
     throw badArgument(`latency must be a number of at least 0, not ${latency}`, RangeError)
   if (teardown !== undefined && typeof teardown !== 'function') throw badArgument('teardown must be a function')
@@ -145,8 +163,7 @@ export async function attemptProgram(
   const processes = new Map<number, number | string | undefined>()
   /** The operations that have started and not finished. */
   const running = new Set<RunCall>()
-  /** Maps each operation that waits for its start step to a function that starts it at once. */
-  const starters = new Map<RunCall, () => void>()
+  let finalSteps = 0
   let idleTimers = 0
   /** Returns the limits on waiting for a blocked operation. It is cached by history length, because a waiting run asks repeatedly. */
   const findLimits = memoize((_length: number) => blockingLimits[mayBlock(record.history) ? 'allowed' : 'forbidden'])
@@ -154,47 +171,76 @@ export async function attemptProgram(
     idleTimers > blockingLimits.allowed.maxIdleTimers && idleTimers > findLimits(record.history.length).maxIdleTimers
   const run: ManagedRun = createRun({
     latencyMs: latency,
+    get startLatencyMs() {
+      return adapters === undefined ? latency : (options.latency ?? startLatenciesMs[running.size > 0 ? 'whileRunning' : 'whileIdle'])
+    },
+    ...(adapters && { extendedSteps: unmarkedFeature, refinedSteps: unmarkedFeature }),
     // Separate calls would lose the real-time order, on which linearizability depends.
     areCallsSeparate: false,
     maxSteps,
     get idleTimeoutMs() {
       return findLimits(record.history.length).idleTimeoutMs
     },
-    isOver: () => failures.length > 0 || isPolling() || run.calls.every(({ outcome }) => outcome !== undefined),
+    isOver: () => isDecided() && !(finalSteps < maxFinalSteps && isServerBusy()),
   })
   const dependencies = new DependencyWrapper(run)
   const schedule: Schedule = (dependency, name) => dependencies.wrap(dependency, name)
   let system: SystemUnderTest
-  let attempt: ProgramAttempt
+  let attempt: ProgramAttempt | undefined
+  // The end of the run settles abandoned operations, which must not change its result.
+  run.on('end', () => {
+    attempt = captureAttempt()
+  })
   try {
+    await adapters?.restore()
     const argument = Object.assign(schedule, { client: getActiveClient })
     system = (await runInContext({ call: run.background }, () => createSystem(argument))) as SystemUnderTest
     const bodies = program.clients.map((calls, client) => {
       const recording = record.client(client)
       return [`client ${client}`, () => runClient(calls, recording).catch((error: unknown) => failures.push(error))] as const
     })
-    // The clients start together, because each operation has a start step of its own.
-    await executeRun(run, bodies, { ...strategy, choose }, true)
+    try {
+      await adapters?.beginRun(run).catch(throwAdapterFailure)
+      // The clients start together, because each operation has a start step of its own.
+      await executeRun(run, bodies, { ...strategy, choose }, true)
+    } finally {
+      await adapters?.endRun(run).catch(throwAdapterFailure)
+    }
   } finally {
     run.end()
-    // Teardown may settle abandoned operations, which must not change the result of the run.
-    const log = run.log.filter(({ text }) => text !== 'starts')
-    attempt = {
+    if (teardown !== undefined) await dependencies.runUnscheduled(teardown)
+  }
+  return attempt as ProgramAttempt
+
+  function isDecided(): boolean {
+    return failures.length > 0 || isPolling() || run.calls.every(({ outcome }) => outcome !== undefined)
+  }
+
+  /** Returns whether an operation of an adapter is unfinished. */
+  function isServerBusy(): boolean {
+    if (adapters === undefined) return false
+    return run.inFlight.size > 0 || run.hasPendingSteps(isAdapterStep)
+  }
+
+  function captureAttempt(): ProgramAttempt {
+    return {
       history: record.history,
       steps,
       failures: [...failures],
-      log,
+      log: run.log.filter(({ text }) => text !== 'starts'),
       hasSchedulingPoint: run.trace.some(({ kind }) => kind !== 'start'),
+      usesAdapters: run.trace.some(isAdapterStep) || run.reached.has('handler'),
+      usesServers: run.reached.has('server') || run.reached.has('handler'),
+      uncontrolled: run.uncontrolled,
     }
-    if (teardown !== undefined) await dependencies.runUnscheduled(teardown)
   }
-  return attempt
 
   function choose(enabled: readonly StepChoice[], isTimerNear: boolean): number | Promise<number> {
     const recordStep = (index: number): number => {
       const step = enabled[index]
       if (step !== undefined) steps.push({ client: step.call, text: describeStep(step) })
       if (step?.kind === 'timer' && enabled.length === 1) idleTimers++
+      if (isDecided()) finalSteps++
       return index
     }
     const choice = strategy.choose(enabled, isTimerNear)
@@ -206,45 +252,22 @@ export async function attemptProgram(
     for (const call of calls) {
       if (precondition?.(call, listEarlierCalls(record.history, processes.get(client.index), call.key)) === false) continue
       const operation = createOperationCall(client)
-      await runInContext({ call: operation }, () => perform(call, operation, recording))
+      await scheduleStart(operation, (offset) => perform(call, operation, recording, offset), { label: () => formatCall(call) })
       running.delete(operation)
       operation.outcome = { isError: false, value: undefined }
       idleTimers = 0
     }
   }
 
-  /**
-   * Waits until an operation may start, and returns whether it starts in the same tick as another. That is tried while a third operation
-   * is blocked, because a newcomer can then take a lock between its release and the microtask in which the waiter wakes up.
-   */
-  function waitForStart(operation: RunCall, text: string): Promise<boolean> {
-    return new Promise((resolve) => {
-      const fire = (): void => {
-        starters.delete(operation)
-        resolve(false)
-        const hasWaiter = [...running].some((other) => !run.hasPendingSteps(({ call }) => call === other))
-        if (!hasWaiter || starters.size === 0 || chooseSameTick === undefined) return
-        const startOther = [...starters.values()][chooseSameTick(starters.size + 1) - 1]
-        startOther?.()
-      }
-      const step = run.addStep(operation, { kind: 'start', label: () => text, footprint: () => everything, fire })
-      starters.set(operation, () => {
-        starters.delete(operation)
-        run.removeStep(step)
-        steps.push({ client: operation.index, text })
-        resolve(true)
-      })
-    })
-  }
-
-  async function perform(call: ClientCall, operation: RunCall, recording: RecordingClient): Promise<void> {
+  async function perform(call: ClientCall, operation: RunCall, recording: RecordingClient, offset?: number): Promise<void> {
+    if (failures.length > 0) return
     const { f, input, key } = call
     const command = system[f]
     if (typeof command !== 'function') throw badArgument(`the system has no function "${f}"`)
     const text = formatCall(call)
-    const isSameTick = await waitForStart(operation, text)
+    if (offset !== undefined) steps.push({ client: operation.index, text })
     running.add(operation)
-    run.record(operation, isSameTick ? `${text}, in the same tick` : text)
+    run.record(operation, describeStart(text, offset))
     idleTimers = 0
     try {
       const completion = recording.call(f, input, () => command.call(system, input, key), {
@@ -258,6 +281,15 @@ export async function attemptProgram(
       if (errors === undefined || isHistoryError(error)) throw error
     }
   }
+}
+
+/** Returns whether a step belongs to an adapter. Unlike starts and the calls of wrapped dependencies, such a step has no label. */
+function isAdapterStep({ kind, label }: Pick<StepChoice, 'kind' | 'label'>): boolean {
+  return kind !== 'timer' && label === undefined
+}
+
+function throwAdapterFailure(cause: unknown): never {
+  throw new AdapterFailure(thrownText(cause), { cause })
 }
 
 /** Lists the successful calls of a process on a key. After an indeterminate call there are none, because it may have released a lock. */

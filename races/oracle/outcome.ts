@@ -57,7 +57,7 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
     firstMs,
     lastMs: run.clock?.dateMs ?? realDateNow(),
     virtualMs: run.nowMs + driftMs,
-    mayShareDates: run.startsTogether && ticks > 0,
+    mayShareDates: (run.startsTogether || run.hasSameTickStart) && ticks > 0,
     idRanges: run.idRanges,
   }
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }

@@ -3,7 +3,8 @@
  * step at a time. Before the next choice, the run waits until JavaScript is idle and every operation at a server has either finished or
  * is blocked on a lock, so the same choices produce the same execution.
  *
- * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures.
+ * Plain awaits are not steps: Node runs microtasks in a fixed order, and reordering them would invent failures. A call can
+ * start between two of them, however; see microtasks.ts.
  *
  * The *background* is the work that belongs to no call, such as pollers that `setup` has started. A *round* is one of its timers together
  * with the steps that follow from it; see background.ts. A *job* is a task that a queue gives to a background consumer.
@@ -14,8 +15,10 @@ import { BackgroundRounds, backgroundLimits, isPoll } from './background.ts'
 import { RaceClock } from './clock.ts'
 import type { RaceFaultKind } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
+import { mayJoinTick, profileTick, runAtOffset } from './microtasks.ts'
 import type { CallBody, ManagedRun, PendingStep, RunCall, RunEvent, RunPhase, RunSettings, ServerOperation, StepSpec } from './run.ts'
 import { RunRecord } from './run-record.ts'
+import { describeStart } from './starts.ts'
 import type { DelegatingStrategy, RunQuestion, StepChoice } from './types.ts'
 
 /** The real time for which the run waits for a server, a connection or other real I/O. */
@@ -52,6 +55,7 @@ class RunLoop extends RunRecord implements ManagedRun {
   earlyPolls = 0
   hasPollingWorker = false
   startsTogether = false
+  hasSameTickStart = false
   #mayStartLate = false
   runningCall: RunCall = this.background
   /** The argument of `setFinalCall`, until that call starts. */
@@ -257,8 +261,37 @@ class RunLoop extends RunRecord implements ManagedRun {
     return [...this.#listReady(), ...this.#listTimers()]
   }
 
-  async takeStep(step: PendingStep, choice: StepChoice = this.#describe(step), hasAlternative = false): Promise<void> {
+  async takeStep(step: PendingStep): Promise<void> {
     if (step.readsRealClock) await this.callClock.awaitDatabase()
+    this.#fire(step, this.#describe(step), false)
+  }
+
+  async takeChosenStep(
+    enabled: readonly PendingStep[],
+    strategy: DelegatingStrategy,
+    onChoice?: (step: PendingStep) => void,
+  ): Promise<void> {
+    const choices = enabled.map((step) => this.#describe(step))
+    const isTimerNear =
+      (enabled.length > 1 && enabled.some(({ kind }) => kind === 'timer')) ||
+      this.#pending.some(({ dueMs }) => dueMs !== undefined && dueMs - this.nowMs <= this.settings.latencyMs)
+    const choice = strategy.choose(choices, isTimerNear)
+    const index = typeof choice === 'number' ? choice : await choice
+    const step = enabled[index]
+    if (step === undefined) return
+    onChoice?.(step)
+    const joiners = [...enabled.entries()].filter(([, other]) => other !== step && mayJoinTick(step.kind, other.kind))
+    const offsets = joiners.map(([position]) => strategy.chooseOffset?.(choices[position] as StepChoice))
+    if (step.readsRealClock) await this.callClock.awaitDatabase()
+    this.#fire(step, choices[index] as StepChoice, enabled.length > 1)
+    for (const [position, other] of joiners) {
+      const offset = offsets.shift()
+      if (offset !== undefined) void runAtOffset(offset, () => this.#fire(other, choices[position] as StepChoice, true, offset))
+    }
+    if (joiners.some(([, { kind }]) => kind === 'start')) strategy.onTick?.(await profileTick(step.call))
+  }
+
+  #fire(step: PendingStep, choice: StepChoice, hasAlternative: boolean, offset?: number): void {
     if (this.phase !== 'running') return
     this.#advanceTime(step, hasAlternative)
     this.workers.enter(step, this.#executed[step.cause])
@@ -266,7 +299,9 @@ class RunLoop extends RunRecord implements ManagedRun {
     this.#executed.push(step)
     this.removeStep(step)
     this.runningCall = step.call
-    step.fire()
+    this.hasSameTickStart ||= offset !== undefined
+    if (offset !== undefined && step.kind === 'reply') this.record(step.call, describeStart('resumes', offset))
+    step.fire(offset)
   }
 
   advanceBy(ms: number): void {
@@ -312,13 +347,13 @@ class RunLoop extends RunRecord implements ManagedRun {
     const call: RunCall = { run: this, name, index: this.calls.length, stepCount: 0 }
     this.calls.push(call)
     if (startsNow) this.#start(call, body)
-    else this.addStep(call, { kind: 'start', footprint: () => this.memoryOf(call), fire: () => this.#start(call, body) })
+    else this.addStep(call, { kind: 'start', footprint: () => this.memoryOf(call), fire: (offset) => this.#start(call, body, offset) })
   }
 
-  #start(call: RunCall, body: (call: RunCall) => Promise<unknown>): void {
+  #start(call: RunCall, body: (call: RunCall) => Promise<unknown>, offset?: number): void {
     for (const other of this.#listCallsUnderWay()) if (other !== call) this.overlappedCalls.add(other.name)
     this.runningCall = call
-    this.record(call, 'starts')
+    this.record(call, describeStart('starts', offset))
     const finish = (isError: boolean) => (value: unknown) => {
       // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
       if (this.phase === 'running') call.outcome = { isError, value }
@@ -328,7 +363,7 @@ class RunLoop extends RunRecord implements ManagedRun {
   }
 
   async #loop(strategy: DelegatingStrategy): Promise<void> {
-    const { areCallsSeparate, latencyMs, maxSteps } = this.settings
+    const { areCallsSeparate, maxSteps } = this.settings
     let idleSince: number | undefined
     for (;;) {
       await this.#settle()
@@ -369,12 +404,7 @@ class RunLoop extends RunRecord implements ManagedRun {
       this.#isOutOfSteps = false
       if (this.trace.length === maxSteps)
         throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
-      const choices = enabled.map((step) => this.#describe(step))
-      const isTimerNear = this.#pending.some(({ dueMs }) => dueMs !== undefined && dueMs - this.nowMs <= latencyMs)
-      const choice = strategy.choose(choices, isTimerNear)
-      const index = typeof choice === 'number' ? choice : await choice
-      if (index === -1) continue
-      await this.takeStep(enabled[index] as PendingStep, choices[index], enabled.length > 1)
+      await this.takeChosenStep(enabled, strategy)
     }
   }
 
@@ -504,7 +534,8 @@ class RunLoop extends RunRecord implements ManagedRun {
     // The steps of separate calls commute, so the order in which they set timers for one moment must not decide which fires first.
     const tied = timers.filter(({ dueMs }) => dueMs === timer.dueMs)
     const earliest = areCallsSeparate ? sortSteps(uniqBy(tied, ({ call }) => call)) : [timer]
-    if (ready.every(({ kind, sinceMs }) => (kind === 'start' && this.#mayStartLate) || (timer.dueMs as number) - sinceMs <= latencyMs))
+    const startLatencyMs = this.#mayStartLate ? Number.POSITIVE_INFINITY : (this.settings.startLatencyMs ?? latencyMs)
+    if (ready.every(({ kind, sinceMs }) => (timer.dueMs as number) - sinceMs <= (kind === 'start' ? startLatencyMs : latencyMs)))
       return [...ready, ...earliest]
     this.notes.add(`No step was delayed by more than ${latencyMs} ms, so longer timers never fired first; raise latency to try that.`)
     return ready

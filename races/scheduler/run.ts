@@ -19,6 +19,8 @@ import type {
 export interface RunSettings {
   /** The virtual milliseconds by which a step may be late, and so the furthest that a timer can overtake it. */
   readonly latencyMs: number
+  /** Like `latencyMs`, for the start of a call, if that differs. */
+  readonly startLatencyMs?: number
   /** Whether the calls share nothing but servers. Replies then need no steps of their own. */
   readonly areCallsSeparate: boolean
   /**
@@ -77,7 +79,8 @@ export interface RunCall {
 export interface StepSpec {
   readonly kind: RaceStepKind
   readonly footprint: () => Footprint
-  readonly fire: () => void
+  /** Executes the step. A start that runs within the tick of another step receives its offset; see microtasks.ts. */
+  readonly fire: (offset?: number) => void
   readonly label?: (() => string) | undefined
   /** Overrides the ID, for a step whose creation order depends on the schedule. */
   readonly id?: string
@@ -171,6 +174,8 @@ interface RunState {
   readonly pollingSinceMs: number | undefined
   /** Whether the calls started in one tick. */
   readonly startsTogether: boolean
+  /** Whether a call has started within the tick of another step. */
+  readonly hasSameTickStart: boolean
   /** The clock of the calls. */
   readonly callClock: RaceClock
   /** The clock of the run's code, or `undefined` while that code reads the real time. */
@@ -318,6 +323,11 @@ export interface ManagedRun extends Run, RunFindings {
   awaitSteps(): Promise<readonly PendingStep[]>
   /** Takes one of the steps of `awaitSteps`. */
   takeStep(step: PendingStep): Promise<void>
+  /**
+   * Lets a strategy choose among some of the steps of `awaitSteps`, and takes that step, with any starts that the strategy adds to its tick.
+   * @param onChoice receives the step before it is taken
+   */
+  takeChosenStep(enabled: readonly PendingStep[], strategy: DelegatingStrategy, onChoice?: (step: PendingStep) => void): Promise<void>
   /** Advances the clock without firing the timers that become due. */
   advanceBy(ms: number): void
   /** Ends the run as `aborted`, so that adapters stop the code that is still waiting. */

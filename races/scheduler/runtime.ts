@@ -5,6 +5,7 @@ import { Patches } from '../../runtime/patches.ts'
 import { installTimers } from '../../runtime/timers.ts'
 import { measureClockOffsets } from './clock.ts'
 import { rawContext, runInContext, runOutside, stopTrackingContexts } from './context.ts'
+import { watchMicrotasks } from './microtasks.ts'
 import { watchUncontrolledIo } from './real-io.ts'
 import type { ManagedRun, RunCall } from './run.ts'
 import { findTimerStarter } from './timers.ts'
@@ -22,6 +23,7 @@ export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeT
     if (users++ === 0) {
       installVirtualTime(keepsFakeTimers)
       watchUncontrolledIo(patches)
+      watchMicrotasks(patches)
     }
     return await body()
   } finally {

@@ -50,6 +50,14 @@ export interface ReplayFeature {
   admit(): boolean
 }
 
+/** The microtasks that have followed a step; see microtasks.ts. */
+export interface TickProfile {
+  /** The first offset by which all of them have run. */
+  readonly length: number
+  /** The first offset by which another call has resumed, if the step woke one. */
+  readonly wakeOffset: number | undefined
+}
+
 /** Resolves the nondeterminism of one run. */
 export interface SchedulingStrategy {
   /**
@@ -58,7 +66,14 @@ export interface SchedulingStrategy {
    */
   choose(steps: readonly StepChoice[], isTimerNear: boolean): number
   /** Decides a question within the step that was chosen last. By default, the answer is no. */
-  decide?(question: RunQuestion): boolean
+  readonly decide?: ((question: RunQuestion) => boolean) | undefined
+  /**
+   * Returns the offset at which another enabled step runs within the tick of the one that was chosen last; see `mayJoinTick` in
+   * microtasks.ts. By default, that step remains pending.
+   */
+  readonly chooseOffset?: ((step: StepChoice) => number | undefined) | undefined
+  /** Receives the profile of the step that was chosen last, if a call could have started within its tick. */
+  readonly onTick?: ((profile: TickProfile) => void) | undefined
 }
 
 /** A strategy that delegates to another scheduler, which may also have tasks that are not steps of the run. */

@@ -6,7 +6,8 @@ import { describeRemainder, runSearchParts, type SearchPlan } from './plan.ts'
 /** Searches calls with these numbers of conflicting steps, and returns each schedule as the indexes of its calls. */
 async function search(lengths: number[], overrides: Partial<SearchPlan> = {}) {
   const orders: string[] = []
-  async function attempt(strategy: SchedulingStrategy) {
+  const samples: string[] = []
+  async function attempt(strategy: SchedulingStrategy, isSample: boolean) {
     const trace: StepChoice[] = []
     for (;;) {
       const steps = lengths.flatMap((length, call): StepChoice[] => {
@@ -19,12 +20,12 @@ async function search(lengths: number[], overrides: Partial<SearchPlan> = {}) {
       steps.sort((a, b) => Number(b.call === last) - Number(a.call === last))
       trace.push(steps[strategy.choose(steps, false)] as StepChoice)
     }
-    orders.push(trace.map(({ call }) => call).join(''))
-    return { trace, ticks: 0 }
+    ;(isSample ? samples : orders).push(trace.map(({ call }) => call).join(''))
+    return { ticks: 0 }
   }
-  const plan = { attempt, maxSchedules: 1000, isBounded: true, usesServers: true, areCallsSeparate: false, ...overrides }
-  const parts = await runSearchParts({ ...plan, isOver: () => orders.length >= plan.maxSchedules })
-  return { orders, parts, remainder: describeRemainder(parts, orders.length, 'schedules') }
+  const plan = { attempt, maxSchedules: 1000, maxSamples: 1000, isBounded: true, usesServers: true, areCallsSeparate: false, ...overrides }
+  const parts = await runSearchParts({ ...plan, isOver: () => false })
+  return { orders, samples, parts, remainder: describeRemainder(parts, orders.length, 'schedules') }
 }
 
 /** Lists every schedule that switches away from an unfinished call at most `switches` times. */
@@ -60,4 +61,22 @@ it('ends a large search of servers early, unless it is unbounded', async () => {
 
 it('does not end normally if the single switches exceed the budget', async () => {
   expect((await search([3, 3, 3, 3, 3])).remainder).toEqual({ isNormal: false, sentence: expect.stringContaining('stopped after 1,000') })
+})
+
+it('samples a large search in lockstep first, and a small one not at all', async () => {
+  expect((await search([12, 12])).samples[0]).toBe('01'.repeat(12))
+  expect((await search([3, 3])).samples).toEqual([])
+})
+
+it('runs every order of each pair of calls if a third call makes the search large', async () => {
+  const { samples } = await search([4, 4, 4])
+  for (const last of [0, 1, 2]) {
+    const orders = listBounded([4, 4, 4].with(last, 0), 8).map((order) => order + String(last).repeat(4))
+    expect(orders.filter((order) => !samples.includes(order))).toEqual([])
+  }
+})
+
+it('stays exhaustive with a budget that has no room for the samples', async () => {
+  const { parts, samples } = await search([5, 5], { maxSchedules: 252, isBounded: false, usesServers: false })
+  expect([parts.all?.isExhausted, samples.length > 0]).toEqual([true, true])
 })

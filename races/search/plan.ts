@@ -1,27 +1,31 @@
 /**
- * Divides the budget of a race search among its parts, and states what they have left out.
+ * The search of `checkRaces`, `defineSystem` and the fast-check properties. It divides a budget among its parts, and states what they have
+ * left out.
  *
  * The parts with partial-order reduction come first, because they reach different outcomes soonest and can be exhaustive. By default they
  * stop once the search is evidently large. A reduced search that stops early has not covered any number of preemptions, since it may have
  * replaced a schedule with a costlier equivalent. So a last part, without reduction, tries every schedule with a single preemption.
+ *
+ * As soon as the search proves not to be small, it pauses for the likely schedules of samples.ts, and for a search of each pair
+ * of calls. Races with several preemptions would otherwise come last. Every search ends with the starts within a tick, which no systematic
+ * part has.
  */
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import { type SamplePlan, Sampler } from './samples.ts'
 import { type ScheduleSearchResult, scheduleCosts, searchSchedules } from './search.ts'
 import { searchServerOrders } from './server-orders.ts'
 import { SearchSizeEstimate } from './size-estimate.ts'
+import { restrictToPair } from './strategies.ts'
 
 /** The calls to search, and the limits of the search. */
-export interface SearchPlan {
-  /** Runs a schedule, and returns its steps and the number of them that have read the date, or `null` if it must run again. */
-  readonly attempt: (strategy: SchedulingStrategy) => Promise<{ readonly trace: readonly StepChoice[]; readonly ticks: number } | null>
-  /** Returns whether the search must end, because it has found a race or reached a limit. */
-  readonly isOver: () => boolean
+export interface SearchPlan extends SamplePlan {
+  /** The budget of the systematic parts. */
   readonly maxSchedules: number
+  /** The number of known schedules above which the likely ones run first; `smallSearchSchedules` by default. */
+  readonly smallSchedules?: number
   /** Whether the search may leave out schedules with several preemptions before its budget is spent. */
   readonly isBounded: boolean
-  readonly usesServers: boolean
-  readonly areCallsSeparate: boolean
 }
 
 /** The result of one part of a search. */
@@ -40,49 +44,103 @@ export interface SearchParts {
   singleSwitches?: SearchPart
   /** Whether a schedule could have had an expiry or a fault. */
   hasQuestions?: boolean
+  /** The number of runs that did not repeat their prefix. */
+  diverged: number
+  /** Whether a start remains untried in a tick that wakes another call. */
+  hasUntriedWakeUps?: boolean
 }
 
 /** The highest cost of one context switch within a call. A preemption together with an expiry or a fault costs the same. */
 const singleSwitchCost = scheduleCosts.lateReply
 /** The size of a small search. With servers, a bounded search goes beyond `singleSwitchCost` only while it may still be that small. */
 const smallSearchSchedules = 200
+/** The budget that the searches of all pairs of calls share. */
+const maxPairSchedules = 1000
+/** The least budget with which the search of a pair gets beyond its serial orders. */
+const minPairSchedules = 4
 /** The number of readings of the date, each a millisecond of real time, after which a search without servers is no longer cheap. */
 const maxCheapTicks = 2000
 
-/** Runs the parts of a search, each in the order of the costs of its schedules. */
+/** Runs the systematic parts of a search and its samples. */
 export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
-  const { isOver, maxSchedules, isBounded, usesServers, areCallsSeparate } = plan
+  const sampler = new Sampler(plan)
+  let likely: Promise<void> | undefined
+  const runLikely = (): Promise<void> => (likely ??= sampler.runLikely().then(() => searchPairs(plan, sampler.listPairs())))
+  const attempt: SearchPlan['attempt'] = (strategy) => plan.attempt(sampler.watch(strategy), false)
+  const parts = await runSystematicParts({ ...plan, attempt }, { isPair: false, onLarge: runLikely })
+  if (!parts.all?.isExhausted) await runLikely()
+  if (parts.diverged > 0) await sampler.runAfterDivergence()
+  await sampler.runSameTickStarts(plan.maxSchedules)
+  return { ...parts, hasUntriedWakeUps: sampler.hasUntriedWakeUps }
+}
+
+/** Searches each pair of calls as far as if it were alone, so that a further call does not hide a race between two. */
+async function searchPairs(plan: SearchPlan, pairs: readonly (readonly number[])[]): Promise<void> {
+  let budget = Math.min(maxPairSchedules, plan.maxSamples)
+  for (const [index, pair] of pairs.entries()) {
+    const maxSchedules = Math.floor(budget / (pairs.length - index))
+    if (maxSchedules < minPairSchedules) return
+    const attempt: SearchPlan['attempt'] = (strategy) => {
+      budget--
+      return plan.attempt(restrictToPair(strategy, pair), true)
+    }
+    await runSystematicParts({ ...plan, attempt, maxSchedules, isBounded: true }, { isPair: true })
+  }
+}
+
+/** The place of a systematic search within the whole. */
+interface SearchRole {
+  /** Whether it is the search of a pair, which leaves the single switches to that of all calls. */
+  readonly isPair: boolean
+  /** Called between two schedules once the search is known not to be small. */
+  readonly onLarge?: () => Promise<void>
+}
+
+/** Runs the systematic parts, each in the order of the costs of its schedules. */
+async function runSystematicParts(plan: SearchPlan, { isPair, onLarge }: SearchRole): Promise<SearchParts> {
+  const { maxSchedules, smallSchedules = smallSearchSchedules, isBounded, usesServers, areCallsSeparate } = plan
   const size = new SearchSizeEstimate(smallSearchSchedules)
   const spent = { schedules: 0, ticks: 0 }
-  const parts: SearchParts = {}
+  const parts: SearchParts = { diverged: 0 }
+  const isOver = (): boolean => spent.schedules >= maxSchedules || plan.isOver()
+  let isSmall = true
   let isDiscarded = false
   const shouldRepeat = (): boolean => isDiscarded
 
   async function attempt(strategy: SchedulingStrategy): Promise<null> {
-    const run = await plan.attempt({
-      choose: (steps, isTimerNear) => strategy.choose(steps, isTimerNear),
+    const trace: StepChoice[] = []
+    const watched: SchedulingStrategy = {
+      choose: (steps, isTimerNear) => {
+        const choice = strategy.choose(steps, isTimerNear)
+        trace.push(steps[choice] as StepChoice)
+        return choice
+      },
       decide: (question) => {
         parts.hasQuestions = true
         return strategy.decide?.(question) ?? false
       },
-    })
+    }
+    const run = await plan.attempt(watched, isPair)
     isDiscarded = run === null
     if (run === null) return null
-    if (isBounded && usesServers) size.add(run.trace)
+    if (isBounded && usesServers) size.add(trace)
     spent.schedules++
     spent.ticks += run.ticks
+    if (!isSmall) await onLarge?.()
     return null
   }
 
   async function runReduced(search: typeof searchSchedules, budget: number, isLarge: (known: number) => boolean): Promise<SearchPart> {
     let hasRunCheapest = false
     const shouldStop = (cost: number, known: number): boolean => {
+      isSmall &&= known <= smallSchedules
       hasRunCheapest ||= cost > singleSwitchCost
       // The last part repeats the cheapest schedules, except for their expiries and faults.
-      const isRepeatedLater = !parts.hasQuestions && !parts.ordered?.isExhausted
+      const isRepeatedLater = !parts.hasQuestions && (isPair || !parts.ordered?.isExhausted)
       return isOver() || (isBounded && (cost > singleSwitchCost || isRepeatedLater) && isLarge(known))
     }
     const result = await search(attempt, { isReduced: true, maxSchedules: budget, shouldStop, shouldRepeat })
+    parts.diverged += result.diverged
     return { ...result, hasRunCheapest }
   }
 
@@ -94,15 +152,15 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
   }
 
   const maxOrders = usesServers && !areCallsSeparate ? maxSchedules - Math.min(smallSearchSchedules, Math.ceil(maxSchedules / 2)) : 0
-  if (maxOrders > 0) parts.ordered = await runReduced(searchServerOrders, maxOrders, (known) => known > smallSearchSchedules)
+  if (maxOrders > 0 && !isOver()) parts.ordered = await runReduced(searchServerOrders, maxOrders, (known) => known > smallSearchSchedules)
   const hasTooManyOrders = isBounded && parts.ordered?.isExhausted === false
   if (!isOver() && !hasTooManyOrders) parts.all = await runReduced(searchSchedules, maxSchedules, isTooLarge)
-  if (isOver() || !isBounded || parts.ordered?.isExhausted || parts.all?.isExhausted) return parts
+  if (isOver() || isPair || !isBounded || parts.ordered?.isExhausted || parts.all?.isExhausted) return parts
 
   const settings = { isReduced: false, maxSchedules, maxCost: singleSwitchCost, shouldStop: isOver, shouldRepeat }
   // Expiries and faults would multiply these schedules, and the reduced part has tried them.
   const result = await searchSchedules((strategy) => attempt({ choose: strategy.choose.bind(strategy) }), settings)
-  return { ...parts, singleSwitches: { ...result, hasRunCheapest: result.isExhausted } }
+  return { ...parts, diverged: parts.diverged + result.diverged, singleSwitches: { ...result, hasRunCheapest: result.isExhausted } }
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
  * Encodes the choices of a run as a string. Each step is the letter of its call, or `_` for the background, followed by its index among
- * that call's enabled steps unless that is 0. `!` lets a key expire early or injects a fault, and `.` does not.
+ * that call's enabled steps unless that is 0. `!` lets a key expire early or injects a fault, and `.` does not. A capital letter and
+ * a number run that call's step at that offset within the tick of the preceding one.
  *
  * A leading `+` starts all calls in one tick. A trailing `~` says that the run has steps for files, SQLite or protocols on the wire. Strings
  * of earlier versions have no letters for those steps, so without the mark that I/O is not scheduled.
@@ -11,7 +12,7 @@
  */
 import type { ReplayFeature, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
-export const replayPattern: RegExp = /^\+?(?:[a-z_]\d*|[!.])*~?\^?@?\*?%?$/
+export const replayPattern: RegExp = /^\+?(?:[a-zA-Z_]\d*|[!.])*~?\^?@?\*?%?$/
 
 /**
  * The mark of a feature. All runs of a search share it, because a replay must also repeat the serial orders, which may use the feature
@@ -48,13 +49,25 @@ function letterOf({ call }: StepChoice): string {
   return call < 0 ? '_' : String.fromCharCode('a'.charCodeAt(0) + call)
 }
 
+/** A feature of a search whose replay strings have always had it, and so need no mark. */
+export const unmarkedFeature: ReplayFeature = { isAllowed: true, admit: () => true }
+
+/** Returns the token that chooses one of the enabled steps. */
+export function formatStepToken(steps: readonly StepChoice[], step: StepChoice): string {
+  return `${letterOf(step)}${steps.filter(({ call }) => call === step.call).indexOf(step) || ''}`
+}
+
+/** Returns the token that runs a step within the tick of the preceding one. */
+export function formatOffsetToken(step: StepChoice, offset: number): string {
+  return `${letterOf(step).toUpperCase()}${offset || ''}`
+}
+
 /** Wraps a strategy, and appends each of its choices to `tokens`. */
 export function recordChoices(strategy: SchedulingStrategy, tokens: string[]): SchedulingStrategy {
   return {
     choose: (steps, isTimerNear) => {
       const choice = strategy.choose(steps, isTimerNear)
-      const letter = letterOf(steps[choice] as StepChoice)
-      tokens.push(`${letter}${steps.slice(0, choice).filter((step) => letterOf(step) === letter).length || ''}`)
+      tokens.push(formatStepToken(steps, steps[choice] as StepChoice))
       return choice
     },
     decide: (question) => {
@@ -62,24 +75,37 @@ export function recordChoices(strategy: SchedulingStrategy, tokens: string[]): S
       tokens.push(answer ? '!' : '.')
       return answer
     },
+    chooseOffset: (step) => {
+      const offset = strategy.chooseOffset?.(step)
+      if (offset !== undefined) tokens.push(formatOffsetToken(step, offset))
+      return offset
+    },
+    onTick: strategy.onTick?.bind(strategy),
   }
 }
 
-/** Makes the choices of a replay string. If a choice is impossible or the string has ended, it takes the first step. */
+/** Makes the choices of a replay string. */
 export class ReplayStrategy implements SchedulingStrategy {
   readonly #tokens: string[]
+  readonly #chooseOther: (steps: readonly StepChoice[]) => number
 
-  constructor(replay: string) {
-    this.#tokens = replay.match(/[a-z_]\d*|[!.]/g) ?? []
+  /** @param chooseOther chooses if the string's step is impossible or the string has ended. By default it takes the first step. */
+  constructor(replay: string, chooseOther: (steps: readonly StepChoice[]) => number = () => 0) {
+    this.#tokens = replay.match(/[a-zA-Z_]\d*|[!.]/g) ?? []
+    this.#chooseOther = chooseOther
   }
 
   choose(steps: readonly StepChoice[]): number {
     // Background work that a real timer starts need not occur again, and must not use up the turn of a call.
-    const skipped = steps.some(({ call }) => call < 0) ? /^[!.]/ : /^[!._]/
+    const skipped = steps.some(({ call }) => call < 0) ? /^[A-Z!.]/ : /^[A-Z!._]/
     while (skipped.test(this.#tokens[0] ?? '')) this.#tokens.shift()
     const token = this.#tokens.shift() ?? ''
     const step = steps.filter((one) => letterOf(one) === token[0])[Number(token.slice(1))]
-    return step === undefined ? 0 : steps.indexOf(step)
+    return step === undefined ? this.#chooseOther(steps) : steps.indexOf(step)
+  }
+
+  chooseOffset(step: StepChoice): number | undefined {
+    return this.#tokens[0]?.[0] === formatOffsetToken(step, 0) ? Number(this.#tokens.shift()?.slice(1)) : undefined
   }
 
   decide(): boolean {

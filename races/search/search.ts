@@ -7,7 +7,7 @@
  * bound on them.
  */
 import { conflicts } from '../scheduler/footprint.ts'
-import type { RunQuestion, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 
 export interface ScheduleSearchSettings {
   readonly isReduced: boolean
@@ -183,30 +183,6 @@ class ExploringStrategy implements SchedulingStrategy {
     point.tried.push(choice)
     const lastCall = this.#executed.findLast((executed) => executed.depth < depth)?.step.call
     return { point, choice, cost: (this.path[depth - 1]?.cost ?? 0) + costOf(point.steps, choice, lastCall) }
-  }
-}
-
-/** Adds up the cost of the choices that any strategy makes. */
-export class CostMeter implements SchedulingStrategy {
-  cost = 0
-  readonly #strategy: SchedulingStrategy
-  #lastCall: number | undefined
-
-  constructor(strategy: SchedulingStrategy) {
-    this.#strategy = strategy
-  }
-
-  readonly choose = (steps: readonly StepChoice[], isTimerNear: boolean): number => {
-    const choice = this.#strategy.choose(steps, isTimerNear)
-    this.cost += costOf(steps, choice, this.#lastCall)
-    this.#lastCall = steps[choice]?.call
-    return choice
-  }
-
-  readonly decide = (question: RunQuestion): boolean => {
-    const answer = this.#strategy.decide?.(question) ?? false
-    this.cost += costOf(null, Number(answer), this.#lastCall)
-    return answer
   }
 }
 

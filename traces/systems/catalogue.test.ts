@@ -5,7 +5,7 @@ import { stat } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
-import type { SystemSpec } from './contract.ts'
+import type { LockSpec, SystemSpec } from './contract.ts'
 import { defineSystem, type SystemCheckOptions } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
 import { connectMessagingQuorum } from './testing/messaging-quorum.ts'
@@ -250,6 +250,12 @@ describe('the catalogue of locks', () => {
     })
     await expectPass(connect(true))
     await expectViolation(connect(false), { only: 'handover-race' })
+
+    const barged = connect(false) as LockSpec<unknown, unknown>
+    const system = defineSystem({ ...barged, release: (...args) => Promise.resolve().then(() => barged.release(...args)) })
+    const { text, anomalies } = await system.check({ only: 'handover-race' })
+    expect(text).toContain('in the same tick')
+    expect(await system.check({ replay: anomalies[0]?.replay as string })).toMatchObject({ verdict: 'violated' })
   })
 })
 

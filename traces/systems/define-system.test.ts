@@ -268,7 +268,7 @@ describe('a handwritten trace', () => {
   it('is reproduced if the run violates only the claim', async () => {
     const weak = { ...trace, constants: { ...trace.constants, check: 'read-committed' } }
     expect((await define(skewed).check({ trace: weak })).anomalies).toMatchObject([
-      { verdict: 'reproduced', violatedClaim: 'strict-serializable' },
+      { verdict: 'reproduced', violatedClaim: 'strict-serializable', run: { otherProperty: 'strict-serializable' } },
     ])
   })
 

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/json.ts'
+import { AdapterSet } from '../../races/adapters/adapter-set.ts'
 import { runExclusively } from '../../races/search-queue.ts'
 import { startTimer } from '../../runtime/real-time.ts'
 import type { SystemSpec } from './contract.ts'
@@ -29,7 +30,11 @@ function execute<T>(
   { spec, profile = createProfile(), isControl = false, signal }: Setting,
   body: (execution: SystemExecution) => Promise<T>,
 ): Promise<T> {
-  const execution = new SystemExecution({ model: 'transactions', ...spec } as SystemSpec, profile, { isControl, signal })
+  const execution = new SystemExecution({ model: 'transactions', ...spec } as SystemSpec, profile, {
+    isControl,
+    signal,
+    adapters: new AdapterSet([]),
+  })
   return runExclusively(() =>
     execution
       .begin()

@@ -7,6 +7,7 @@
 import type { Json } from '../../core/json.ts'
 import { redactText } from '../../core/redact.ts'
 import { settlesWithin } from '../../races/scheduler/cancellation.ts'
+import { describeStart } from '../../races/scheduler/starts.ts'
 import { type IoUsage, type PauseCounter, SteppedRun, type SteppedRunSettings } from '../../races/stepped-run.ts'
 import type { CompletedOperation, OperationResult } from '../../servers/operation-result.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
@@ -48,6 +49,8 @@ interface CallEntry {
   /** Whether the schedule went on before the call returned. */
   wasBlocked: boolean
   wasPaused?: boolean
+  /** The offset at which the call began within the tick of another step, if a search chose one. */
+  readonly offset: number | undefined
   readonly completed: CompletedOperation[]
   /** The length of the scheduler's log when the call began. */
   readonly logLength: number
@@ -85,6 +88,10 @@ export class SystemExecution {
   #failure: Error | null = null
   /** The call that may be paused, and the number of steps, its own included, after which it resumes. */
   #pause: { readonly call: SystemCall; readonly counter: PauseCounter; steps: number } | undefined
+  /** Whether a search orders the calls that overlap. */
+  readonly #isSearched: boolean
+  /** Maps each client to the offset at which its latest task began. */
+  readonly #offsets = new Map<string | undefined, number | undefined>()
   readonly #crashed = new Set<string | undefined>()
   /** The length of the scheduler's log when the recording ended. */
   #logLength: number | undefined
@@ -97,6 +104,7 @@ export class SystemExecution {
     this.#profile = profile
     this.#run = new SteppedRun({ ...settings, io: profile })
     this.isControl = isControl
+    this.#isSearched = settings.strategy !== undefined
     this.#signal = signal
   }
 
@@ -121,7 +129,7 @@ export class SystemExecution {
   }
 
   /** The scheduler's measure of the work so far, and its own error, if any. */
-  get scheduler(): Pick<SteppedRun, 'cost' | 'failure'> {
+  get scheduler(): Pick<SteppedRun, 'cost' | 'failure' | 'hasReachedServer'> {
     return this.#run
   }
 
@@ -143,11 +151,13 @@ export class SystemExecution {
   /** The calls in the form that reports use. */
   get steps(): readonly ReplayedStep[] {
     let of = 0
-    return this.#log.map(({ call: { step, text, outcome: final }, wasBlocked, wasPaused, completed }) => {
+    return this.#log.map(({ call: { step, text, ended, outcome: final }, wasBlocked, wasPaused, offset, completed }, index) => {
+      const next = this.#log[index + 1]?.call
+      const overlapsNext = this.#isSearched ? !wasBlocked && next !== undefined && next.began < ended : step.overlapsNext
       of = step.of ?? of
       const planned: PlannedStep = {
         step: { kind: 'operation', actor: step.client ?? 'environment', operation: step.operation, argument: step.key ?? null },
-        text: wasPaused ? `${text}, paused` : step.overlapsNext ? `${text} &` : text,
+        text: wasPaused ? `${text}, paused` : describeStart(text, offset) + (overlapsNext ? ' &' : ''),
         of,
         allowed: [step.predicted === undefined ? { kind: 'ok' } : { kind: 'ok', value: step.predicted }],
         show: (value) => (typeof value === 'string' ? value : JSON.stringify(value)),
@@ -208,8 +218,12 @@ export class SystemExecution {
   /** Runs a task once the client's earlier tasks have finished. */
   enqueue(client: string, task: () => Promise<unknown>): void {
     const previous = this.#queues.get(client) ?? Promise.resolve()
+    const begin = (offset?: number): Promise<unknown> => {
+      this.#offsets.set(client, offset)
+      return task()
+    }
     const last: Promise<void> = previous
-      .then(() => (this.#isOver || this.#failure !== null ? undefined : this.#run.enter(client, task)))
+      .then(() => (this.#isOver || this.#failure !== null ? undefined : this.#run.start(client, begin)))
       .catch((error: unknown) => this.#fail(client, error))
       .then(() => {
         if (this.#queues.get(client) === last) this.#queues.delete(client)
@@ -226,7 +240,13 @@ export class SystemExecution {
   async call(step: SystemStep, text: string, perform: () => Promise<Json>): Promise<boolean> {
     if (this.#isOver || this.#failure !== null) return false
     const call: SystemCall = { step, text, began: this.#events++, ended: Number.POSITIVE_INFINITY, outcome: blocked }
-    const entry: CallEntry = { call, wasBlocked: false, completed: [], logLength: this.#run.log.length }
+    const entry: CallEntry = {
+      call,
+      wasBlocked: false,
+      offset: this.#offsets.get(step.client),
+      completed: [],
+      logLength: this.#run.log.length,
+    }
     const counter = this.#countPoints(call)
     const beganMs = this.nowMs
     this.#log.push(entry)

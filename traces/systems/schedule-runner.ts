@@ -12,12 +12,15 @@ import { redactText } from '../../core/redact.ts'
 import { AdapterSet } from '../../races/adapters/adapter-set.ts'
 import { clientAdapters, lowLevelAdapters } from '../../races/adapters/adapters.ts'
 import { adaptNodeRedisReplies } from '../../races/adapters/redis/node-redis.ts'
+import type { SchedulingStrategy } from '../../races/scheduler/types.ts'
+import { findFailure } from '../../races/search/find-failure.ts'
+import { ReplayStrategy } from '../../races/search/replay-string.ts'
 import { runExclusively } from '../../races/search-queue.ts'
 import { auditor } from '../replay/quorum/check-siblings.ts'
 import { outcomeText } from '../replay/replayer.ts'
 import type { ReplayedStep } from '../replay/scenario.ts'
 import type { SystemSpec } from './contract.ts'
-import { type SystemCommand, SystemExecution, type SystemProfile } from './execution.ts'
+import { type ExecutionSettings, type SystemCommand, SystemExecution, type SystemProfile } from './execution.ts'
 import { createLockKind } from './lock.ts'
 import { encodeSchedule, type SavedSchedule } from './replay-string.ts'
 import { createReplicaSetKind } from './replica-set.ts'
@@ -40,6 +43,7 @@ export interface Trial {
   /** The work that the run took, as its number of operations and clock ticks; see `SteppedRun.cost`. */
   readonly cost: number
   readonly seconds: number
+  readonly usesServers: boolean
 }
 
 interface FailedTrial extends Trial {
@@ -59,6 +63,8 @@ export class ScheduleRunner {
   readonly #spec: SystemSpec
   readonly #signal: AbortSignal | undefined
   #adapters: AdapterSet | undefined
+  /** The set that takes the place of the adapters once they have been removed. */
+  readonly #noAdapters: AdapterSet = new AdapterSet([])
   /** The runs of the controls that failed, keyed by their hooks. It is null until the controls have run. */
   #failedControls: Map<string | null, FailedTrial> | null = null
 
@@ -99,7 +105,7 @@ export class ScheduleRunner {
     for (const { hook, schedule, allowsRefusals, diagnose } of this.kind.controls) {
       const lacksHook = schedule.steps.some(({ operation }) => this.kind.hooks.includes(operation) && !this.getHook(operation))
       if (failed.has(null) || failed.has(hook) || lacksHook) continue
-      const [trial, error] = await this.#execute(schedule, !allowsRefusals)
+      const [trial, error] = await this.#execute(schedule, { isControl: !allowsRefusals })
       const symptom = allowsRefusals ? null : (trial.calls.map(findControlFailure).find((text) => text !== null) ?? trial.failure)
       const failure = diagnose?.(trial.calls) ?? (symptom === null ? null : `even without contention, ${symptom}`)
       if (await this.#fallBack(error?.message ?? (this.profile.hasOperations ? failure : null))) return this.runControls()
@@ -116,10 +122,30 @@ export class ScheduleRunner {
    * @param locates whether to record the commands with their source lines
    */
   async run(schedule: SystemSchedule, locates = false): Promise<Trial> {
-    const [trial, error] = await this.#execute(schedule, false, locates)
+    const strategy = schedule.interleaving === undefined ? undefined : new ReplayStrategy(schedule.interleaving)
+    const [trial, error] = await this.#execute(schedule, { isControl: false, locates, strategy })
     if (!(await this.#fallBack(error?.message ?? null))) return trial
     const [control] = (await this.runControls()).values()
     return control === undefined ? this.run(schedule, locates) : { ...control, deadlock: null }
+  }
+
+  /**
+   * Searches the interleavings of the calls that overlap in a trial, and returns its schedule with one that fails, if there is any.
+   * @param fails judges each run
+   * @param isOver returns whether the search must end early
+   */
+  async searchInterleavings(
+    { schedule, usesServers }: Trial,
+    maxRuns: number,
+    fails: (trial: Trial) => boolean,
+    isOver: () => boolean,
+  ): Promise<SystemSchedule | undefined> {
+    const attempt = async (strategy: SchedulingStrategy): Promise<Trial | null> => {
+      const [trial] = await this.#execute(schedule, { isControl: false, strategy })
+      return fails(trial) ? trial : null
+    }
+    const { found } = await findFailure({ attempt, maxRuns, usesServers, isOver })
+    return found && { ...schedule, interleaving: found.replay }
   }
 
   /** Returns the replay string of a schedule. */
@@ -143,9 +169,13 @@ export class ScheduleRunner {
   }
 
   /** Returns the run of a schedule, and the scheduler's own error, if any. */
-  async #execute(schedule: SystemSchedule, isControl: boolean, locates = false): Promise<readonly [Trial, Error | undefined]> {
+  async #execute(schedule: SystemSchedule, settings: Omit<ExecutionSettings, 'adapters'>): Promise<readonly [Trial, Error | undefined]> {
     const started = clock.now()
-    const execution = new SystemExecution(this.#spec, this.profile, { isControl, locates, signal: this.#signal, adapters: this.#adapters })
+    const execution = new SystemExecution(this.#spec, this.profile, {
+      ...settings,
+      signal: this.#signal,
+      adapters: this.#adapters ?? this.#noAdapters,
+    })
     let failure: string | null = null
     const recordFailure = (error: unknown): void => {
       failure ??= redactText(thrownText(error))
@@ -155,9 +185,10 @@ export class ScheduleRunner {
     await execution.stop().catch(recordFailure)
     const { steps, calls, deadlock, scheduler } = execution
     const observation = this.kind.observe(schedule, execution)
-    const commands = locates ? execution.commands : []
+    const commands = settings.locates ? execution.commands : []
     const seconds = (clock.now() - started) / 1000
-    return [{ schedule, steps, calls, observation, failure, deadlock, commands, cost: scheduler.cost, seconds }, scheduler.failure]
+    const { cost, hasReachedServer: usesServers } = scheduler
+    return [{ schedule, steps, calls, observation, failure, deadlock, commands, cost, seconds, usesServers }, scheduler.failure]
   }
 
   /** Removes the adapters if there is a reason and they are still installed. Returns whether it did. */

@@ -39,6 +39,11 @@ export interface SystemSchedule {
   readonly nodes?: number
   /** Whether the schedule was generated at random. If so, a run leaves out the steps whose outcome could not be judged. */
   readonly isRandom?: boolean
+  /**
+   * The interleaving of the steps that overlap, as a replay string of the race search. Without it, they start in one tick and advance in
+   * lockstep.
+   */
+  readonly interleaving?: string
 }
 
 /** A source of random schedules for one system. */
@@ -113,6 +118,12 @@ export function listInterruptions(schedule: SystemSchedule, calls: readonly Syst
       .slice(span === undefined ? 1 : 0)
       .map((pauseAt) => ({ ...schedule, steps: schedule.steps.with(index, { ...step, overlapsNext: false, pauseAt }) }))
   })
+}
+
+/** Returns whether a schedule has overlapping calls, and no call that overlaps a fault, whose order with it is fixed. */
+export function hasInterleavings({ steps }: SystemSchedule): boolean {
+  const overlapped = steps.filter((_, index) => steps[index - 1]?.overlapsNext)
+  return overlapped.length > 0 && overlapped.every(({ client }) => client !== undefined)
 }
 
 /** Returns the values that a client has read. */

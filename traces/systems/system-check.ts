@@ -16,7 +16,7 @@ import { findLastStepMismatch, type RealRun } from '../replay/replayer.ts'
 import type { SystemSpec } from './contract.ts'
 import type { SystemCommand } from './execution.ts'
 import type { SavedSchedule } from './replay-string.ts'
-import { type KnownAnomaly, listInterruptions, type ScheduleGenerator, type SystemSchedule } from './schedule.ts'
+import { hasInterleavings, type KnownAnomaly, listInterruptions, type ScheduleGenerator, type SystemSchedule } from './schedule.ts'
 import { ScheduleRunner, type Trial } from './schedule-runner.ts'
 import type { SystemKind } from './system-kind.ts'
 import { unobservableError } from './trace-errors.ts'
@@ -72,6 +72,11 @@ const fallbackSchedules = 6
  * and include the textbook schedules of an anomaly.
  */
 const budgets = { anomaly: { schedules: 12, cost: 400 }, random: { schedules: 6, cost: 3000 } } as const
+/**
+ * The budget for the interleavings of an anomaly's overlapping calls. Its first `schedules` with such calls share the `runs`, and with
+ * servers or files also the `cost`.
+ */
+const interleavingBudget = { schedules: 3, runs: 180, cost: 400 } as const
 
 /** The name of the last entry of every catalogue. */
 export const randomSchedules = 'random-schedules'
@@ -144,7 +149,9 @@ export class SystemCheck {
     const own = await this.#runAnomaly(anomaly, { claims: [anomaly.violates, ...this.claims], isExact: true })
     const result = own.verdict === 'reproduced' ? own : ((await this.#incidental.get(anomaly.name)?.()) ?? own)
     const run = result.run ?? this.#toRun(anomaly.name, 'not-run', result.reason, null)
-    return { ...result, run }
+    // A call that never returns is attributed to the first claim, which is the trace's own.
+    const otherProperty = result.violatedClaim === anomaly.violates ? 'progress' : result.violatedClaim
+    return { ...result, run: otherProperty === undefined ? run : Object.assign(run, { otherProperty }) }
   }
 
   /**
@@ -199,10 +206,13 @@ export class SystemCheck {
     let skipped: AnomalyResult | undefined
     const spent = { schedules: 0, cost: 0 }
     const queue = [...schedules]
-    for (let schedule = queue.shift(); schedule !== undefined && count !== plan.limit; schedule = queue.shift()) {
+    const searched = isForbidden && !plan.isExact ? schedules.filter(hasInterleavings).slice(0, interleavingBudget.schedules) : []
+    for (let schedule = queue.shift(); schedule !== undefined; schedule = queue.shift()) {
+      // An interleaving is queued last, because a plain schedule is easier to read. It has failed already, so no limit applies to it.
+      if (count >= (plan.limit ?? Number.POSITIVE_INFINITY) && schedule.interleaving === undefined) continue
       // The interruptions of a schedule follow it directly, and the budget does not end among them.
       const isListed = schedules.includes(schedule)
-      if (isListed && plan.limit === undefined && this.#isSpent(spent.schedules, spent.cost, budgets.anomaly)) break
+      if (isListed && plan.limit === undefined && this.#isSpent(spent.schedules, spent.cost, budgets.anomaly)) continue
       const stopReason = this.#findStopReason()
       if (stopReason !== null) return conclude('not-run', stopReason)
       const missing = this.#findMissingHook(schedule)
@@ -229,9 +239,11 @@ export class SystemCheck {
         const report = (): Promise<AnomalyResult> => this.#report(name, trial, { ...plan, excused: [] }, schedulesRun, true)
         const explain = async (): Promise<AnomalyResult> => ({ ...(await report()), violatedClaim: violation.claim })
         if (own !== null) return isForbidden ? report() : explain()
-        if (trial.deadlock !== null) return isForbidden ? report() : explain()
+        if (trial.deadlock !== null) return isForbidden && !plan.isExact ? report() : explain()
         if (!this.#incidental.has(name)) this.#incidental.set(name, explain)
       }
+      if (violation === null && trial.failure === null && searched.includes(schedule))
+        queue.push(...(await this.#searchInterleavings(trial, plan, searched.length)))
       if (trial.failure !== null) {
         failed ??= conclude('not-run', trial.failure, trial)
         // Another schedule may still show the anomaly, but each might take until a timeout.
@@ -242,6 +254,23 @@ export class SystemCheck {
       else prevented ??= conclude('prevented', describePrevention(trial, violates), trial)
     }
     return { ...((failed ?? allowed ?? prevented ?? skipped) as AnomalyResult), schedules: count }
+  }
+
+  /**
+   * Searches the interleavings of the calls that overlap in a trial. Returns the schedule of one that fails, or none.
+   * @param shares the number of schedules that share the budget
+   */
+  async #searchInterleavings(trial: Trial, plan: AnomalyPlan, shares: number): Promise<SystemSchedule[]> {
+    const { remote, hasRealClock, hasOperations } = this.runner.profile
+    // Runs with uncontrolled I/O do not repeat.
+    if (remote !== undefined || (hasRealClock && !hasOperations)) return []
+    const affordable = trial.usesServers ? interleavingBudget.cost / trial.cost : Number.POSITIVE_INFINITY
+    const maxRuns = Math.ceil(Math.min(interleavingBudget.runs, affordable) / shares)
+    const fails = (other: Trial): boolean => other.failure !== null || findViolatedClaim(other, plan) !== null
+    const isOver = (): boolean => this.#findStopReason() !== null
+    const found = await this.runner.searchInterleavings(trial, Math.min(maxRuns, plan.limit ?? maxRuns), fails, isOver)
+    // A search that was cut short puts its schedule back, so that the anomaly does not count as prevented.
+    return found !== undefined ? [found] : isOver() ? [{ ...trial.schedule }] : []
   }
 
   /**

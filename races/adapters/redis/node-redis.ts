@@ -25,8 +25,8 @@ function awaitHandover(): Promise<void> | undefined {
   const call = currentContext()?.call
   if (call === undefined) return undefined
   const { run } = call
-  return new Promise((fire) => {
-    run.addStep(call, { kind: 'reply', isHandover: true, footprint: () => run.memoryOf(call), fire })
-    run.on('end', fire)
+  return new Promise((resolve) => {
+    run.addStep(call, { kind: 'reply', isHandover: true, footprint: () => run.memoryOf(call), fire: () => resolve() })
+    run.on('end', resolve)
   })
 }

@@ -1,0 +1,62 @@
+/**
+ * Measures the microtasks that follow a step, and runs code between two of them.
+ *
+ * The *tick* of a step lasts until the microtask queue is empty. An *offset* in it is a number of awaits: code at offset `n` runs when a
+ * function that began with the step would resume from its `n`th `await null`. Such a function changes the order of no other microtasks, so
+ * every offset is one at which a real caller could run.
+ */
+import { createHook } from 'node:async_hooks'
+import type { Patches } from '../../runtime/patches.ts'
+import { rawContext } from './context.ts'
+import type { RunCall } from './run.ts'
+import type { RaceStepKind, TickProfile } from './types.ts'
+
+/** The greatest offset that is measured. */
+const maxOffset = 32
+/** The number of offsets in a row at which only an adapter's own microtasks may run, before the tick counts as over. */
+const maxGap = 3
+
+/** The functions that are called before each microtask. */
+const observers = new Set<() => void>()
+const hook = createHook({
+  before: () => {
+    for (const observe of observers) observe()
+  },
+})
+
+/** Enables `profileTick` until `patches` is restored. */
+export function watchMicrotasks(patches: Patches): void {
+  hook.enable()
+  patches.onRestore(() => hook.disable())
+}
+
+/** Measures the tick of a step of `call`. Call it outside any call's context, directly after the step has fired. */
+export async function profileTick(call: RunCall): Promise<TickProfile> {
+  let offset = 0
+  let length = 0
+  let wakeOffset: number | undefined
+  const observe = (): void => {
+    const owner = rawContext()?.call
+    if (owner?.run !== call.run) return
+    length = offset + 1
+    if (owner.index !== call.index) wakeOffset ??= length
+  }
+  observers.add(observe)
+  for (; offset <= length + maxGap && offset < maxOffset; offset++) await null
+  observers.delete(observe)
+  return { length, wakeOffset }
+}
+
+/**
+ * Returns whether one step can run within the tick of another. One of the two must be a start, because Node gives every reply and timer a
+ * tick of its own. An operation is atomic, and shares no tick.
+ */
+export function mayJoinTick(first: RaceStepKind, second: RaceStepKind): boolean {
+  return second === 'start' ? first !== 'send' : first === 'start' && second === 'reply'
+}
+
+/** Calls `callback` at an offset of the current tick. With 0, it calls it at once. */
+export async function runAtOffset(offset: number, callback: () => void): Promise<void> {
+  for (let passed = 0; passed < offset; passed++) await null
+  callback()
+}

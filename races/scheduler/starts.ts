@@ -1,0 +1,22 @@
+/** Makes the start of a piece of work a step of its run. */
+import { plural } from '../../core/text/quantities.ts'
+import { runInContext } from './context.ts'
+import { everything } from './footprint.ts'
+import type { RunCall, StepSpec } from './run.ts'
+
+/**
+ * Runs `body` as work of a call once the strategy chooses its start, and resolves to its result.
+ * @param body receives its offset if it starts in the tick of another step; see microtasks.ts
+ */
+export function scheduleStart(call: RunCall, body: (offset?: number) => unknown, spec: Partial<StepSpec> = {}): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const fire = (offset?: number): void => void runInContext({ call }, async () => await body(offset)).then(resolve, reject)
+    call.run.addStep(call, { kind: 'start', footprint: () => everything, fire, ...spec })
+  })
+}
+
+/** Returns the text of a start for a report, with its offset if it has one. */
+export function describeStart(text: string, offset: number | undefined): string {
+  if (offset === undefined) return text
+  return `${text}, in the same tick${offset === 0 ? '' : `, ${plural(offset, 'microtask')} later`}`
+}
