@@ -3,6 +3,7 @@ import { equal } from '../../core/value.ts'
 import { type ConsistencyResult, isUnopposed } from '../decision.ts'
 import { returnsValue } from '../operation.ts'
 import { validateOutcomes } from '../outcomes.ts'
+import { resolveInitialState } from '../signature.ts'
 import type { Apply, Spec } from '../spec.ts'
 import type { ObjectContext } from './object-context.ts'
 import type { Revision } from './rule.ts'
@@ -31,10 +32,13 @@ function surveyReads({ survey, spec, operations }: ObjectContext): Activity {
 }
 
 /** Without an acknowledged update, one has taken effect only if objects that never change cannot explain the results. */
-function surveyUpdates({ level }: ConsistencyResult, { survey, spec, recheck }: ObjectContext): Activity {
+function surveyUpdates({ level }: ConsistencyResult, { survey, spec, options, operations, recheck }: ObjectContext): Activity {
   if (survey.hasAcknowledgedUpdate) return 'succeeded'
   const failed = [...survey.calls.values()].filter(({ f, hasResult }) => !hasResult && !spec.observers.has(f))
   if (failed.length === 0) return 'not-tried'
+  // A register shows a change in the values that were read, which saves the second check.
+  const initial = resolveInitialState(spec, options.initial)
+  if (operations.some((operation) => !equal(spec.access?.(operation).reads ?? initial, initial))) return 'succeeded'
   // Both levels compare every result with the constant state, but only `sequential` applies to a history without times.
   const { verdict } = recheck(withConstantState(spec), level === 'linearizable' || spec.timed ? 'linearizable' : 'sequential')
   return verdict === 'violated' ? 'succeeded' : describeFailedCalls(failed)
