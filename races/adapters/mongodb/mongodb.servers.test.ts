@@ -52,6 +52,8 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
     await expect(search(async () => (await Wallet.findOne(bob)) ?? Wallet.create(bob))).rejects.toThrow('wallets.insert(')
     const upsert = () => Wallet.findOneAndUpdate(bob, bob, { upsert: true, returnDocument: 'after' })
     await expect(search(upsert)).rejects.toThrow('its upsert found no match')
+    // The last run of a search may have left its duplicates.
+    await setup()
     const index = await wallets.createIndex({ owner: 1 }, { unique: true })
     const result = await checkRaces({ setup, calls: { a: upsert, b: upsert } }).finally(() => wallets.dropIndex(index))
     expect(result).toMatchObject(passed)
