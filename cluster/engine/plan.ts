@@ -79,6 +79,8 @@ export interface PlanTiming extends Pick<ClusterPlan, 'latencyMs' | 'quietMs'> {
   readonly timersMs: readonly number[]
   /** The number of effects with which the nodes usually start. */
   readonly startupEffects?: number
+  /** Whether the nodes store data that outlasts a crash. */
+  readonly storesData?: boolean
 }
 
 export interface CallChoice {
@@ -124,7 +126,8 @@ export function drawPlan(choices: PlanChoices, timing: PlanTiming, random: Rando
   const steps = sortBy(builder.steps, ({ atMs }) => atMs).map((step) => (step.kind === 'call' ? { ...step, value: ++value } : step))
   const seed = random.below(2 ** 31)
   steps.unshift(...builder.drawStartupFaults())
-  return { seed, nodes: choices.nodes, latencyMs: timing.latencyMs, quietMs: timing.quietMs, steps }
+  steps.push(...builder.drawCallCrashes())
+  return { seed, nodes: choices.nodes, latencyMs: timing.latencyMs, quietMs: timing.quietMs, steps: sortBy(steps, ({ atMs }) => atMs) }
 }
 
 /** Repeats each item according to one of its weights. Returns all items if that would leave none. */
@@ -136,6 +139,9 @@ function drawMix<T>(items: readonly T[], weightsOf: (item: T) => readonly number
 export function endOf(step: CallOrFault): number {
   return step.atMs + (step.kind === 'call' ? 0 : step.durationMs)
 }
+
+/** The share of the plans that crash nodes within calls, their most such crashes, and the number of a call's effects that they reach. */
+const callCrashes = { share: 0.15, count: 12, effects: 12 } as const
 
 class PlanBuilder {
   readonly steps: CallOrFault[] = []
@@ -215,6 +221,23 @@ class PlanBuilder {
     const kind = (['crash', 'stop'] as const).find((each) => this.#choices.faults.includes(each))
     if (kind === undefined || startupEffects === 0 || !this.#random.chance(0.15)) return []
     return [{ ...this.#drawFault(kind), atMs: 0, effects: 1 + this.#random.below(startupEffects), precedesStart: true }]
+  }
+
+  /**
+   * Returns a brief crash within each of several calls, for some plans. A retry meets half-finished work only if a crash falls between a
+   * write and its reply, and the node is back in time. Independent draws of a fault's kind, moment and length rarely combine in this way.
+   */
+  drawCallCrashes(): PlannedFault[] {
+    const random = this.#random
+    if (!this.#timing.storesData || !this.#choices.faults.includes('crash') || !random.chance(callCrashes.share)) return []
+    const calls = this.steps.filter(({ kind }) => kind === 'call').slice(0, Math.min(callCrashes.count, this.#choices.callCount))
+    return calls.map(({ atMs }) => ({
+      ...this.#drawFault('crash'),
+      atMs,
+      durationMs: random.logUniform(1, this.#timing.latencyMs),
+      // A crash at the first effect would leave nothing half done.
+      effects: 2 + random.below(callCrashes.effects),
+    }))
   }
 
   /** Crashes the other nodes together. The fault's own node gets any fault at the same time. */

@@ -17,6 +17,8 @@ export interface ScaleMeasurements {
   readonly timersMs: Record<number, number>
   /** The greatest `ClusterSimulator.startupEffects` of any run. */
   startupEffects: number
+  /** Whether a node has stored data in any run. */
+  storesData?: boolean
   runs: number
   events: number
   elapsedMs: number
@@ -29,11 +31,12 @@ export class TimeScales {
     this.measured = measured
   }
 
-  learn({ timersMs, eventCount, nowMs, startupEffects }: ClusterSimulator): void {
+  learn({ timersMs, eventCount, nowMs, startupEffects }: ClusterSimulator, hasStoredData = false): void {
     const { measured } = this
     measured.events += eventCount
     measured.elapsedMs += nowMs
     if (measured.runs++ >= calibration.runs) return
+    measured.storesData ||= hasStoredData
     measured.startupEffects = Math.max(measured.startupEffects, startupEffects)
     for (const [magnitude, ms] of timersMs.entries()) if (ms > (measured.timersMs[magnitude] ?? 0)) measured.timersMs[magnitude] = ms
   }
@@ -56,6 +59,7 @@ export class TimeScales {
       ? random.logUniform(maxMs, limit(Math.max(long.maxMs, ordinary.timers * longestMs), long.events))
       : random.logUniform(shortestMs, maxMs)
     const quietMs = random.chance(0.1) ? Math.max(durationMs, minMs) : limit((1 + random.next()) * longestMs, ordinary.events / 4)
-    return { durationMs, quietMs: Math.ceil(quietMs), latencyMs, timersMs, startupEffects: measured.startupEffects }
+    const { startupEffects, storesData = false } = measured
+    return { durationMs, quietMs: Math.ceil(quietMs), latencyMs, timersMs, startupEffects, storesData }
   }
 }
