@@ -50,6 +50,8 @@ interface SearchSettings {
   readonly deadlines?: Deadlines
   /** Fixed time scales, which make each plan independent of the runs before it. Without them, the search learns from every run. */
   readonly scales?: ScaleMeasurements | undefined
+  /** Called before each execution of a plan, with the index of the run from which the plan stems. */
+  readonly onRun?: (index: number) => void
 }
 
 interface BatchResult {
@@ -117,10 +119,14 @@ export class ClusterSearch {
   #isExact: boolean
   readonly #statefulPackage: string | undefined
   readonly #warnings: Set<string>
-  #isShrinking = false
+  readonly #onRun: SearchSettings['onRun']
+  /** The index of the plan that was drawn last. */
+  #index = 0
+  /** The number of smaller plans that shrinking has asked to try. */
+  #attempts = 0
   #hasReachedDefaultLimit = false
 
-  constructor(test: ClusterTest, { isExact, statefulPackage, deadlines = noDeadlines, scales }: SearchSettings) {
+  constructor(test: ClusterTest, { isExact, statefulPackage, deadlines = noDeadlines, scales, onRun }: SearchSettings) {
     const { nodes = test.host.roles?.length ?? 3, calls = {}, network, linearizable, clockSkewMs } = test.options
     const kinds: readonly ClusterFaultKind[] = test.host.roles === undefined ? defaultFaults : selectableFaults
     const { faults = kinds.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
@@ -136,6 +142,7 @@ export class ClusterSearch {
     this.#scales = new TimeScales(scales)
     this.#learnsScales = scales === undefined
     this.#deadlines = deadlines
+    this.#onRun = onRun
     this.#isExact = isExact
     this.#statefulPackage = statefulPackage
     this.#warnings = test.sandbox.warnings
@@ -150,19 +157,19 @@ export class ClusterSearch {
         else this.#warnings.add(`The time limit ended the check after ${plural(index, 'run')}.`)
         break
       }
-      const outcome = await this.#checkRun(index)
-      if ('run' in outcome) return outcome
-      events += outcome.eventCount
+      const run = await this.#checkRun(index)
+      if (run.simulator.violation !== null) return this.#shrink(run)
+      events += run.simulator.eventCount
     }
     return this.#conclude(this.#coverage.sample.runs)
   }
 
-  /** Makes the runs with the indexes from `first` to `end - 1`, up to the first violation. It does not judge what they have tested. */
+  /** Makes the runs with the indexes from `first` to `end - 1`, up to the first violation. It neither shrinks that nor judges a pass. */
   async runBatch(first: number, end: number): Promise<BatchResult> {
     let failed: FailedRun | undefined
     for (let index = first; index < end && failed === undefined; index++) {
-      const outcome = await this.#checkRun(index)
-      if ('run' in outcome) failed = { ...outcome, runs: index + 1 }
+      const run = await this.#checkRun(index)
+      if (run.simulator.violation !== null) failed = await this.#report(run)
     }
     const { host, sandbox } = this.#test
     const unbound = sandbox.unbound.explain()
@@ -174,6 +181,12 @@ export class ClusterSearch {
       addresses: sandbox.unbound.exportFindings(),
     }
     return { coverage, scales: this.#scales.measured, failed }
+  }
+
+  /** Shrinks a violation that `runBatch` has found in the run with the given index. */
+  async shrinkRun(index: number, plan: ClusterPlan): Promise<FailedRun> {
+    this.#index = index
+    return this.#shrink(await this.#confirm(await this.#run(plan, { turnsAfterEvents: true })))
   }
 
   /**
@@ -203,22 +216,22 @@ export class ClusterSearch {
     return this.#createResult(this.#explainUntested([]))
   }
 
-  /** Makes, counts and audits one run of the sample, and shrinks it if it fails. */
-  async #checkRun(index: number): Promise<FailedRun | { readonly eventCount: number }> {
+  /** Makes, counts and audits one run of the sample. */
+  async #checkRun(index: number): Promise<UserWorkload> {
     const plan = this.#drawPlan(index)
     // Runs 0, 1, 2, 4, 8 and so on are executed twice. A crash can corrupt a shared package at any time, so those need regular audits.
     const isAudited = (index & (index - 1)) === 0 || (index % turningInterval === 0 && this.#test.host.sharesPackages === true)
     const mode = { keepsLog: isAudited, turnsAfterEvents: index % turningInterval === 0 }
     const run = await this.#run(plan, mode)
     this.#count(run)
-    if (run.simulator.violation !== null) return this.#shrink(run)
+    if (run.simulator.violation !== null) return this.#confirm(run)
     if (isAudited) {
       const exact = await this.#run(plan, { ...mode, isExact: true })
-      if (run.tookShortcut && exact.simulator.violation !== null) return this.#shrinkExactly(exact)
+      if (run.tookShortcut && exact.simulator.violation !== null) return this.#abandonShortcuts(exact)
       await this.#requireRepeat(run, exact)
     }
-    if (this.#learnsScales) this.#scales.learn(run.simulator)
-    return { eventCount: run.simulator.eventCount }
+    if (this.#learnsScales) this.#scales.learn(run.simulator, run.hasStoredData)
+    return run
   }
 
   async #conclude(runs: number, unusedOptions?: readonly string[]): Promise<ClusterResult> {
@@ -240,6 +253,7 @@ export class ClusterSearch {
 
   #drawPlan(index: number): ClusterPlan {
     const { options } = this.#test
+    this.#index = index
     const random = new RandomStream(options.seed ?? 1, index)
     const drawn = this.#scales.draw(random)
     const { durationMs = drawn.durationMs, latencyMs = drawn.latencyMs, clockSkewMs = 0 } = options
@@ -250,8 +264,10 @@ export class ClusterSearch {
 
   async #run(plan: ClusterPlan, mode: RunMode & Partial<SimulatorSettings>): Promise<UserWorkload> {
     const { signal, onProgress, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
-    onProgress?.(`${plural(this.#coverage.sample.runs, 'run')}${this.#isShrinking ? '; shrinking a violation' : ''}`)
+    const shrinking = this.#attempts === 0 ? '' : `; shrinking a violation, attempt ${this.#attempts}`
+    onProgress?.(`${plural(this.#coverage.sample.runs, 'run')}${shrinking}`)
     await beforeRun?.()
+    this.#onRun?.(this.#index)
     // Let any other code in the process finish its microtasks, which would otherwise run as a node.
     await nextTurn()
     signal?.throwIfAborted()
@@ -302,40 +318,42 @@ export class ClusterSearch {
     return run?.simulator.violation === null ? [describeCountedRefusal(`${refused.text} ${refused.describeEnd?.()}`)] : []
   }
 
+  /** Returns the run to shrink for a violation: the given one, or its exact execution if a shortcut has changed the outcome. */
+  async #confirm(found: UserWorkload): Promise<UserWorkload> {
+    if (!found.tookShortcut) return found
+    const exact = await this.#run(found.simulator.plan, reporting)
+    if (exact.simulator.violation === null) throw new UnsafeShortcut(await this.#findStatefulPackage(exact))
+    return exact.simulator.violation.property === found.simulator.violation?.property ? found : this.#abandonShortcuts(exact)
+  }
+
   async #shrink(found: UserWorkload): Promise<FailedRun> {
     const { defaultRuns } = this.#test.host
-    if (found.tookShortcut) {
-      const exact = await this.#run(found.simulator.plan, reporting)
-      if (exact.simulator.violation === null) throw new UnsafeShortcut(await this.#findStatefulPackage(exact))
-      if (exact.simulator.violation.property !== found.simulator.violation?.property) return this.#shrinkExactly(exact)
-    }
-    this.#isShrinking = true
-    let attempts = 0
     const mayContinue = (events: number): boolean =>
-      attempts++ < defaultRuns &&
-      (events < eventsPerRun.shrinking * defaultRuns || attempts < 60) &&
+      this.#attempts++ < defaultRuns &&
+      (events < eventsPerRun.shrinking * defaultRuns || this.#attempts < 60) &&
       clock.now() < this.#deadlines.shrinking
     const maxEvents = Math.min(maxCandidateEvents, this.#test.options.maxEvents ?? maxCandidateEvents)
-    const { property, message } = found.simulator.violation ?? {}
+    const property = found.simulator.violation?.property
     const mode = { turnsAfterEvents: property === 'noFailure', ...(found.simulator.isCutShort && { maxEvents }) }
-    const shrunk = await shrinkPlan(found, (plan) => this.#run(plan, mode), mayContinue)
+    return this.#report(found, await shrinkPlan(found, (plan) => this.#run(plan, mode), mayContinue))
+  }
+
+  /** Executes a failing run again with a log. It prefers the shrunk run, unless that fails only with a shortcut. */
+  async #report(found: UserWorkload, shrunk: UserWorkload = found): Promise<FailedRun> {
+    const { property = 'a property', message } = found.simulator.violation ?? {}
     for (const { simulator } of [shrunk, found]) {
       const run = await this.#run(simulator.plan, reporting)
       if (run.simulator.violation === null) continue
       await this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
-      return {
-        run,
-        runs: this.#coverage.sample.runs,
-        notes: [...this.#warnings, ...run.history.warnings, ...(await this.#explainRefusals(run))],
-      }
+      return { run, runs: this.#index + 1, notes: [...this.#warnings, ...run.history.warnings, ...(await this.#explainRefusals(run))] }
     }
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
 
-  /** Shrinks a violation that a shortcut hides. A new search might not find it again within the time limit. */
-  #shrinkExactly(found: UserWorkload): Promise<FailedRun> {
+  /** Keeps a violation that a shortcut hides. A new search might not find it again within the time limit. */
+  #abandonShortcuts(found: UserWorkload): UserWorkload {
     this.#isExact = true
-    return this.#shrink(found)
+    return found
   }
 
   /** Different values alone, such as IDs from a global counter, are harmless as long as the same events happen at the same times. */

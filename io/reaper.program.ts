@@ -1,6 +1,7 @@
 /**
  * The reaper's process. Each input line registers (`+`) or releases (`-`) a resource: `+ pid 7`, `- folder /tmp/x`, `+ segment
- * /tmp/x/postmaster.pid`. A PID stands for its process group. At the end of the input, it destroys what is still registered.
+ * /tmp/x/postmaster.pid`. A `pid` stands for its process group, and a `process` only for itself. At the end of the input, it destroys
+ * what is still registered.
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
@@ -18,6 +19,7 @@ process.stdin.setEncoding('utf8').on('data', (chunk: string) => {
 
 process.stdin.on('end', () => {
   destroyAll('pid', (pid) => process.kill(-Number(pid), 'SIGKILL'))
+  destroyAll('process', (pid) => process.kill(Number(pid), 'SIGKILL'))
   destroyAll('segment', removeSegment)
   destroyAll('folder', removeFolder)
   // Remove again in case a dying process wrote more files.

@@ -3,7 +3,7 @@ import { script } from './reaper.embedded.ts'
 
 /**
  * Cleans up the servers that a run started, even if this process is killed. A detached child process, which Ctrl-C does not reach, waits
- * for its stdin to close. It then kills the registered process groups and removes the registered directories and System V shared memory
+ * for its stdin to close. It then kills the registered processes and groups, and removes the directories and System V shared memory
  * segments, which a killed server would leak.
  */
 export class ProcessReaper {
@@ -13,14 +13,15 @@ export class ProcessReaper {
     this.#child = spawn(process.execPath, ['-e', script], { stdio: ['pipe', 'ignore', 'ignore'], detached: true, cwd: '/' })
     this.#child.unref()
     // If the reaper has died, the run should still continue.
+    this.#child.on('error', () => {})
     this.#child.stdin?.on('error', () => {})
   }
 
-  register(kind: 'pid' | 'segment' | 'folder', name: string | number): void {
+  register(kind: 'pid' | 'process' | 'segment' | 'folder', name: string | number): void {
     this.#child.stdin?.write(`+ ${kind} ${name}\n`)
   }
 
-  release(kind: 'pid' | 'folder', name: string | number): void {
+  release(kind: 'pid' | 'process' | 'folder', name: string | number): void {
     this.#child.stdin?.write(`- ${kind} ${name}\n`)
   }
 

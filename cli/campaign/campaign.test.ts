@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { type BatchCoverage, createCoverage } from '../../cluster/coverage.ts'
+import type { ClusterPlan } from '../../cluster/engine/plan.ts'
+import { usableCores } from '../jobs/cores.ts'
 import { Campaign, type CampaignPlan, type CampaignRunner } from './campaign.ts'
 import type { CampaignJob, CampaignOutcome } from './job.ts'
+import { defaultProcessCount } from './runners.ts'
 
 function pass({ first, end }: CampaignJob, facts: Partial<BatchCoverage> = {}): CampaignOutcome {
   const coverage = { ...createCoverage([]), warnings: [], unusedOptions: [], addresses: {}, ...facts }
@@ -9,8 +12,12 @@ function pass({ first, end }: CampaignJob, facts: Partial<BatchCoverage> = {}): 
   return { coverage, elapsedMs: 100 * (end - first) }
 }
 
-function violate({ seed, first }: CampaignJob): CampaignOutcome {
-  return { ending: { violation: { seed, runs: first + 1, property: 'safe', replay: '', message: '', stack: undefined, html: undefined } } }
+function violate({ seed, first }: CampaignJob, unshrunk?: { failingPlan: ClusterPlan }): CampaignOutcome {
+  return {
+    ending: {
+      violation: { ...unshrunk, seed, runs: first + 1, property: 'safe', replay: '', message: '', stack: undefined, html: undefined },
+    },
+  }
 }
 
 /** Runs a campaign on three workers, which finish in reverse order. `total` is the coverage that it submits for a pass. */
@@ -53,6 +60,27 @@ describe('a campaign', () => {
       expect((await run((job) => (job.first === 0 ? pass(job) : job.first === 30 ? violate(job) : { ending }))).reported).toEqual([31])
     },
   )
+
+  it.each<[string, CampaignOutcome | undefined, number[]]>([
+    ['succeeds', undefined, [1, 1]],
+    ['gets stuck', { failed: 'stuck' }, [1]],
+    ['meets an error', { ending: { error: 'impure' } }, [1]],
+  ])('keeps a violation, and goes on with the other seeds, if shrinking %s', async (_, outcome, announced) => {
+    const failingPlan = { seed: 1, nodes: 1, latencyMs: 1, quietMs: 1, steps: [] }
+    const jobs: CampaignJob[] = []
+    const answer = (job: CampaignJob): CampaignOutcome => {
+      jobs.push(job)
+      if (job.failingPlan !== undefined) return outcome ?? violate(job)
+      return job.seed === 1 ? violate(job, { failingPlan }) : pass(job)
+    }
+    expect(await run(answer, { seeds: [1, 2] })).toMatchObject({ announced, reported: [1], failure: undefined })
+    expect(jobs.filter((job) => job.failingPlan)).toHaveLength(1)
+    expect(jobs.findIndex((job) => job.failingPlan)).toBeLessThan(jobs.findIndex(({ end }) => end === 200))
+  })
+
+  it('starts only as many processes as fit into memory', () => {
+    expect([2 ** 28, 2 ** 30, 2 ** 50].map(defaultProcessCount)).toEqual([1, 1, usableCores()])
+  })
 
   it('discards the runs that took an unsafe shortcut', async () => {
     const { total } = await run((job) => (job.isExact || job.first < 100 ? pass(job) : { ending: { needsExactRuns: true } }))

@@ -4,6 +4,8 @@
  * A campaign has three stages: one batch for each seed measures the time scales, further batches make the other runs, and a last job judges
  * the merged coverage. A run does not depend on the batch that contains it, so batches can be sized by the speed of the workers. The ending
  * of a seed is that of its earliest batch, and is final once all batches before that one have finished.
+ *
+ * A violation is shrunk by a job of its own, so that the campaign has it even if shrinking never finishes.
  */
 import { randomUUID } from 'node:crypto'
 import { type BatchCoverage, mergeCoverage } from '../../cluster/coverage.ts'
@@ -29,7 +31,7 @@ export interface CampaignPlan {
   readonly warnings: readonly string[]
   readonly signal: AbortSignal
   onProgress(runs: number): void
-  /** Receives each violation that is the earliest of its seed so far. */
+  /** Receives each violation that is the earliest of its seed so far, and again once it is shrunk. */
   onViolation(violation: CampaignViolation): void
 }
 
@@ -79,6 +81,8 @@ export class Campaign {
       await this.#runStage(jobs)
       if (this.#ending !== undefined || this.failure !== undefined || this.#plan.signal.aborted) break
     }
+    // The search may have ended before its violations were shrunk.
+    if (this.violations.size > 0 && this.failure === undefined && !this.#plan.signal.aborted) await this.#runStage([])
     if (this.#ending === undefined || 'violation' in this.#ending) return
     if ('error' in this.#ending) throw badOption(this.#ending.error)
     this.#mode = { isExact: true, statefulPackage: this.#ending.statefulPackage }
@@ -123,12 +127,34 @@ export class Campaign {
   }
 
   #takeBatch(search: SeedSearch, size: number): CampaignJob {
-    const { seed, scales, next: first } = search
+    const first = search.next
     search.next = Math.min(first + size, this.#plan.runs)
-    return { campaignId: this.#id, seed, first, end: search.next, scales, ...this.#mode, needsHtml: this.#plan.needsHtml }
+    return this.#createJob(search, first, search.next)
   }
 
-  async #runStage(jobs: Iterable<CampaignJob>): Promise<void> {
+  #createJob({ seed, scales }: Pick<SeedSearch, 'seed' | 'scales'>, first: number, end: number): CampaignJob {
+    return { campaignId: this.#id, seed, first, end, scales, ...this.#mode, needsHtml: this.#plan.needsHtml }
+  }
+
+  /** Yields the batches, and before each the jobs that shrink new violations. */
+  *#addShrinking(batches: Iterable<CampaignJob>): Generator<CampaignJob> {
+    const handedOut = new Set<CampaignViolation>()
+    const rest = batches[Symbol.iterator]()
+    for (;;) {
+      for (const violation of this.violations.values()) {
+        const { runs, failingPlan, shrinkingError } = violation
+        if (failingPlan === undefined || shrinkingError !== undefined || handedOut.has(violation)) continue
+        handedOut.add(violation)
+        yield { ...this.#createJob(violation, runs - 1, runs), failingPlan }
+      }
+      const next = rest.next()
+      if (next.done) return
+      yield next.value
+    }
+  }
+
+  async #runStage(batches: Iterable<CampaignJob>): Promise<void> {
+    const jobs = this.#addShrinking(batches)
     const pending = new Map<number, CampaignJob>()
     function* trackJobs(): Generator<CampaignJob> {
       let index = 0
@@ -144,12 +170,24 @@ export class Campaign {
       const job = pending.get(index) as CampaignJob
       const search = this.#searches.find(({ seed }) => seed === job.seed) as SeedSearch
       pending.delete(index)
+      if (job.failingPlan !== undefined) return this.#recordShrinking(job, outcome)
       if (search.ending !== undefined && search.ending.first < job.first) return
       if ('failed' in outcome) this.failure ??= outcome.failed
       else this.#record(search, job, outcome)
       if (hasEnded(search) && (this.#plan.failFast || !('violation' in (search.ending ?? {})))) this.#ending ??= search.ending
       if (this.#ending !== undefined || this.failure !== undefined || this.#searches.every(hasEnded)) stop.abort()
     })
+  }
+
+  /** Replaces a violation with its shrunk form. If shrinking has failed, the violation stays as it is, and the other seeds go on. */
+  #recordShrinking({ seed, failingPlan }: CampaignJob, outcome: CampaignOutcome): void {
+    const found = this.violations.get(seed)
+    if (found === undefined || found.failingPlan !== failingPlan) return
+    const ending = 'failed' in outcome ? { error: outcome.failed } : (outcome.ending as SearchEnding)
+    if ('violation' in ending) {
+      this.violations.set(seed, ending.violation)
+      this.#plan.onViolation(ending.violation)
+    } else this.violations.set(seed, { ...found, shrinkingError: 'error' in ending ? ending.error : 'the run did not fail again' })
   }
 
   #record(search: SeedSearch, { first, end }: CampaignJob, { coverage, scales, elapsedMs, ending, pass }: BatchReport): void {

@@ -32,7 +32,10 @@ describe('check with a campaign', () => {
     expect([one.status, three.status, three.document.violations]).toEqual([1, 1, one.document.violations])
     const [{ runs, replay, message }] = one.document.violations
     expect(runs).toBeGreaterThan(60)
-    expect(one.stderr).toBe(`seed 1, run ${runs}: intact is violated; replay: '${replay}'\n`)
+    expect(one.stderr.trimEnd().split('\n')).toEqual([
+      expect.stringContaining(`seed 1, run ${runs}: intact is violated (before shrinking); replay: 'c1.`),
+      `seed 1, run ${runs}: intact is violated; replay: '${replay}'`,
+    ])
     expect(readFileSync(locate('../report.html'), 'utf8')).toContain('<html')
     expect(spawnSync(process.execPath, [locate('replay.mjs'), replay], { cwd: locate('..'), encoding: 'utf8' }).stdout).toBe(`${message}\n`)
   })
@@ -82,6 +85,40 @@ describe('check with a campaign', () => {
     let signals = 0
     const { status, stdout } = await start(argv, locate('.'), (text, kill) => text.includes('replay') && signals++ === 0 && kill('SIGINT'))
     expect([status, stdout]).toEqual([130, expect.stringMatching(/^seed 1, run \d+: intact is violated.*it was interrupted/s)])
+  })
+
+  it('reports a violation if it is interrupted while shrinking', async () => {
+    // The tenth execution belongs to shrinking, and never begins.
+    const { locate } = setUpObjects(`always: { few: (_, history) => history.length < 4 }, beforeRun: (() => {
+      let runs = 0
+      return () => ++runs === 10 && new Promise(() => console.log('waiting'))
+    })()`)
+    const argv = ['check', './campaign.mjs', '--workers', '1', '--json']
+    const { status, stdout } = await start(argv, locate('.'), (text, kill) => text.includes('waiting') && kill('SIGINT'))
+    expect([status, JSON.parse(stdout).violations]).toMatchObject([130, [{ replay: expect.stringMatching(/^c1/), isShrunk: false }]])
+  })
+
+  describe('whose node loops forever', () => {
+    const campaign = `import fs from 'node:fs'
+      const ids = JSON.stringify([process.pid, process.ppid])
+      let starts = 0
+      // The first three runs are executed twice.
+      export default { nodes: 1, start() { if (++starts === 7) for (fs.writeFileSync('ids', ids); ; ); } }`
+    const isRunning = (pid: number): boolean =>
+      /^\s*[^Z\s]/.test(spawnSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' }).stdout)
+
+    it.each([false, true])('leaves no process behind (campaign killed: %s)', async (isKilled) => {
+      const { locate, check } = setUp({ 'campaign.mjs': campaign })
+      const result = check('--time 1s --seed 5')
+      const readIds = (): [number, number] => JSON.parse(readFileSync(locate('../ids'), 'utf8'))
+      await expect.poll(readIds).toHaveLength(2)
+      const [child, parent] = readIds()
+      expect(isRunning(child)).toBe(true)
+      if (isKilled) process.kill(parent, 'SIGKILL')
+      else
+        expect(await result).toMatchObject({ status: 3, document: { summary: expect.stringContaining('seed 5, run 4 made no progress') } })
+      await expect.poll(() => isRunning(child)).toBe(false)
+    })
   })
 
   it('rejects flags and options that do not apply', () => {

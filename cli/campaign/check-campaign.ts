@@ -5,13 +5,12 @@ import type { Command as Commander } from 'commander'
 import { createSample } from '../../cluster/engine/sample.ts'
 import { type ClusterResult, validateClusterOptions } from '../../cluster/options.ts'
 import { badOption, isUserError, type UserError } from '../../core/errors.ts'
-import { formatCount, plural } from '../../core/text/quantities.ts'
+import { plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import { rejectOptions } from '../commands/driver-options.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io } from '../io.ts'
 import { QueueOutageError } from '../jobs/connection.ts'
-import { usableCores } from '../jobs/cores.ts'
 import { parseSeeds } from '../jobs/expand-sweep.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
 import type { LoadedCampaign } from '../loading/campaign-file.ts'
@@ -20,8 +19,8 @@ import { createCommandProgress, silentProgress } from '../output/progress.ts'
 import { applyFailOnWarning, type WarningFlags } from '../output/warnings.ts'
 import { parseDuration } from '../quantities.ts'
 import { Campaign, type CampaignPlan } from './campaign.ts'
-import type { CampaignViolation } from './job.ts'
-import { createLocalCampaignRunner, createQueueCampaignRunner } from './runners.ts'
+import { type CampaignViolation, describeRun } from './job.ts'
+import { createLocalCampaignRunner, createQueueCampaignRunner, defaultProcessCount } from './runners.ts'
 
 interface CampaignFlags extends WarningFlags {
   readonly runs?: number
@@ -43,7 +42,13 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, comman
   const { options, parts } = loaded
   const settings = resolveSettings(file, loaded, command)
   const flags = command.opts<CampaignFlags>()
-  const { html = options.html, failOnWarning = options.failOnWarning ?? false, json = false, queue, workers = usableCores() } = flags
+  const {
+    html = options.html,
+    failOnWarning = options.failOnWarning ?? false,
+    json = false,
+    queue,
+    workers = defaultProcessCount(),
+  } = flags
   const io = redirectForOutputs(baseIo, [['--html', html]], json)
   // As in a test, the folder of the option `html` need not exist.
   if (html !== undefined && flags.html === undefined) mkdirSync(dirname(resolve(io.cwd, html)), { recursive: true })
@@ -55,15 +60,18 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, comman
     io.cwd,
   )
   const snapshot = takeSnapshot(parts)
-  const runner =
-    queue === undefined ? createLocalCampaignRunner(file, snapshot, workers) : await createQueueCampaignRunner(file, snapshot, queue, io)
-
   const progress = options.quiet ? silentProgress() : createCommandProgress(json, io)
+  const runner =
+    queue === undefined
+      ? createLocalCampaignRunner(file, snapshot, workers, progress.show)
+      : await createQueueCampaignRunner(file, snapshot, queue, io)
+
   const { signal, end } = handleInterrupts(io, progress, 'the campaign')
   const onProgress = (runs: number): void => progress.show(plural(runs, 'run'))
   const onViolation = (violation: CampaignViolation): void => {
     progress.clear()
-    io.stderr.write(`${describeRun(violation)}: ${visible(`${violation.property} is violated; replay: '${violation.replay}'`)}\n`)
+    const stage = violation.failingPlan === undefined ? '' : ' (before shrinking)'
+    io.stderr.write(`${describeRun(violation)}: ${visible(`${violation.property} is violated${stage}; replay: '${violation.replay}'`)}\n`)
   }
   const campaign = new Campaign({ ...settings, needsHtml: html !== undefined, signal, onProgress, onViolation }, runner)
   let error: UserError | undefined
@@ -81,7 +89,11 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, comman
   const violations = settings.seeds.flatMap((seed) => campaign.violations.get(seed) ?? [])
   const verdict = violations.length > 0 ? 'violated' : campaign.pass === undefined ? 'inconclusive' : 'holds'
   const result = campaign.pass ?? summarizeFindings(campaign, signal.aborted ? 'it was interrupted' : (error?.message ?? campaign.failure))
-  const document = { verdict, violations: violations.map(({ html: _, ...violation }) => violation), ...result }
+  const document = {
+    verdict,
+    violations: violations.map(({ html: _, failingPlan, ...violation }) => ({ ...violation, isShrunk: failingPlan === undefined })),
+    ...result,
+  }
   if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
   else if (verdict !== 'holds' || !options.quiet) io.stdout.write(`${[...violations.map(formatViolation), result.summary].join('\n\n')}\n`)
   if (html !== undefined && violations[0]?.html !== undefined) saveText(violations[0].html, html, io, '--html')
@@ -128,12 +140,9 @@ function summarizeFindings({ coverage, violations }: Campaign, reason: string | 
   return { ...sample, untested: [], warnings: [], summary }
 }
 
-function describeRun({ seed, runs }: CampaignViolation): string {
-  return `seed ${seed}, run ${formatCount(runs)}`
-}
-
 function formatViolation(violation: CampaignViolation): string {
-  const { message, stack } = violation
+  const { message, stack, shrinkingError = 'the campaign ended first' } = violation
   const cause = stack === undefined ? '' : `\ncause: ${String(stack).split('\n').map(visible).join('\n')}`
-  return `${describeRun(violation)}: ${message}${cause}`
+  const note = violation.failingPlan === undefined ? '' : `\nnote: This run was not shrunk: ${visible(shrinkingError)}.`
+  return `${describeRun(violation)}: ${message}${note}${cause}`
 }

@@ -1,8 +1,10 @@
 /** The jobs of a campaign and their outcomes. They are JSON data, and name no code or files. */
 import { basename } from 'node:path'
 import type { BatchCoverage } from '../../cluster/coverage.ts'
+import type { ClusterPlan } from '../../cluster/engine/plan.ts'
 import type { ScaleMeasurements } from '../../cluster/engine/time-scales.ts'
 import type { ClusterResult } from '../../cluster/options.ts'
+import { formatCount } from '../../core/text/quantities.ts'
 import type { Failed, Topic } from '../jobs/queue.ts'
 import type { WithLateFiles } from '../jobs/snapshot.ts'
 import type { SourceDigests } from '../loading/source-digests.ts'
@@ -23,6 +25,8 @@ export interface CampaignJob {
   readonly needsHtml: boolean
   /** The coverage of the whole campaign. If it is present, the runs have been made, and the job judges the pass. */
   readonly total?: BatchCoverage
+  /** The plan with which the run `first` has failed. If it is present, the job shrinks it. */
+  readonly failingPlan?: ClusterPlan
 }
 
 export interface CampaignViolation {
@@ -35,6 +39,10 @@ export interface CampaignViolation {
   /** The stack of the error that a node or a property threw. */
   readonly stack: string | undefined
   readonly html: string | undefined
+  /** The plan of the run, as long as it has not been shrunk. */
+  readonly failingPlan?: ClusterPlan
+  /** The reason why the run could not be shrunk. */
+  readonly shrinkingError?: string
 }
 
 /** The event that ends the search of a seed: a violation, a rejection of the test, or an `UnsafeShortcut`. */
@@ -61,6 +69,13 @@ export interface CampaignTask {
   /** The digests that the file and its imports must have. */
   readonly edition: SourceDigests
   readonly job: CampaignJob
+}
+
+/** The growth since its first job at which a process asks to be replaced. */
+export const maxGrowthBytes: number = 2 ** 29
+
+export function describeRun({ seed, runs }: Pick<CampaignViolation, 'seed' | 'runs'>): string {
+  return `seed ${seed}, run ${formatCount(runs)}`
 }
 
 export function campaignTopic(file: string): Topic {

@@ -5,32 +5,38 @@ import { drawDiagram, drawHtmlReport } from '../../api/clusters/drawing.ts'
 import { createHost } from '../../api/clusters/host.ts'
 import { fileReadListeners } from '../../cluster/file-reads.ts'
 import { ClusterError } from '../../cluster/report.ts'
-import { ClusterSearch, UnsafeShortcut, withClusterTest } from '../../cluster/search.ts'
+import { ClusterSearch, type FailedRun, UnsafeShortcut, withClusterTest } from '../../cluster/search.ts'
 import type { ClusterTest } from '../../cluster/user-workload.ts'
 import { clock } from '../../core/clock.ts'
 import { isUserError, thrownText } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { listAncestors } from '../../io/ancestors.ts'
+import type { Heartbeat } from '../jobs/heartbeat.ts'
 import { digestLateFile } from '../jobs/snapshot.ts'
 import { campaignKind } from '../loading/campaign-file.ts'
 import { loadDefaultExport } from '../loading/default-export.ts'
 import { sourceFilesOf } from '../loading/import-graph.ts'
 import { digestSources, findChangedFiles } from '../loading/source-digests.ts'
-import type { BatchReport, CampaignJob, CampaignOutcome, CampaignTask } from './job.ts'
-
-/** A process that has grown by this much since its first job asks to be replaced. */
-const maxGrowthBytes = 2 ** 29
+import {
+  type BatchReport,
+  type CampaignJob,
+  type CampaignOutcome,
+  type CampaignTask,
+  type CampaignViolation,
+  describeRun,
+  maxGrowthBytes,
+} from './job.ts'
 
 type JobHandler = (job: CampaignJob) => Promise<CampaignOutcome>
 
 let handler: JobHandler | undefined
 
-export async function runCampaignTask(task: CampaignTask, cwd: string): Promise<CampaignOutcome> {
-  handler ??= await loadCampaign(task, cwd)
+export async function runCampaignTask(task: CampaignTask, cwd: string, heartbeat: Heartbeat): Promise<CampaignOutcome> {
+  handler ??= await loadCampaign(task, cwd, heartbeat)
   return handler(task.job)
 }
 
-async function loadCampaign({ campaign, edition }: CampaignTask, cwd: string): Promise<JobHandler> {
+async function loadCampaign({ campaign, edition }: CampaignTask, cwd: string, heartbeat: Heartbeat): Promise<JobHandler> {
   const options = await loadDefaultExport(campaign, cwd, campaignKind, { isOnlyFile: true })
   const parts = sourceFilesOf(resolve(cwd, campaign))
   const changed = findChangedFiles(edition, digestSources(parts))
@@ -49,13 +55,13 @@ async function loadCampaign({ campaign, edition }: CampaignTask, cwd: string): P
   let test: ClusterTest | undefined
   let firstBytes: number | undefined
   const run = async (job: CampaignJob): Promise<BatchReport> => {
-    if (test !== undefined) return runJob(test, job)
+    if (test !== undefined) return runJob(test, job, heartbeat)
     const host = await createHost(options, [main])
     // Loaded packages hold on to the sandbox's functions, so it is never closed.
     test = await new Promise<ClusterTest>((open, reject) => {
       withClusterTest(options, host, (opened) => new Promise(() => open(opened))).catch(reject)
     })
-    return runJob(test, job)
+    return runJob(test, job, heartbeat)
   }
   return async (job) => {
     const report = await run(job).catch((error: unknown): BatchReport => {
@@ -69,14 +75,21 @@ async function loadCampaign({ campaign, edition }: CampaignTask, cwd: string): P
   }
 }
 
-async function runJob(test: ClusterTest, job: CampaignJob): Promise<BatchReport> {
-  const { seed, first, end, needsHtml, total } = job
-  const search = new ClusterSearch({ ...test, options: { ...test.options, seed } }, job)
+async function runJob(test: ClusterTest, job: CampaignJob, heartbeat: Heartbeat): Promise<BatchReport> {
+  const { seed, first, end, total, failingPlan } = job
+  let attempts = 0
+  const onRun = (index: number): void =>
+    heartbeat.begin(describeRun({ seed, runs: index + 1 }) + (failingPlan === undefined ? '' : `, shrinking attempt ${++attempts}`))
+  const search = new ClusterSearch({ ...test, options: { ...test.options, seed }, onEvent: heartbeat.beat }, { ...job, onRun })
   if (total !== undefined) return { pass: await search.concludeCampaign(total, end) }
+  if (failingPlan !== undefined) return { ending: { violation: await describeViolation(await search.shrinkRun(first, failingPlan), job) } }
   const startedMs = clock.wall()
   const { failed, ...measured } = await search.runBatch(first, end)
   if (failed === undefined) return { ...measured, elapsedMs: clock.wall() - startedMs }
+  return { ...measured, ending: { violation: { ...(await describeViolation(failed, job)), failingPlan: failed.run.simulator.plan } } }
+}
+
+async function describeViolation(failed: FailedRun, { seed, needsHtml }: CampaignJob): Promise<CampaignViolation> {
   const { runs, property, replay, message, cause } = new ClusterError(failed, await drawDiagram(failed))
-  const html = needsHtml ? await drawHtmlReport(failed) : undefined
-  return { ...measured, ending: { violation: { seed, runs, property, replay, message, stack: Object(cause).stack, html } } }
+  return { seed, runs, property, replay, message, stack: Object(cause).stack, html: needsHtml ? await drawHtmlReport(failed) : undefined }
 }

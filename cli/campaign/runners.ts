@@ -4,30 +4,48 @@
  * The jobs run in processes. In a worker thread, a program would see another `process`, standard output and `isMainThread` than it does in
  * production, and in the test that replays its failure.
  */
+import { memoryLimit } from '../../checker/internal.ts'
+import { clamp } from '../../core/collections.ts'
 import type { Io } from '../io.ts'
 import { openQueue } from '../jobs/connection.ts'
 import type { JobService } from '../jobs/consumer.ts'
+import { usableCores } from '../jobs/cores.ts'
 import { ThreadRunner } from '../jobs/job-runner.ts'
 import { maxTries } from '../jobs/queue.ts'
 import { compareLateFiles, type FileSnapshot } from '../jobs/snapshot.ts'
 import { submit } from '../jobs/submit.ts'
-import { TaskThread, type ThreadOptions } from '../jobs/task-thread.ts'
+import { TaskThread, type ThreadOptions, type WorkerTask } from '../jobs/task-thread.ts'
 import { commandText } from '../output/command-text.ts'
 import { packageBuild } from '../package.ts'
 import type { CampaignRunner } from './campaign.ts'
-import { type CampaignJob, type CampaignOutcome, type CampaignTask, campaignTopic } from './job.ts'
+import { type CampaignJob, type CampaignOutcome, type CampaignTask, campaignTopic, maxGrowthBytes } from './job.ts'
 
 const threadOptions: ThreadOptions = { processOutput: 'pipe', tries: maxTries }
 /** The time for which a queue worker keeps a process for the next job of its campaign. */
 const maxIdleMs = 10_000
+/** The memory to allow for a process after its first job. */
+const startBytes = 2 ** 28
+
+/** Returns the default number of processes: one per core, as far as all can grow to their limit in the memory of the machine or container. */
+export function defaultProcessCount(memoryBytes: number = memoryLimit({})): number {
+  return clamp(Math.floor(memoryBytes / (startBytes + maxGrowthBytes)), 1, usableCores())
+}
 
 /** Returns whether a process must be replaced after a job. A sandbox that has refused an operation would reject all later runs. */
 function needsRestart(outcome: CampaignOutcome): boolean {
   return 'failed' in outcome || outcome.hasLeakedMemory === true || 'error' in (outcome.ending ?? {})
 }
 
-export function createLocalCampaignRunner(file: string, { parts, edition }: FileSnapshot, workers: number): CampaignRunner {
-  const pool = new ThreadRunner<CampaignTask, CampaignOutcome>(workers, { ...threadOptions, needsRestart })
+export function createLocalCampaignRunner(
+  file: string,
+  { parts, edition }: FileSnapshot,
+  workers: number,
+  onShrinking: (progress: string) => void,
+): CampaignRunner {
+  const onActivity = (activity: string, task: WorkerTask): void => {
+    if ('campaign' in task && task.job.failingPlan !== undefined) onShrinking(activity)
+  }
+  const pool = new ThreadRunner<CampaignTask, CampaignOutcome>(workers, { ...threadOptions, needsRestart, onActivity })
   const digests = new Map<string, string>()
   function* createTasks(jobs: Iterable<CampaignJob>): Generator<CampaignTask> {
     for (const job of jobs) yield { campaign: file, edition, job }
@@ -68,7 +86,8 @@ export function createCampaignHandler(file: string): JobService['run'] {
     const outcome = await thread.run<CampaignOutcome>({ campaign: file, edition, job }, signal)
     if (outcome === null || needsRestart(outcome)) await end()
     else idle.set(thread, { campaignId: job.campaignId, timer: setTimeout(end, maxIdleMs).unref() })
-    const subject = job.total === undefined ? `seed ${job.seed}, runs ${job.first + 1} to ${job.end}` : 'summary'
+    const runs = job.failingPlan === undefined ? `runs ${job.first + 1} to ${job.end}` : `shrinking run ${job.end}`
+    const subject = job.total === undefined ? `seed ${job.seed}, ${runs}` : 'summary'
     return outcome && { outcome, line: `${file}: ${subject}: ${describeOutcome(outcome)}`, hasVerdict: !('failed' in outcome) }
   }
 }

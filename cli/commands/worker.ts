@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { UserError } from '../../core/errors.ts'
-import { createCampaignHandler } from '../campaign/runners.ts'
+import { createCampaignHandler, defaultProcessCount } from '../campaign/runners.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io } from '../io.ts'
 import { OutageMonitor, openQueue, tryCleanup } from '../jobs/connection.ts'
@@ -57,13 +57,14 @@ function addModulePath(names: readonly string[], { modulePath }: Flags): readonl
   return names.map((name) => (specifications.includes(name) ? foldOptions(name, { modulePath }) : name))
 }
 
-async function runWorker(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
+async function runWorker(names: readonly string[], { queue, histories = false, workers }: Flags, io: Io): Promise<number> {
   const build = packageBuild()
   const count = names.length + (histories ? 1 : 0)
   if (count === 0) throw new UserError('bad-option', 'nothing to check; specify a model, or add --histories')
   const sources: (WorkerSource & { readonly name: string })[] = []
   for (const name of names) sources.push({ name, ...(await loadInThread(name)) })
-  const slots = Math.max(1, Math.floor(fitThreads(workers * count, io) / count))
+  const wanted = workers ?? (sources.some(({ topic }) => topic.noun === 'campaign') ? defaultProcessCount() : usableCores())
+  const slots = Math.max(1, Math.floor(fitThreads(wanted * count, io) / count))
   const factories = { model: createCheckHandler, specification: createHistoryHandler, campaign: createCampaignHandler }
   const services = sources.map((source): JobService => ({ ...source, run: factories[source.topic.noun](source.name, slots * count) }))
   if (histories)

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
-import { usableCores } from './cores.ts'
+import { freeCores, usableCores } from './cores.ts'
 
 const all = availableParallelism()
 
@@ -33,4 +33,8 @@ it.each([
   } finally {
     rmSync(folder, { recursive: true })
   }
+})
+
+it('a container keeps its cores as long as a busy host has that many idle', () => {
+  expect([freeCores(100 + all, 100), freeCores(100, 120)]).toEqual([usableCores(), 1])
 })

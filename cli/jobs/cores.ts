@@ -1,6 +1,6 @@
 /** Determines how many threads to use. */
 import { readFileSync } from 'node:fs'
-import { availableParallelism, loadavg } from 'node:os'
+import { availableParallelism, cpus, loadavg } from 'node:os'
 import { memoryLimit } from '../../checker/internal.ts'
 import { clamp } from '../../core/collections.ts'
 import type { Io } from '../io.ts'
@@ -45,8 +45,9 @@ function readText(file: string): string {
 }
 
 /** Returns the number of usable cores that are idle according to the load average. At least 1. */
-export function freeCores(): number {
-  return Math.min(usableCores(), Math.max(1, Math.round(availableParallelism() - (loadavg()[0] as number))))
+export function freeCores(hostCores: number = cpus().length || availableParallelism(), load: number = loadavg()[0] as number): number {
+  // The load is that of the host, even in a container, so it is compared with all cores of the host.
+  return clamp(Math.round(hostCores - load), 1, usableCores())
 }
 
 /**

@@ -3,10 +3,12 @@ import { type ChildProcess, fork } from 'node:child_process'
 import type { EventEmitter } from 'node:events'
 import { type MessagePort, Worker } from 'node:worker_threads'
 import type { WalkOrder } from '../../checker/internal.ts'
+import { ProcessReaper } from '../../io/reaper.ts'
 import type { CampaignTask } from '../campaign/job.ts'
 import type { HistoryTask } from '../commands/verify/remote-job.ts'
 import type { SourceDigests } from '../loading/source-digests.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
+import { type HeartbeatMessage, Watchdog } from './heartbeat.ts'
 import type { Failed } from './queue.ts'
 
 /** A task loads a model or a queue worker's source (see `loadSource`), runs a part of a check or campaign, or verifies a history. */
@@ -34,7 +36,12 @@ export interface ThreadOptions {
   readonly processOutput?: 'pipe' | 'ignore'
   /** The number of threads that may die on a task before it fails; 1 by default. */
   readonly tries?: number
+  /** Receives the activity in each heartbeat of a task. */
+  readonly onActivity?: (activity: string, task: WorkerTask) => void
 }
+
+/** Kills the child processes if this process is killed. A busy child would not notice that its parent is gone. */
+let reaper: ProcessReaper | undefined
 
 /** A thread that runs one task at a time. It starts on demand, and is replaced if it exits. */
 export class TaskThread {
@@ -45,7 +52,7 @@ export class TaskThread {
     this.#options = options
   }
 
-  /** Runs a task. Returns `Failed` if the thread dies, or `null` if the signal aborts, which terminates the thread. */
+  /** Runs a task. Returns `Failed` if the thread dies or is stuck, or `null` if the signal aborts, which terminates the thread. */
   async run<Result>(task: WorkerTask, signal: AbortSignal, ports: readonly MessagePort[] = []): Promise<Result | Failed | null> {
     for (let triesLeft = this.#options.tries ?? 1; !signal.aborted; ) {
       const reply = await this.#send<Result>(task, signal, ports)
@@ -63,18 +70,33 @@ export class TaskThread {
     else if (thread?.kill('SIGKILL')) await new Promise((resolve) => thread.once('exit', resolve))
   }
 
-  #send<Result>(task: WorkerTask, signal: AbortSignal, ports: readonly MessagePort[]): Promise<{ readonly result: Result } | Failed> {
+  #send<Result>(
+    task: WorkerTask,
+    signal: AbortSignal,
+    ports: readonly MessagePort[],
+  ): Promise<{ readonly result: Result | Failed } | Failed> {
     this.#thread ??= this.#start()
     const thread = this.#thread
     const events: EventEmitter = thread
     return new Promise((resolve) => {
-      const finish = (reply: { readonly result: Result } | Failed): void => {
+      const finish = (reply: { readonly result: Result | Failed } | Failed): void => {
         events.off('message', onMessage).off('error', onError).off('exit', onExit)
         signal.removeEventListener('abort', abort)
+        watchdog.stop()
         if ('failed' in reply) this.#thread = null
         resolve(reply)
       }
-      const onMessage = (result: Result): void => finish({ result })
+      // Another try would get stuck again, so the failure is the task's result.
+      const watchdog = new Watchdog((failed) => {
+        events.off('exit', onExit)
+        void this.end().then(() => finish({ result: { failed } }))
+      })
+      const onMessage = (message: object): void => {
+        if ('activity' in message) {
+          watchdog.receive(message as HeartbeatMessage)
+          this.#options.onActivity?.(String(message.activity), task)
+        } else finish({ result: message as Result })
+      }
       const onError = (error: Error): void => finish({ failed: `${noResult}: ${error.message}` })
       const onExit = (): void => finish({ failed: noResult })
       const abort = (): void => void this.end()
@@ -92,6 +114,12 @@ export class TaskThread {
     if (processOutput === undefined) return new Worker(entry)
     const child = fork(entry, { stdio: ['ignore', processOutput, processOutput, 'ipc'], serialization: 'advanced' })
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => process.stderr.write(chunk))
+    const { pid } = child
+    if (pid !== undefined) {
+      reaper ??= new ProcessReaper()
+      reaper.register('process', pid)
+      child.once('exit', () => reaper?.release('process', pid))
+    }
     // A failure to send may arrive after the exit has been reported.
     return child.on('error', () => {})
   }
