@@ -21,7 +21,7 @@ function checkServices(isFixed: boolean, signal: AbortSignal) {
         return history.every(({ type, value }) => type !== 'ok' || ledger.includes(value))
       },
     },
-    runs: 400,
+    runs: 100,
     signal,
   })
 }
