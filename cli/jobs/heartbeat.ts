@@ -3,7 +3,7 @@ import { clock } from '../../core/clock.ts'
 
 const intervalMs = 1000
 /** The number of intervals without a heartbeat after which a child counts as stuck. */
-const maxMissedBeats = 30
+const maxMissedBeats = 20
 
 export interface HeartbeatMessage {
   /** What the child is working on, such as `seed 1, run 7`. */
