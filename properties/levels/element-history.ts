@@ -106,8 +106,11 @@ export class ElementHistory {
   readonly #collections = new Map<string, Collection>()
   readonly #olderUpdates = new Map<Update, ReadonlySet<Update>>()
 
-  /** @param copyOrder assigns each copy in a log to one append. Without it, any append of the value may have added any copy */
-  constructor(problem: Problem, { versions }: LevelOptions, copyOrder?: CopyOrder) {
+  /**
+   * @param copyOrder assigns each copy in a log to one append. Without it, any append of the value may have added any copy
+   * @param isCausal whether to find sources and causal order, which is most of the work. Otherwise `steps` stays empty
+   */
+  constructor(problem: Problem, { versions }: LevelOptions, copyOrder?: CopyOrder, isCausal = true) {
     this.problem = problem
     this.isLog = problem.spec.operations === log.operations
     this.#hasLists = this.isLog || problem.operations.some(({ f }) => f === 'read')
@@ -120,10 +123,11 @@ export class ElementHistory {
         for (const element of history.elements) collection.elements.push(element)
       }
     }
+    for (const [read, values] of valuesByRead) this.#listElements(read, values)
+    if (!isCausal) return
     const observed = new Map<Operation['process'], Map<Update, Read>>()
-    for (const [read, values] of valuesByRead) {
+    for (const read of this.reads.values()) {
       const known = getOrMake(observed, read.operation.process, () => new Map<Update, Read>())
-      this.#listElements(read, values)
       this.#findSources(read, known)
     }
     for (const session of groupsOf(steps, ({ operation }) => operation.process).values()) linkSteps(session)

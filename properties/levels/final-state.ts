@@ -146,9 +146,8 @@ function createElementCheck(problem: Problem, finals: FinalReads, options: Level
   const finalReads = new Set(finals.objects.flatMap(({ reads }) => reads))
   const operations = problem.operations.filter((operation) => isCausal || !spec.observers.has(operation.f) || finalReads.has(operation))
   // The state of a custom specification need not be the list that its reads return.
-  const history = new ElementHistory({ ...problem, operations, initial: isSetOrLog(spec) ? problem.initial : [] }, options, 'end')
-  const doubt =
-    isCausal && history.cycle ? inapplicable(eventualAlgorithm, 'causal order has a cycle, so it cannot order the updates') : null
+  const history = new ElementHistory({ ...problem, operations, initial: isSetOrLog(spec) ? problem.initial : [] }, options, 'end', isCausal)
+  const doubt = history.cycle ? inapplicable(eventualAlgorithm, 'causal order has a cycle, so it cannot order the updates') : null
   return ({ decisiveReads }) => findWrongElement(history, decisiveReads, objectsTo) ?? doubt
 }
 
