@@ -67,6 +67,7 @@ it.each<[string, unknown, string, string, string]>([
     'divergent',
   ],
   ['lookups of a timed-out element', set, 'A add 1 ?; C contains 1 -> true final; D contains 1 -> false final', 'holds', ''],
+  ['a stale register beside a timed-out write', register, 'A w 1; A w 2; T w 3 ?; B r -> 1; C r -> 3', 'unknown', 'an overwritten value'],
   ['a lost copy', log, 'A append 7; A append 7; C r -> [7]', 'violated', 'lists it only 1 time'],
   ['an append that was applied twice', log, 'A append 7; C r -> [7,7]', 'violated', 'found 2 copies of 7'],
   [

@@ -4,6 +4,7 @@
  * is missing, as Jepsen's set tests do. Registers are checked with write-order.ts, sets and logs with final-elements.ts, and other objects
  * by a search for an order of the updates. A failed search need not mean a loss, so only `eventual` applies to those.
  */
+import { memoize } from '../../core/collections.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { isList, keyOf, showValue, type Value } from '../../core/value.ts'
 import type { ConsistencyResult, Decision, Unknown, Violated } from '../decision.ts'
@@ -48,17 +49,19 @@ export function checkEventual(problem: Problem, options: LevelOptions = {}): Dec
   if (problem.spec.observers.size === 0) return inapplicable(eventualAlgorithm, `${problem.spec.name} has no read-only operation`)
   const finals = findFinalReads(problem, options.quietNs)
   const findLostWrite = createRegisterCheck(problem, options)
-  const registers = new Set(finals.objects.filter(({ operations }) => !('verdict' in toRegisterProblem({ ...problem, operations }, ''))))
+  const isRegister = memoize((operations: readonly Operation[]) => !('verdict' in toRegisterProblem({ ...problem, operations }, '')))
   const checkElements = isSetOrLog(problem.spec) ? createElementCheck(problem, finals, options, 'all') : undefined
-  const checkAgreement: ObjectCheck = (object) => findDisagreement(problem, object, registers.has(object), finals.isExplicit)
+  const checkAgreement: ObjectCheck = (object) => findDisagreement(problem, object, isRegister(object.operations), finals.isExplicit)
   const checkContents: ObjectCheck = (object) => {
-    if (registers.has(object)) return findUnwrittenRead(problem, object) ?? findLostWrite(object)
+    if (isRegister(object.operations)) return findUnwrittenRead(problem, object) ?? findLostWrite(object)
     // The `get` of a log shows a position, which elements do not have.
     const needsSearch = checkElements === undefined || object.decisiveReads.some(({ f }) => f === 'get')
     return checkElements?.(object) ?? (needsSearch ? searchFinalStates(problem, object, options) : null)
   }
   const checkProgress: ObjectCheck = (object) =>
-    finals.isExplicit ? null : (findLaggingRead(object, checkContents) ?? findRelapse(problem, object, registers.has(object), options))
+    finals.isExplicit
+      ? null
+      : (findLaggingRead(object, checkContents) ?? findRelapse(problem, object, isRegister(object.operations), options))
   const failure = checkFinalState(finals, eventualAlgorithm, [checkAgreement, checkContents, checkProgress])
   if (failure !== null) return failure
   const count = finals.objects.reduce((sum, { reads }) => sum + reads.length, 0)
