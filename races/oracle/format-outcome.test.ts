@@ -64,7 +64,7 @@ describe('formatDifference', () => {
       ],
       [`a = '${token}'; k = '${otherToken}'`, "a = 'aaaa1111'; k = 'aaaa1111'", "a = 'aaaa1111'; k = 0"],
     ],
-    ['data that only one side has changed', [{ k: 1 }, { l: 1 }], ['k = 1; l unchanged', 'l = 1; k unchanged']],
+    ['data that only one side has changed', [{ k: 1 }, { l: 1 }], ['k = 1; l as after setup', 'l = 1; k as after setup']],
     [
       'a missing key with a generated name',
       [{}, { 'k:$1': 1 }, { 'k:$1': 1, 'l:$2': 1 }],
@@ -115,14 +115,14 @@ describe('formatDifference', () => {
     [
       'only the differing rows of six',
       [{ t: numbers(5, 8) }, { u: 0, t: numbers(6) }],
-      ['t = [ 8, … ] (6 rows); u unchanged', 'u = 0; t = [ 5, … ] (6 rows)'],
+      ['t = [ 8, … ] (6 rows); u as after setup', 'u = 0; t = [ 5, … ] (6 rows)'],
     ],
     [
       'no rows of a table that only lacks one',
       [{ t: numbers(6) }, { t: numbers(7) }],
       ['t = [ … ] (6 rows instead of 7)', 't = [ 6, … ] (7 rows)'],
     ],
-    ['all rows of a table that the other side has not changed', [{ t: numbers(6) }, {}], ['t = [ 0, 1, 2, 3, 4, 5 ]', 't unchanged']],
+    ['all rows of a table that the other side has not changed', [{ t: numbers(6) }, {}], ['t = [ 0, 1, 2, 3, 4, 5 ]', 't as after setup']],
     [
       'an array whole if only its order differs',
       [{ t: [1, 2, 3, 4, 5, 6] }, { t: [2, 1, 3, 4, 5, 6] }],

@@ -62,7 +62,7 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
     const parts = [
       ...calls.flatMap(formatResult),
       ...Object.keys(state).flatMap((name) => (showsAll || isCrossed(name) || differing.has(name) ? [formatState(name)] : [])),
-      ...absent.map((name) => `${name} ${isEffectName(name) ? 'sent 0 times' : 'unchanged'}`),
+      ...absent.map((name) => `${name} ${isEffectName(name) ? 'sent 0 times' : 'as after setup'}`),
     ]
     return parts.length === 0 && differing.size > 0 ? ['no such data'] : parts
   }

@@ -36,7 +36,10 @@ describe('a pattern of stored data', () => {
   it('tells a deleted key from an unchanged one', () => {
     const pattern = learn({ 'key lock': null }, { 'key lock': null })
     expect(pattern.matches(outcomeOf({}))).toBe(false)
-    expect(formatDifference(outcomeOf({}), [pattern])).toMatchObject({ actual: ['key lock unchanged'], expected: [['key lock = null']] })
+    expect(formatDifference(outcomeOf({}), [pattern])).toMatchObject({
+      actual: ['key lock as after setup'],
+      expected: [['key lock = null']],
+    })
   })
 
   it('counts keys with generated names, and ignores one that has expired', () => {

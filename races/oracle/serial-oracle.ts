@@ -175,19 +175,18 @@ export class SerialOracle {
     )
   }
 
-  /** The data that is not compared although a race is likely to show in it, as noun phrases. */
+  /** The data that is not compared although a race can show in it, as noun phrases. */
   get unseen(): string[] {
+    const names = this.#varying.all.flatMap(({ name, isFraction }) => (isFraction ? [] : name))
     return [
       ...[...this.#counted].map((name) => `the content of ${name}, which varies between serial runs`),
-      ...this.#varying.all.flatMap(({ name, isCounter }) =>
-        isCounter ? `${name}, which looks like a counter that setup does not reset` : [],
-      ),
+      ...(names.length === 0 ? [] : [`the parts of ${names.join(', ')} that vary between serial runs (generated, or not reset by setup)`]),
     ]
   }
 
-  /** The sentence that names the other varying fields, if there are any. */
+  /** The sentence that names the fields with random fractions, if there are any. */
   get untested(): string[] {
-    const names = this.#varying.all.flatMap(({ name, isCounter }) => (isCounter ? [] : name))
+    const names = this.#varying.all.flatMap(({ name, isFraction }) => (isFraction ? name : []))
     if (names.length === 0) return []
     return [
       `These fields differ between runs of the same schedule, so their varying parts were not compared: ${names.join(', ')}. If one is not generated, make setup reset it.`,
@@ -391,6 +390,12 @@ export class SerialOracle {
     const outcomes = [this.restrict(outcome), await repeat()]
     // The schedule may have met a rare value, which the serial runs have yet to show.
     for (let i = 0; hasPassed && i < maxProbes && this.#listVariations().length === 0; i++) await this.runSerialOrders()
+    // A word of a varying field may be stable by chance in the few runs of an order.
+    const hasFewRuns = (): boolean =>
+      this.#listSamples().some(
+        ({ order, isPlain, outcomes }) => isPlain && this.#listOmitted(order).length === 0 && outcomes.length <= maxProbes,
+      )
+    while (this.#varying.all.length > 0 && hasFewRuns()) await this.runSerialOrders()
     const fresh = this.#listVariations()
     if (fresh.length > 0) await waitForNext(1000)
     const candidates = uniqBy([...fresh, ...this.#varying.all], ({ name }) => name)
@@ -412,14 +417,16 @@ export class SerialOracle {
   ): Promise<boolean> {
     const pattern = patterns.at(-1) as RaceOutcomePattern
     const candidates = pattern.listVariations(outcomes, this.#rules.ignoresResults)
-    if (pattern.listFields().every((path) => candidates.some(({ name, isCounter }) => name === path && isCounter))) return false
+    // These are signs that `setup` leaves a different state each time, so the test is rejected.
+    const suspects = candidates.filter(({ name, isFraction }) => !isFraction && !isCountable(name))
+    if (suspects.some(({ isCounter }) => isCounter)) return false
     if (
-      this.#widen(
-        candidates.filter(({ name }) => this.#varying.get(name) !== undefined),
-        false,
-      )
+      suspects.some(({ isNumber }) => isNumber) &&
+      pattern.listFields().every((path) => suspects.some(({ name, isNumber }) => name === path && isNumber))
     )
-      return true
+      return false
+    const known = candidates.filter(({ name }) => this.#varying.get(name) !== undefined)
+    if (this.#widen(this.#selectDiffering(known, outcomes), false)) return true
     // A field that depends on elapsed time can still be compared if time stands still, so it must not count as varying.
     const { movingTime } = this.#executor
     const { isAllowed } = movingTime
@@ -443,12 +450,25 @@ export class SerialOracle {
     let varying: FieldVariation[] = []
     while (varying.length < candidates.length && outcomes.length <= maxProbes) {
       await waitForNext(1)
-      const outcome = await repeat()
-      outcomes.push(outcome)
-      const seen = new RaceOutcomePattern(outcome, outcomes, this.#varying).listVariations(outcomes)
-      varying = candidates.filter(({ name }) => seen.some((field) => field.name === name))
+      outcomes.push(await repeat())
+      varying = this.#selectDiffering(candidates, outcomes)
     }
     return varying
+  }
+
+  /**
+   * Returns the candidates in which runs of one schedule differ. A field that is known to vary must differ whichever run is the pattern,
+   * because a random word gets no hole in a run in which it equals a stable one.
+   */
+  #selectDiffering(candidates: readonly FieldVariation[], outcomes: readonly RaceOutcome[]): FieldVariation[] {
+    const seen = new Map<RaceOutcome, FieldVariation[]>()
+    const listSeen = (outcome: RaceOutcome): FieldVariation[] =>
+      getOrMake(seen, outcome, () => new RaceOutcomePattern(outcome, outcomes, this.#varying).listVariations(outcomes))
+    return candidates.filter(({ name }) =>
+      outcomes
+        .slice(this.#varying.get(name) === undefined ? -1 : 0)
+        .every((outcome) => listSeen(outcome).some((field) => field.name === name)),
+    )
   }
 
   /**
@@ -571,7 +591,7 @@ export class SerialOracle {
         const { expectedState, actualState } = pattern.compare(previous)
         const differing = [...expectedState, ...actualState]
         const candidates = differing.length > 0 ? differing : Object.keys(previous.state)
-        const varying = candidates.filter((name) => (isEffectName(name) || name.startsWith('file ')) && !this.#counted.has(name))
+        const varying = candidates.filter((name) => isCountable(name) && !this.#counted.has(name))
         for (const name of varying) this.#counted.add(name)
         if (varying.length > 0) return
         const { actual, expected } = formatDifference(previous, [pattern])
@@ -656,6 +676,11 @@ export class SerialOracle {
   #listOmitted(order: readonly string[]): string[] {
     return this.#rules.calls.filter((name) => !order.includes(name))
   }
+}
+
+/** Returns whether a name or a path is that of an effect or a file, which can be counted if its content cannot be compared. */
+function isCountable(name: string): boolean {
+  return isEffectName(name) || name.startsWith('file ')
 }
 
 /** Returns the variants that have these answers and say yes to one later opportunity among `ttls`. */

@@ -29,6 +29,16 @@ function format(parts: readonly (string | TextHole)[]): string {
   return parts.map((part) => (typeof part === 'string' ? part : formatHole(part))).join('')
 }
 
+it.each([
+  ['myeecfts', 'myeecftv'],
+  ['MYEECFTS', 'MYEECFTV'],
+  ['myeecftsqx', 'myeecftvjk'],
+])('recognizes %s as generated only if it starts with the date of its run in base 36', (...tokens) => {
+  const clocks = tokens.map((token) => createClock(Number.parseInt(token.slice(0, 8), 36)))
+  expect(format(split(tokens, '', clocks))).toBe(`<id ${tokens[1]}>`)
+  expect(format(split(tokens))).toBe(tokens[1])
+})
+
 describe('a text that differs between two runs', () => {
   it.each<[Text, Text, string, string?]>([
     [uuidA, uuidA, uuidA],

@@ -136,10 +136,20 @@ export class TextSamples {
   /** Returns the shape of the varying tokens of about this length, or `null` if all are numbers or look like words. */
   #describeTokens(length: number): string | null {
     const kin = this.#varying.flatMap(({ token }) => (/^[a-zA-Z\d]+$/.test(token) && Math.abs(token.length - length) <= 1 ? [token] : []))
-    const isPlain = (token: string): boolean => /^(\d+|[A-Z]?[a-z]{1,15}|[A-Z]{1,15})$/.test(token)
+    const dates = new Set(this.#varying.flatMap(({ token, clock }) => (startsWithBase36Date(token, clock) ? [token] : [])))
+    const isPlain = (token: string): boolean => /^(\d+|[A-Z]?[a-z]{1,15}|[A-Z]{1,15})$/.test(token) && !dates.has(token)
     if (this.#isIdField ? kin.every((token) => /^\d+$/.test(token)) : length < minGeneratedLength || kin.every(isPlain)) return null
     return `${length >= 8 && kin.every((token) => /^[\da-f]+$/.test(token)) ? '[\\da-f]' : '[a-zA-Z\\d]'}${repeatAbout(length)}`
   }
+}
+
+/**
+ * Returns whether a token starts with a run's `Date.now().toString(36)`, which has eight characters until 2059. At some times it has no
+ * digit, and looks like a word.
+ */
+function startsWithBase36Date(token: string, { firstMs, lastMs }: RunClock): boolean {
+  const dateMs = Number.parseInt(token.slice(0, 8), 36)
+  return firstMs <= dateMs && dateMs <= lastMs
 }
 
 /** Returns the integers that end the words of a text or precede a short suffix, except within dates and UUIDs. */

@@ -11,6 +11,7 @@ silenceWarnings()
 const pause = controlled(async () => {}, 'pause')
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 const isSerial = () => currentCall()?.run.settings.isSerial === true
+const varyingWarning = expect.stringContaining('that vary between serial runs')
 
 let seed = 1
 /** Returns the next of a fixed sequence of numbers below 10,007, which repeats none of them in a test. */
@@ -37,9 +38,18 @@ it.each<[string, (count: number) => unknown, string]>([
   ['a short code in the same text', (count) => ({ text: `${createCode()} is number ${count}` }), 'a.text'],
   ['a short code as its key', (count) => ({ [createCode()]: count }), 'the names in a'],
   ['one of a few values', (count) => ({ count, shard: draw() % 20 }), '.shard'],
+  ['a small number in the same text', (count) => ({ text: `${count} items, shard ${draw() % 8}` }), '.text'],
+  [
+    'a small number in the same column',
+    (count) => [
+      { key: 'n', value: count },
+      { key: 'j', value: draw() % 5 },
+    ],
+    '.value',
+  ],
   ['a text of varying length', (count) => ({ count, text: `${createCode()} `.repeat(1 + (draw() % 5)) }), 'a.text'],
 ])('tells a lost update from its fix beside %s, and names the field', async (_, present, name) => {
-  expect(await incrementTwice(false, present)).toMatchObject({ exhausted: true, warnings: [], untested: [expect.stringContaining(name)] })
+  expect(await incrementTwice(false, present)).toMatchObject({ exhausted: false, warnings: [expect.stringContaining(name)] })
   await raceOf(incrementTwice(true, present))
 })
 
@@ -48,7 +58,7 @@ it('compares the rest of a text whose time in seconds differs because a call has
     if (!isSerial()) await sleep(600_000)
     return `Number ${count} at ${new Date().toISOString().slice(11, 19)}`
   }
-  expect((await incrementTwice(false, present)).untested).toEqual([expect.stringContaining('not compared: a, b.')])
+  expect((await incrementTwice(false, present)).warnings).toEqual([expect.stringContaining('the parts of a, b that vary')])
   await raceOf(incrementTwice(true, present))
 })
 
@@ -66,20 +76,20 @@ it.each<[string, () => unknown]>([
     }
     return checkRaces({ setup: () => ({}), calls: { a: findOrCreate, b: findOrCreate } })
   }
-  expect((await search(false)).exhausted).toBe(true)
+  expect((await search(false)).warnings).toContainEqual(varyingWarning)
   expect((await raceOf(search(true))).message).toContain('generated values differs at a.token, b.token.')
 })
 
 it('accepts codes that coincide in only one run of a schedule', async () => {
   let collisions = 2
   const present = (count: number) => ({ count, code: !isSerial() && collisions-- > 0 ? 'SAME' : createCode() })
-  expect((await incrementTwice(false, present)).exhausted).toBe(true)
+  expect((await incrementTwice(false, present)).warnings).toEqual([varyingWarning])
 })
 
 it('accepts a rare value that a schedule shows before any serial run does', async () => {
   let callsSince = -1
   const present = (count: number) => ({ count, isSampled: (callsSince >= 0 || !isSerial()) && ++callsSince % 20 === 0 })
-  expect((await incrementTwice(false, present)).exhausted).toBe(true)
+  expect((await incrementTwice(false, present)).warnings).toEqual([varyingWarning])
 })
 
 it('reports a field that varies only in a concurrent schedule', async () => {
@@ -91,10 +101,75 @@ it('reports a lost update of a field that has differed once between serial runs'
   await raceOf(incrementTwice(true, (count) => (++calls === 3 ? 7 : count)))
 })
 
-it('warns of a counter that setup does not reset', async () => {
-  let requests = 0
-  expect(await incrementTwice(false, (count) => ({ count, request: ++requests }))).toMatchObject({
-    exhausted: false,
-    warnings: [expect.stringContaining('a.request, which looks like a counter that setup does not reset')],
+it('tells a lost update from its fix beside a random fraction, without a warning', async () => {
+  const present = (count: number) => [count, draw() / 10_007]
+  expect(await incrementTwice(false, present)).toMatchObject({
+    exhausted: true,
+    warnings: [],
+    untested: [expect.stringContaining('not compared: a, b.')],
   })
+  await raceOf(incrementTwice(true, present))
+})
+
+it('rejects a counter that setup does not reset', async () => {
+  let requests = 0
+  await expect(incrementTwice(false, (count) => ({ count, request: ++requests }))).rejects.toThrow('make setup reset all state')
+})
+
+/** Two calls read a value, write what `change` makes of it, and return that. */
+function updateTwice<T>(setup: () => { value: T }, change: (value: T) => T) {
+  const update = async (store: { value: T }) => {
+    const value = change(store.value)
+    await pause()
+    store.value = value
+    return value
+  }
+  return checkRaces({ setup, calls: { a: update, b: update }, observe: (store) => store, failOnWarning: true })
+}
+
+it('rejects a test that has only varying numbers to compare', async () => {
+  await expect(
+    updateTwice(
+      () => ({ value: draw() }),
+      (value) => value + 1,
+    ),
+  ).rejects.toThrow('make setup reset all state')
+})
+
+const unreset = { value: 'x' }
+it.each([
+  [
+    'a random balance',
+    () =>
+      updateTwice(
+        () => ({ value: draw(), name: 'x' }),
+        (value) => value + 1,
+      ),
+  ],
+  [
+    'a text that setup does not reset',
+    () =>
+      updateTwice(
+        () => unreset,
+        (value) => `${value}y`,
+      ),
+  ],
+  [
+    'a random variant',
+    () =>
+      updateTwice(
+        () => ({ value: 0, name: 'x' }),
+        (value) => value || 1 + (draw() % 4),
+      ),
+  ],
+  [
+    'a count that is joined to a random number',
+    () =>
+      updateTwice(
+        () => ({ value: '0:0' }),
+        (value) => `${Number.parseInt(value, 10) + 1}:${draw()}`,
+      ),
+  ],
+])('reports or warns of a lost update of %s', async (_, search) => {
+  await expect(search()).rejects.toThrow(/^Race: |that vary between serial runs/)
 })

@@ -4,6 +4,9 @@
  * A field gives up as little as possible. At first, only the words that vary match anything, so that a total beside a formatted time is
  * still compared. If those words are new in every run, they must also be equal and distinct in the same places as in the serial run, as IDs
  * must. Each of these two conditions is dropped once further runs of one schedule contradict it.
+ *
+ * Runs cannot tell a generated value from data that is computed from one, such as a random balance plus 1. A race can therefore hide in any
+ * varying field, and a pass warns of it.
  */
 import type { TextHole } from './text-pattern.ts'
 
@@ -17,7 +20,7 @@ type TextParts = readonly (string | TextHole)[]
 export interface FieldVariation {
   /** The path of the field, such as `table exports.file`. */
   readonly name: string
-  /** The shapes of the words that vary; see `shapeOf`. */
+  /** The shapes of the words that are taken to vary even if all runs of an order agree on them; see `shapeOf`. */
   readonly shapes: readonly string[]
   /** Whether no varying word has occurred in two runs. */
   readonly isUnique: boolean
@@ -25,6 +28,10 @@ export interface FieldVariation {
   readonly hasUniqueValues: boolean
   /** Whether the field moves by the same amount in each run, as a counter does if `setup` does not reset it. */
   readonly isCounter: boolean
+  /** Whether the field holds only numbers, of which none occurs in every run. */
+  readonly isNumber: boolean
+  /** Whether only long fractions vary, such as those of `Math.random()`. They count as generated, and cause no warning. */
+  readonly isFraction: boolean
   /** Whether its values vary in more than single words. */
   readonly isWhole?: boolean
 }
@@ -34,6 +41,8 @@ const wordSource = String.raw`[a-zA-Z\d]+(?:(?<=\d)[^a-zA-Z\d\s]\d[a-zA-Z\d]*)*`
 const words = new RegExp(`(${wordSource})`)
 /** The number of consecutive runs from which a counter or a unique value is recognized. */
 const minRuns = 4
+/** The number of characters from which a fraction is too long to be an amount, such as a price. */
+const minFractionLength = 13
 
 /** The words of one field in several runs of a schedule. */
 export class FieldSamples {
@@ -64,9 +73,15 @@ export class FieldSamples {
     const varying = listVarying(this.#words)
     const sums = this.#runs.slice(-minRuns).map((values) => values.reduce<number>((sum, value) => sum + (Number(value) || 0), 0))
     const steps = sums.slice(1).map((sum, i) => Math.fround(sum - (sums[i] as number)))
+    const values = this.#runs.flat()
+    const varyingValues = values.filter((value) => !this.stable.has(String(value)))
+    // A plain shape says nothing if a stable word has it too, as the total does in `2 items, shard 7`.
+    const ambiguous = new Set([...this.stable].map(shapeOf).filter((shape) => /^[a0]+$/.test(shape)))
     return {
       name,
-      shapes: [...new Set(varying.map(shapeOf))],
+      shapes: [...new Set(varying.map(shapeOf))].filter((shape) => !ambiguous.has(shape)),
+      isNumber: varyingValues.length === values.length && values.every((value) => typeof value === 'number'),
+      isFraction: varyingValues.length > 0 && varyingValues.every(isLongFraction),
       isUnique: areUnique(varying),
       hasUniqueValues: areUnique(listVarying(this.#runs)),
       isCounter: sums.length === minRuns && steps.every((step) => step !== 0 && step === steps[0]),
@@ -91,10 +106,10 @@ export class VaryingFields {
     let hasChanged = false
     for (const seen of variations) {
       const known = this.#fields.get(seen.name)
-      if (known?.isWhole && !known.isUnique) continue
+      if (known?.isWhole && !known.isUnique && (!known.isFraction || seen.isFraction)) continue
       hasChanged = true
       const shapes = [...new Set([...(known?.shapes ?? []), ...seen.shapes])]
-      if (known === undefined) this.#fields.set(seen.name, seen)
+      if (known === undefined || (known.isFraction && !seen.isFraction)) this.#fields.set(seen.name, seen)
       else if (known.isWhole) this.#fields.set(seen.name, { ...known, isUnique: false })
       else if (!known.isUnique && shapes.length > known.shapes.length) this.#fields.set(seen.name, { ...known, shapes })
       else this.#fields.set(seen.name, { ...known, isWhole: true, isUnique: seen.hasUniqueValues })
@@ -121,10 +136,11 @@ export function maskVaryingWords(
   { stable }: FieldSamples,
   isKey: boolean,
 ): TextParts {
-  const { isUnique, isWhole, shapes } = field
+  const { isUnique, isWhole, isFraction, shapes } = field
+  if (isFraction && (!isLongFraction(value) || stable.has(String(value)))) return parts
   // A word that changes rarely, such as a time in seconds, can be stable in all runs of one order.
   const varies = (word: string): boolean =>
-    isUnique || (isKey && (isWhole || !/\d/.test(word))) ? !stable.has(word) : isWhole || shapes.includes(shapeOf(word))
+    !stable.has(word) || (!isUnique && !(isKey && (isWhole || !/\d/.test(word))) && (isWhole || shapes.includes(shapeOf(word))))
   const createHole = (text: string, source: string): TextHole => ({ kind: isUnique ? 'code' : 'noise', text, source })
   if (isWhole || typeof value !== 'string') return varies(String(value)) ? [createHole(String(value), '[^]*')] : parts
   return joinLiterals(parts).flatMap((part) =>
@@ -132,6 +148,10 @@ export function maskVaryingWords(
       ? part.split(words).map((text, i) => (i % 2 === 1 && varies(text) ? createHole(text, wordSource) : text))
       : part,
   )
+}
+
+function isLongFraction(value: Scalar): boolean {
+  return typeof value === 'number' && !Number.isInteger(value) && String(value).length >= minFractionLength
 }
 
 /** Returns a word's punctuation and the rough lengths of its numbers: `0:0:0` for `9:41:07`. */

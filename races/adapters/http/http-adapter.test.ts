@@ -354,8 +354,8 @@ describe('outgoing effects', () => {
     const url = await serve(answer)
     let length = 0
     const call = async () => void (await fetch(url, { method: 'POST', body: 'x '.repeat(++length) }))
-    const { untested } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
-    expect(untested).toEqual([expect.stringContaining('not compared: effect POST /.body')])
+    const { warnings } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
+    expect(warnings).toEqual([expect.stringContaining('not compared: the parts of effect POST /.body')])
   })
 
   it('counts requests with new idempotency keys separately', async () => {

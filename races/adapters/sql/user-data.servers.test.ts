@@ -169,7 +169,7 @@ for (const { name, skipNote, start, connect, home, id, use, restart, lock } of s
       it('does not take a counter that setup forgets for an ID', async () => {
         let count = 0
         await expect(search((session) => session.run('insert into orders (n) values (0)').then(() => ++count))).rejects.toThrow(
-          'a counter that setup does not reset',
+          'make setup reset',
         )
       })
     })
@@ -180,9 +180,7 @@ for (const { name, skipNote, start, connect, home, id, use, restart, lock } of s
       const calls = twice(async ({ run }) => {
         await run(`update totals set n = ${(await run('select totals.n from totals, orders')) + 1}`)
       })
-      await expect(checkRaces({ setup, calls, separate: true, failOnWarning: true })).rejects.toThrow(
-        'totals.n, which looks like a counter',
-      )
+      await expect(checkRaces({ setup, calls, separate: true })).rejects.toThrow('make setup reset')
     })
 
     it('releases the locks that a call leaves, and keeps those of the suite', async () => {
