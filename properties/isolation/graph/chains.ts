@@ -23,7 +23,7 @@ export interface Chains {
  * Greedily covers the source nodes with chains.
  * @param order a topological order of the nodes
  * @param isSource per node, 1 if it must be in a chain
- * @param successor per node, a predetermined next node in its chain, or -1. The graph must have that edge.
+ * @param successor per node, a predetermined next node in its chain, or -1. The graph must have a path to it.
  */
 export function chainsOf({ nodes, from, to }: BareCsr, order: Int32Array, isSource: Uint8Array, successor: Int32Array): Chains {
   const chain = new Int32Array(nodes).fill(-1)

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { Budget } from '../../../core/budget.ts'
 import { effort } from '../../../core/testing/effort.ts'
 import { findCycleAnomalies } from '../cycles/cycle-anomalies.ts'
+import { dependencyGraph } from '../cycles/dependency-graph.ts'
 import type { Facts } from '../facts.ts'
 import { infer } from '../inference/infer.ts'
 import { decideStrong } from '../order-search/strong-levels.ts'
@@ -51,4 +52,16 @@ describe('real-time order', () => {
       { numRuns: effort(300) },
     )
   })
+})
+
+it('session order has linear size if a client runs batches of parallel transactions', () => {
+  const width = 300
+  const builder = new TableBuilder()
+  for (let t = 0; t < 3 * width; t++) {
+    const began = t + Math.floor(t / width) * width
+    const span = { began, ended: began + width }
+    builder.add({ process: 0, status: 'committed', steps: [{ f: 'write', key: t, value: 1 }], ...span, sessionSpan: span })
+  }
+  const { facts } = infer(builder.finish(), {}, new Budget())
+  expect(dependencyGraph(facts, 'session').csr.to.length).toBeLessThanOrEqual(2 * facts.table.count)
 })

@@ -2,6 +2,7 @@
  * Session order and real-time order over the transactions that took effect. An indeterminate transaction has no end time, because it may
  * take effect at any later point (see `TransactionTable`).
  */
+import { pushTo } from '../../../core/groups.ts'
 import { rt, so } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
@@ -92,6 +93,11 @@ export function sessionsOf({ table, happened }: Facts): Groups {
   )
 }
 
+/** Returns whether the transactions of a client may overlap. Session order then needs `Moments` to have linear size. */
+export function mayOverlapInSessions({ table }: Facts): boolean {
+  return table.sessionSpans !== undefined
+}
+
 /**
  * Visits the pairs of transactions that are neighbours in session order.
  * @param counts selects the transactions to consider; defaults to all
@@ -110,62 +116,93 @@ export function visitSessionEdges(
   }
 }
 
-/** Links the transactions that `counts` selects into chains. Returns, per transaction, a distinct direct successor in its session, or -1. */
+/** Session order or real-time order. */
+export type ClientOrderKind = typeof so | typeof rt
+
+/**
+ * Visits the starts and ends of transactions in order. A transaction precedes another exactly if both are on one *timeline*, and its end is
+ * visited before the other's start. Real time is one timeline. Session order, which needs `sessionSpans`, has one for each session.
+ */
+function sweepTimelines(
+  facts: Facts,
+  kind: ClientOrderKind,
+  visitEnd: (transaction: number, timeline: number) => void,
+  visitStart: (transaction: number, timeline: number) => void,
+): void {
+  const { table } = facts
+  const { began, ended } = (kind === so && table.sessionSpans) || table
+  const report = (visit: typeof visitEnd, t: number): void => {
+    const timeline = kind === so ? (table.session[t] as number) : 0
+    if (timeline !== -1) visit(t, timeline)
+  }
+  const ends = byPosition(facts, ended)
+  let done = 0
+  for (const t of byPosition(facts, began)) {
+    while (done < ends.length && (ended[ends[done] as number] as number) < (began[t] as number)) report(visitEnd, ends[done++] as number)
+    report(visitStart, t)
+  }
+}
+
+/** Links the transactions that `counts` selects into chains. Returns, per transaction, a distinct successor in its session, or -1. */
 export function successorsInSessions(facts: Facts, counts?: (transaction: number) => boolean): Int32Array {
+  if (mayOverlapInSessions(facts)) return successorsInTime(facts, so, counts)
   const next = new Int32Array(facts.table.count).fill(-1)
-  let lastLinked = -1
   const link = (from: number, to: number): void => {
-    if (to === lastLinked || next[from] !== -1) return
     next[from] = to
-    lastLinked = to
   }
   visitSessionEdges(facts, link, counts)
   return next
 }
 
 /**
- * Links transactions into real-time chains. Returns, per transaction, a distinct successor that began after it ended, or -1. The number of
- * chains equals the peak number of concurrent transactions.
+ * Links the transactions that `counts` selects into chains. Returns, per transaction, a distinct successor that began after it ended, or -1.
+ * The number of chains on a timeline equals its peak number of concurrent transactions.
  */
-export function successorsInTime(facts: Facts): Int32Array {
+export function successorsInTime(
+  facts: Facts,
+  kind: ClientOrderKind = rt,
+  counts: (transaction: number) => boolean = () => true,
+): Int32Array {
   const next = new Int32Array(facts.table.count).fill(-1)
-  const ends = byPosition(facts, facts.table.ended)
-  const free: number[] = []
-  let done = 0
-  for (const t of byPosition(facts, facts.table.began)) {
-    while (done < ends.length && endedBefore(facts, ends[done] as number, t)) free.push(ends[done++] as number)
-    const previous = free.pop()
-    if (previous !== undefined) next[previous] = t
+  const free = new Map<number, number[]>()
+  const release = (t: number, timeline: number): void => {
+    if (counts(t)) pushTo(free, timeline, t)
   }
+  sweepTimelines(facts, kind, release, (t, timeline) => {
+    const previous = counts(t) ? free.get(timeline)?.pop() : undefined
+    if (previous !== undefined) next[previous] = t
+  })
   return next
 }
 
 /**
- * A linear-size encoding of real-time order. A new moment starts when a transaction begins and another has ended since the previous moment.
- * A precedes B exactly if both have moments and `afterEnd[A] <= untilBegin[B]`.
+ * A linear-size encoding of a client order. A timeline gets a new moment when a transaction ends and another has begun since its previous
+ * moment. A precedes B exactly if both have moments, and `afterEnd[A]` is `untilBegin[B]` or an earlier moment of the same timeline.
  */
 export interface Moments {
-  readonly count: number
+  /** For each moment, the one before it on its timeline, or -1 if there is none. */
+  readonly previous: readonly number[]
   /** The first moment after the end of each transaction, or -1 if there is none. */
   readonly afterEnd: Int32Array
   /** The last moment at or before the start of each transaction, or -1 if there is none. */
   readonly untilBegin: Int32Array
 }
 
-export function momentsOf(facts: Facts): Moments {
-  const { began, ended } = facts.table
+export function momentsOf(facts: Facts, kind: ClientOrderKind): Moments {
   const afterEnd = new Int32Array(facts.table.count).fill(-1)
   const untilBegin = afterEnd.slice()
-  const ends = byPosition(facts, ended)
-  let done = 0
-  let count = 0
-  for (const t of byPosition(facts, began)) {
-    const doneBefore = done
-    while (done < ends.length && endedBefore(facts, ends[done] as number, t)) afterEnd[ends[done++] as number] = count
-    if (done > doneBefore) count++
-    untilBegin[t] = count - 1
+  const previous: number[] = []
+  /** The latest moment of each timeline, and the latest one at which a transaction has begun. */
+  const latest = new Int32Array(kind === so ? facts.table.sessions.length : 1).fill(-1)
+  const reached = latest.slice()
+  const visitEnd = (t: number, timeline: number): void => {
+    if (latest[timeline] === reached[timeline]) latest[timeline] = previous.push(latest[timeline] as number) - 1
+    afterEnd[t] = latest[timeline] as number
   }
-  return { count, afterEnd, untilBegin }
+  sweepTimelines(facts, kind, visitEnd, (t, timeline) => {
+    untilBegin[t] = reached[timeline] = latest[timeline] as number
+  })
+  return { previous, afterEnd, untilBegin }
 }
 
 /** Returns whether `transaction` ended before `other` began. */
@@ -175,7 +212,7 @@ export function endedBefore({ table }: Facts, transaction: number, other: number
 }
 
 /** Returns the order in the mask `kinds` by which `transaction` precedes `other`, preferring `so` to `rt`, or 0 if there is none. */
-export function orderBetween(facts: Facts, kinds: number, transaction: number, other: number): typeof so | typeof rt | 0 {
+export function orderBetween(facts: Facts, kinds: number, transaction: number, other: number): ClientOrderKind | 0 {
   if (kinds & so && isEarlierInSession(facts, transaction, other)) return so
   return kinds & rt && endedBefore(facts, transaction, other) ? rt : 0
 }

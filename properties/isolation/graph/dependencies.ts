@@ -4,7 +4,7 @@
  * Apart from sorting, size and time are linear in the history. Version order and session order contribute edges only between neighbours,
  * since paths imply the rest. Dense relations go through helper nodes. Real-time order uses a chain of moments (client-order.ts): a
  * transaction leads to the first moment after its end, and a moment leads to the next moment and to the transactions that begin before that
- * one.
+ * one. If the transactions of a client may overlap, each session has such a chain too.
  *
  * Every edge that touches a helper node has the kind and key of the dependency that it encodes. A path between two transactions through
  * helper nodes is therefore one dependency, and a kind mask selects either all of it or none.
@@ -12,7 +12,7 @@
 import { rt, rw, so, wr, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import { addAntiDependencies } from './anti-dependencies.ts'
-import { momentsOf, visitSessionEdges } from './client-order.ts'
+import { type ClientOrderKind, mayOverlapInSessions, momentsOf, visitSessionEdges } from './client-order.ts'
 import type { EdgeList } from './edge-list.ts'
 
 /** An edge sink, which may ignore kinds and keys. */
@@ -28,8 +28,9 @@ export function addDependencies(facts: Facts, kinds: number, edges: Edges): numb
   if (kinds & wr) addReads(facts, edges)
   if (kinds & rw) nodes = addAntiDependencies(facts, edges, nodes)
   addExtra(facts, kinds, edges)
-  if (kinds & so) visitSessionEdges(facts, (from, to) => edges.add(from, to, so, -1))
-  return kinds & rt ? addMoments(facts, edges, nodes) : nodes
+  if (kinds & so && mayOverlapInSessions(facts)) nodes = addMoments(facts, so, edges, nodes)
+  else if (kinds & so) visitSessionEdges(facts, (from, to) => edges.add(from, to, so, -1))
+  return kinds & rt ? addMoments(facts, rt, edges, nodes) : nodes
 }
 
 export function addReads({ table, writer, readsFrom, readSlot, readKey }: Facts, edges: Edges): void {
@@ -59,13 +60,13 @@ function addWrites({ slotsFrom, writer, place }: Facts, edges: Edges): void {
   }
 }
 
-/** Adds the rt edges, numbering the moments from `nodes`. Returns the new node count. */
-function addMoments(facts: Facts, edges: Edges, nodes: number): number {
-  const { count, afterEnd, untilBegin } = momentsOf(facts)
-  for (let moment = 1; moment < count; moment++) edges.add(nodes + moment - 1, nodes + moment, rt, -1)
+/** Adds the edges of a client order, numbering the moments from `nodes`. Returns the new node count. */
+function addMoments(facts: Facts, kind: ClientOrderKind, edges: Edges, nodes: number): number {
+  const { previous, afterEnd, untilBegin } = momentsOf(facts, kind)
+  for (const [moment, earlier] of previous.entries()) if (earlier !== -1) edges.add(nodes + earlier, nodes + moment, kind, -1)
   for (let t = 0; t < facts.table.count; t++) {
-    if (afterEnd[t] !== -1) edges.add(t, nodes + (afterEnd[t] as number), rt, -1)
-    if (untilBegin[t] !== -1) edges.add(nodes + (untilBegin[t] as number), t, rt, -1)
+    if (afterEnd[t] !== -1) edges.add(t, nodes + (afterEnd[t] as number), kind, -1)
+    if (untilBegin[t] !== -1) edges.add(nodes + (untilBegin[t] as number), t, kind, -1)
   }
-  return nodes + count
+  return nodes + previous.length
 }

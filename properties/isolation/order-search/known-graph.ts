@@ -2,7 +2,7 @@
  * The part of a level's graph (level-shape.ts) that does not depend on the order of runs: the known graph of a polygraph. It initially has
  * the wr edges, the dependencies within runs and from each key's head, `Facts.extra`, and the variant's client order.
  *
- * Transaction nodes come first. Helper nodes follow and keep the graph small: one group per real-time moment, and at most one per key
+ * Transaction nodes come first. Helper nodes follow and keep the graph small: one group per moment of a client order, and at most one per key
  * between the readers of its head's last version and the runs that follow.
  *
  * A *slot* stands for one transaction's final write to one key. A *run* is a sequence of writes to one key that must be consecutive in the
@@ -10,7 +10,7 @@
  */
 import { type EdgeKind, rt, rw, so, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
-import { kindsOfOrder, momentsOf, SessionLists } from '../graph/client-order.ts'
+import { type ClientOrderKind, kindsOfOrder, mayOverlapInSessions, momentsOf, SessionLists } from '../graph/client-order.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'
 import type { LevelOrder } from '../level.ts'
 import type { ByReadOnly, LevelShape, NodePairs } from './level-shape.ts'
@@ -45,8 +45,9 @@ export class KnownGraph {
     for (let key = 0; key < this.runs.headLast.length; key++) this.#addHead(key)
     for (const { from, to, kind } of facts.extra) if (from !== to) this.#addEdge(from, to, kind)
     const kinds = kindsOfOrder(order, facts)
-    if (kinds & so) this.#addSessions()
-    if (kinds & rt) this.#addRealTime()
+    if (kinds & so && mayOverlapInSessions(facts)) this.#addMoments(so)
+    else if (kinds & so) this.#addSessions()
+    if (kinds & rt) this.#addMoments(rt)
   }
 
   /** Returns the transaction of a node, or -1 for a helper node. */
@@ -237,15 +238,15 @@ export class KnownGraph {
     }
   }
 
-  /** Adds real-time order through one helper per moment (see `Moments`). */
-  #addRealTime(): void {
-    const { count, afterEnd, untilBegin } = momentsOf(this.facts)
+  /** Adds a client order through one helper per moment (see `Moments`). */
+  #addMoments(kind: ClientOrderKind): void {
+    const { previous, afterEnd, untilBegin } = momentsOf(this.facts, kind)
     const { dep, stride } = this.shape
     const first = this.nodes
-    this.nodes += count * stride
+    this.nodes += previous.length * stride
     const offsets = new Set(dep[0].filter((_, i) => i % 2 === 1))
-    for (let helper = first + stride; helper < this.nodes; helper += stride)
-      for (const at of offsets) this.arcs.add(helper - stride + at, helper + at)
+    for (const [moment, earlier] of previous.entries())
+      if (earlier !== -1) for (const at of offsets) this.arcs.add(first + earlier * stride + at, first + moment * stride + at)
     for (let t = 0; t < afterEnd.length; t++) {
       if (afterEnd[t] !== -1) this.#addToHelper(dep, t, first + (afterEnd[t] as number) * stride)
       if (untilBegin[t] !== -1) this.#addFromHelper(dep, first + (untilBegin[t] as number) * stride, t)
