@@ -37,8 +37,9 @@ export function checkCollectionGuarantee(problem: Problem, options: LevelOptions
   const history = new ElementHistory(problem, options)
   const impossible = explainImpossibleRead(history)
   if (impossible !== undefined) return impossible
-  // Linearizability implies every guarantee.
+  // Linearizability implies every guarantee, unless equal timestamps let calls overlap that their session orders.
   const isLinearizable = (share: number): boolean => {
+    if (operations.some((one) => one.completion !== 'info' && (one.sessionReturn ?? one.return) < one.return)) return false
     const parts = operations.map((operation) => ({ ...operation, objectName: history.partOf(operation) }))
     return checkLinearizable(parts, spec, initial, budget.part(share), { evidence: 'any' }).decision.verdict === 'holds'
   }

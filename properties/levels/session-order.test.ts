@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { type Operation, register, type Spec, set } from '../index.ts'
+import { log, type Operation, register, type Spec, set, verifyOperations } from '../index.ts'
 import { levels } from './index.ts'
 import { sessionLevels } from './names.ts'
 import { withBudget } from './problem.ts'
@@ -55,4 +55,13 @@ describe.each<[string, unknown, readonly string[]]>([
   it.each(names)('cost linear work and little memory under %s', (level) => {
     expect(countSteps(level, 600)).toBeLessThanOrEqual(2.1 * countSteps(level, 300))
   })
+})
+
+it('a wide batch of reads does not hide reordered appends that only their session orders', () => {
+  const operations: Operation[] = [
+    { ...base, id: 0, f: 'append', input: 1, output: undefined, call: 0, return: 2, sessionReturn: 0.5 },
+    { ...base, id: 1, f: 'append', input: 2, output: undefined, call: 1, return: 3 },
+    ...Array.from({ length: 300 }, (_, i) => ({ ...base, id: 2 + i, process: 1, output: [2, 1], call: 4 + i, return: 304 + i })),
+  ]
+  expect(verifyOperations(operations, log, { level: 'monotonic-writes' }).verdict).toBe('violated')
 })
