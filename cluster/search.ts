@@ -50,7 +50,7 @@ interface SearchSettings {
   readonly deadlines?: Deadlines
   /** Fixed time scales, which make each plan independent of the runs before it. Without them, the search learns from every run. */
   readonly scales?: ScaleMeasurements | undefined
-  /** Called before each execution of a plan, with the index of the run from which the plan stems. */
+  /** Called before each execution of a plan and its `beforeRun`, with the index of the run from which the plan stems. */
   readonly onRun?: (index: number) => void
 }
 
@@ -266,8 +266,8 @@ export class ClusterSearch {
     const { signal, onProgress, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
     const shrinking = this.#attempts === 0 ? '' : `; shrinking a violation, attempt ${this.#attempts}`
     onProgress?.(`${plural(this.#coverage.sample.runs, 'run')}${shrinking}`)
-    await beforeRun?.()
     this.#onRun?.(this.#index)
+    await beforeRun?.()
     // Let any other code in the process finish its microtasks, which would otherwise run as a node.
     await nextTurn()
     signal?.throwIfAborted()
