@@ -240,7 +240,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         refusals: refusals.map((other) => ({ kind: 'ok', value: other })),
         show: formatObservation,
         hasCall,
-        ...(required[i] && { isRequired: true }),
+        ...required[i],
         ...(disabled && hasCall && expectNoEffect(text, value, former)),
       }
     }),

@@ -51,8 +51,9 @@ function createShop(copies: number, faults: object = { drop: null }): Target {
 
 describe('a message that the code never sent', () => {
   it('makes a walk diverge, also when it is replayed', async () => {
-    const { verdict, divergence } = await fuzz(orders, createShop(0))
+    const { verdict, reason, divergence } = await fuzz(orders, createShop(0))
     expect(verdict).toBe('diverged')
+    expect(reason).toContain('the code did not send it')
     const trace = divergence?.trace as TraceDocument
     expect(await replayOnTarget(orders, trace, createShop(0))).toMatchObject({ verdict: 'diverged' })
     expect(await replayOnTarget(orders, trace, createShop(1))).toMatchObject({ verdict: 'conforms' })

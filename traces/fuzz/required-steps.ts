@@ -4,17 +4,19 @@ import { memoize } from '../../core/collections.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
 import type { Replay } from '../document/replay.ts'
 import { findAvoidableSteps } from '../replay/correct-model.ts'
+import type { PlannedStep } from '../replay/scenario.ts'
 
 /**
- * Returns, for each step of a trace, whether its refusal is a divergence. An adapter refuses to deliver or drop a message that the code never
- * sent. That prevents a counterexample only if a correct design would not have sent the message either.
+ * Returns, for each step of a trace, the meaning of its refusal if that is a divergence. An adapter refuses to deliver or drop a message that
+ * the code never sent. That prevents a counterexample only if a correct design would not have sent the message either.
  */
-export function findRequiredSteps(model: Model, replayed: Replay): readonly boolean[] {
+export function findRequiredSteps(model: Model, replayed: Replay): readonly Pick<PlannedStep, 'refusalMeaning'>[] {
   const { trace, program, transitions } = replayed
   const messageActions = program.actions.filter(({ receives, drops }) => (receives ?? drops) !== undefined).map(({ name }) => name)
   const listAvoidable = memoize(() => (trace.kind === 'path' ? [] : findAvoidableSteps(model, trace)))
-  return transitions.map(
-    ({ action, disabled, isRequired }: AdaptedTransition, i) =>
-      isRequired ?? (disabled === undefined && messageActions.includes(action) && !listAvoidable().includes(i)),
-  )
+  return transitions.map(({ action, disabled, isRequired }: AdaptedTransition, i) => {
+    if (messageActions.includes(action) && (isRequired ?? (disabled === undefined && !listAvoidable().includes(i))))
+      return { refusalMeaning: 'the model sent this message, but the code did not send it' }
+    return isRequired ? { refusalMeaning: 'the model requires this step, but it was refused' } : {}
+  })
 }

@@ -81,7 +81,7 @@ export class DriverTarget implements Target {
     const steps = transitions.map((transition, i) => {
       const planStep = (): CallStep => ({
         ...this.#planStep(sim, states[i] as State, transition, i + 1, () => withoutBugs()[i] ?? []),
-        ...(required[i] && { isRequired: true }),
+        ...required[i],
       })
       return trace.kind === 'path' ? getOrMake(this.#steps, transition, planStep) : planStep()
     })
