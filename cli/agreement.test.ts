@@ -399,6 +399,27 @@ describe('the deliberate exceptions', () => {
     expect(checkRecordedIsolation(stale, 'serializable').caveats).toMatchObject([{ kind: 'reordering' }])
   })
 
+  it('a fast-check property judges vacuity only from its 20th program, since it cannot know which is the last', async () => {
+    const check = (numRuns: number): Promise<void> => {
+      const property = linearizable(register, {
+        commands: { read: fc.constant(null), write: fc.constant(1) },
+        system: (schedule) => schedule({ read: async () => null, write: async () => refuse() }),
+        interleavings: 1,
+        errors: () => 'fail',
+      })
+      return fc.assert(property, { numRuns, seed: 1, endOnFailure: true })
+    }
+    expect(await runTest(() => check(19))).toMatchObject({ passes: true, printed: [] })
+    expect((await runTest(() => check(20))).message).toContain('no update succeeded')
+  })
+
+  it('a generated workload is vacuous even if it has tried no update', () => {
+    const history = createHistory(read(null))
+    expect(verify(history, register)).toMatchObject({ verdict: 'holds', warnings: [] })
+    expect(checkOperations('reads', history, register, ['linearizable']).verdicts).toEqual({ linearizable: 'unknown' })
+    expect(linKv.check({ history } as ObservedRun, {}).checked).toBe(0)
+  })
+
   it('a replay may prevent an anomaly by refusing every write', () => {
     expect(checkRegister(unwritten, 'linearizable')).toEqual({ violated: false, text: 'linearizable holds' })
   })

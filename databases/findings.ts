@@ -10,7 +10,7 @@ import { tableOf, transactionOf } from '../properties/isolation/table/table-buil
 import { isRecorded } from '../properties/isolation/table/transaction-table.ts'
 import { transactionsOf } from '../properties/isolation/table/transactions-of.ts'
 import { reviewIsolation } from '../properties/isolation/verify-isolation.ts'
-import { type Caveat, findVacuity, hasUpdated } from '../properties/review/caveat.ts'
+import { type Caveat, isVacuousWorkload } from '../properties/review/caveat.ts'
 import { reviewHistory } from '../properties/verify.ts'
 import type { TransactionLog } from './transaction-log.ts'
 
@@ -71,7 +71,7 @@ export function checkTransactions(
   // Workloads on lists end with a read of all keys. The levels allow it to be stale, but it has tested nothing unless it sees a write.
   const committed = history.flatMap(({ type, value }) => (type === 'ok' ? (value as Value[][]) : []))
   const isUnseen = isListAppend && !committed.some(([f, , list]) => f === 'r' && isList(list) && list.length > 0)
-  const isVacuous = isUnseen || findVacuity(caveats) !== null || !hasUpdated({ caveats, refuted })
+  const isVacuous = isUnseen || isVacuousWorkload({ caveats, refuted })
   return {
     name,
     model: isListAppend ? 'list-append' : 'rw-register',
@@ -104,7 +104,9 @@ export function checkOperations(
     history,
     caveats,
     completed: history.filter(({ type }) => type === 'ok').length,
-    verdicts: Object.fromEntries(results.map(({ level, verdict }) => [level, toOracleVerdict(verdict, findVacuity(caveats) !== null)])),
+    verdicts: Object.fromEntries(
+      reviews.map(({ result, ...review }) => [result.level, toOracleVerdict(result.verdict, isVacuousWorkload(review))]),
+    ),
     anomalies: results
       .filter(({ verdict }) => verdict === 'violated')
       .map((one) => ({ name: `not ${one.level}`, breaksPromise: one.level === promised, proof: showConsistency(one) })),

@@ -3,7 +3,7 @@ import type { Random } from '../../core/random.ts'
 import { isList } from '../../core/value.ts'
 import { showConsistency } from '../../histories/drawing/show-history.ts'
 import { casRegister, operationsOf, type Spec, type Value } from '../../properties/index.ts'
-import { hasUpdated } from '../../properties/review/caveat.ts'
+import { isVacuousWorkload } from '../../properties/review/caveat.ts'
 import { reviewHistory } from '../../properties/verify.ts'
 import {
   type ClientRequest,
@@ -63,7 +63,7 @@ function checkLinKv({ history }: ObservedRun): WorkloadResult {
         : `${result.operations} operations on ${result.objects} keys are linearizable`
   return {
     verdict: verdict === 'inapplicable' ? 'unknown' : verdict,
-    checked: verdict === 'violated' || hasUpdated(review) ? completedRequests(history, 'read').length + swaps : 0,
+    checked: verdict === 'violated' || !isVacuousWorkload(review) ? completedRequests(history, 'read').length + swaps : 0,
     review,
     reason: key === undefined || decision.verdict !== 'violated' ? reason : `key ${JSON.stringify(key)}: ${reason}`,
     show: (options) => showConsistency(result, { ...options, operations: operationsOf(history, casRegister as unknown as Spec) }),

@@ -5,7 +5,7 @@ import { isolationReason, showIsolation } from '../../histories/drawing/show-iso
 import { equal, isolationLevelOf, showValue, tableOf, transactionsOf, type Value } from '../../properties/index.ts'
 import { reviewIsolation } from '../../properties/isolation/verify-isolation.ts'
 import { integerOf } from '../../properties/isolation/workloads/integer.ts'
-import { hasUpdated } from '../../properties/review/caveat.ts'
+import { isVacuousWorkload } from '../../properties/review/caveat.ts'
 import {
   BadAnswer,
   type ClientRequest,
@@ -79,7 +79,7 @@ function checkTransactions(write: Write, { history }: ObservedRun, { level = def
   const steps = completedRequests(history, 'txn').flatMap(({ result }) => result as readonly (readonly Value[])[])
   return {
     verdict,
-    checked: verdict === 'violated' || hasUpdated(review) ? steps.filter(([f]) => f === 'r').length : 0,
+    checked: verdict === 'violated' || !isVacuousWorkload(review) ? steps.filter(([f]) => f === 'r').length : 0,
     review,
     reason:
       verdict === 'violated' ? isolationReason(result) : `${result.transactions.committed} committed transactions: ${name} ${verdict}`,

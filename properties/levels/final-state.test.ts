@@ -78,6 +78,9 @@ it.each<[string, unknown, string, string, string]>([
     'divergent',
   ],
   ['a total that lacks an addition', counter, 'A add 1; B add 2 ?; C r -> 2 final; D r -> 3 final', 'violated', "process C's read"],
+  ['a total above all additions', counter, 'A add 5; B add 2 ?; C add -1 ?; D r -> 8', 'violated', 'between 4 and 7'],
+  ['a wrong total without timeouts', counter, 'A add 5; B decrement 2; D r -> 5', 'violated', 'add up to 3'],
+  ['a total in range that no additions reach', counter, 'A add 5; B add 2 ?; D r -> 6', 'violated', 'no order'],
   ['totals that differ by a timeout', counter, 'A add 1; B add 2 ?; C r -> 3 final; D r -> 1 final', 'holds', ''],
 ])('eventual judges %s', (_, spec, text, verdict, phrase) => {
   expect(verify(parseLitmus(text), spec as Spec, { level: 'eventual' })).toMatchObject({

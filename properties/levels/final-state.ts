@@ -7,7 +7,7 @@
 import { memoize } from '../../core/collections.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { isList, keyOf, showValue, type Value } from '../../core/value.ts'
-import type { ConsistencyResult, Decision, Unknown, Violated } from '../decision.ts'
+import type { Decision, Unknown, Violated } from '../decision.ts'
 import { checkLinearizable } from '../linearizability/linearizable.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
 import type { Operation } from '../spec.ts'
@@ -28,7 +28,6 @@ import { createWriteOrder, realTimeAssumption } from './write-order.ts'
 const lossAlgorithm = 'acknowledged writes against final reads'
 const eventualAlgorithm = 'comparison of the reads after the last change'
 const markingHint = 'if replicas were still catching up, read again later, and mark those reads as final or set --quiet'
-const uncomparedNote = 'no two final reads could be compared'
 
 /** Checks the final reads of one object. Returns null if they pass. */
 type ObjectCheck = (object: FinalObject) => Decision | null
@@ -68,14 +67,14 @@ export function checkEventual(problem: Problem, options: LevelOptions = {}): Dec
   const hasIndeterminate = problem.operations.some(({ f, completion }) => completion === 'info' && !problem.spec.observers.has(f))
   const agreement = hasIndeterminate ? 'agree, apart from any effects of indeterminate writes' : 'agree'
   const isCompared = finals.objects.some(({ reads }) => reads.length > 1)
-  const note = isCompared ? `${formatCount(count, 'read')} after the last writes ${agreement}` : uncomparedNote
-  return { verdict: 'holds', algorithm: eventualAlgorithm, witness: null, note: `${note}${finals.unchecked}` }
-}
-
-/** The warning that `eventual` holds although no object has two final reads. */
-export function describeUncomparedReads({ decision }: ConsistencyResult): string[] {
-  if (decision.verdict !== 'holds' || !decision.note?.startsWith(uncomparedNote)) return []
-  return ['No key has two final reads, so replicas were not compared. Read each replica with its own client, or mark those reads as final.']
+  const note = isCompared ? `${formatCount(count, 'read')} after the last writes ${agreement}` : 'no two final reads could be compared'
+  return {
+    verdict: 'holds',
+    algorithm: eventualAlgorithm,
+    witness: null,
+    note: `${note}${finals.unchecked}`,
+    ...(!isCompared && { isUncompared: true }),
+  }
 }
 
 /** Runs the checks on every object. Returns a violation if there is one, or else the reason why there is no verdict, or else null. */
@@ -158,15 +157,36 @@ function createElementCheck(problem: Problem, finals: FinalReads, options: Level
 function searchFinalStates(problem: Problem, object: FinalObject, options: LevelOptions): Decision | null {
   const updates = object.operations.filter((operation) => !problem.spec.observers.has(operation.f) && !isRefused(operation))
   const lastReads = keepLastReads(object.decisiveReads, queryOf)
+  const isCounter = problem.spec.operations === counter.operations
   // A counter reaches the same total in every order, so trying others would only multiply the search.
-  const ignoresRealTime = options.versions === 'sequential' && problem.spec.operations !== counter.operations
+  const ignoresRealTime = options.versions === 'sequential' && !isCounter
   for (const reads of [lastReads, ...listOtherResults(object.decisiveReads, lastReads).map((read) => [read])]) {
     const failure =
+      (isCounter ? findTotalOutOfRange(problem, updates, reads[0] as Operation) : null) ??
       findUnreachableState(problem, updates, reads, ignoresRealTime) ??
       (ignoresRealTime ? findReorderedSession(problem, updates, reads) : null)
     if (failure !== null) return failure
   }
   return null
+}
+
+/** Compares a counter's final read with the least and the greatest possible total. A search would try every subset of the indeterminate updates. */
+function findTotalOutOfRange({ initial }: Problem, updates: readonly Operation[], read: Operation): Violated | null {
+  const earlier = updates.filter(({ call }) => call < read.return)
+  let least = Number(initial)
+  let most = least
+  for (const update of earlier) {
+    const amount = counter.addition?.effect({ ...update, output: undefined })?.adds?.['total'] ?? Number.NaN
+    if (update.completion === 'ok' || amount < 0) least += amount
+    if (update.completion === 'ok' || amount > 0) most += amount
+    // Other sums may be rounded, and then depend on the order of the updates.
+    if (!Number.isSafeInteger(least) || !Number.isSafeInteger(most)) return null
+  }
+  const total = read.output
+  if (typeof total !== 'number' || (least <= total && total <= most)) return null
+  const allowed = least === most ? least : `between ${least} and ${most}, depending on which indeterminate updates took effect`
+  const sentence = `wrong final state: process ${read.process}'s ${describeCall(read)}, but the initial value and the updates add up to ${allowed}`
+  return createViolation(read, [...earlier, read], sentence)
 }
 
 /** Returns one read for each result that differs from that of the same query in `lastReads`. */

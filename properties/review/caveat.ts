@@ -2,25 +2,21 @@
 import { uniqBy } from '../../core/collections.ts'
 
 /**
- * The kinds of caveat, each with its scope in a sample of histories. With `any`, the caveat of one history applies to the sample. With
- * `all`, another history can refute it: one run may lose every write to a partition, but a sample in which all do has tested nothing.
+ * The kinds of caveat that another history of a sample can refute: one run may lose every write to a partition, but a sample in which all do
+ * has tested nothing. Any other caveat of one history applies to the whole sample.
  */
-const scopes = {
-  'no-reads': 'all',
-  'no-updates': 'all',
-  'echoed-results': 'all',
-  'uncompared-reads': 'all',
-  'ignored-results': 'any',
-  'ignored-input': 'any',
-  'omitted-failures': 'any',
-  'missing-partition': 'any',
-  'deleted-as-initial': 'any',
-  'returned-refusal': 'any',
-  reordering: 'any',
-  'tolerated-anomaly': 'any',
-} as const
+const refutableKinds = ['no-reads', 'no-updates', 'echoed-results', 'uncompared-reads'] as const
 
-export type CaveatKind = keyof typeof scopes
+export type CaveatKind =
+  | (typeof refutableKinds)[number]
+  | 'ignored-results'
+  | 'ignored-input'
+  | 'omitted-failures'
+  | 'missing-partition'
+  | 'deleted-as-initial'
+  | 'returned-refusal'
+  | 'reordering'
+  | 'tolerated-anomaly'
 
 /** A statement that qualifies a verdict. Public results have only its text, as a warning. */
 export interface Caveat {
@@ -48,7 +44,7 @@ export function mergeCaveatSets(one: CaveatSet, other: CaveatSet): CaveatSet {
 
 /** Returns whether a later history of a sample may still remove the caveat. */
 export function isRefutable({ kind }: Caveat): boolean {
-  return scopes[kind] === 'all'
+  return refutableKinds.some((refutable) => refutable === kind)
 }
 
 /** Returns the text of the caveat that nothing was tested, or null if there is none. A test must not pass with it. */
@@ -56,9 +52,9 @@ export function findVacuity(caveats: readonly Caveat[]): string | null {
   return caveats.find(({ kind }) => kind === 'no-reads' || kind === 'no-updates')?.text ?? null
 }
 
-/** Returns whether an update has succeeded. Generated workloads require that even of a history in which none was tried. */
-export function hasUpdated({ refuted }: CaveatSet): boolean {
-  return refuted.includes('no-updates')
+/** Returns whether a generated workload has tested nothing. Unlike a user's history, it is also vacuous if it has tried no update. */
+export function isVacuousWorkload({ caveats, refuted }: CaveatSet): boolean {
+  return findVacuity(caveats) !== null || !refuted.includes('no-updates')
 }
 
 export function toWarnings(caveats: readonly Caveat[]): string[] {

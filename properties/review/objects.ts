@@ -1,6 +1,5 @@
 /** The review of a verdict on a history of objects, such as registers and queues. */
 import { type ConsistencyResult, isUnopposed, noSessions } from '../decision.ts'
-import { describeUncomparedReads } from '../levels/final-state.ts'
 import { describeMissingPartition } from '../partition.ts'
 import type { Spec } from '../spec.ts'
 import { suggestDeletedAsInitial } from './deleted-as-initial.ts'
@@ -68,7 +67,11 @@ export function describeOmittedFailures({ name }: Spec, operations: readonly str
   return `The failures of ${operations.join(' and ')} were omitted. If they are refusals that ${name} defines, ${remedy}.`
 }
 
-function warnOfUncomparedReads(result: ConsistencyResult): Revision {
-  if (result.verdict !== 'holds') return undefined
-  return warn('uncompared-reads', describeUncomparedReads(result)[0]) ?? { refuted: ['uncompared-reads'] }
+function warnOfUncomparedReads({ decision }: ConsistencyResult): Revision {
+  if (decision.verdict !== 'holds') return undefined
+  if (!decision.isUncompared) return { refuted: ['uncompared-reads'] }
+  return warn(
+    'uncompared-reads',
+    'No key has two final reads, so replicas were not compared. Read each replica with its own client, or mark those reads as final.',
+  )
 }
