@@ -48,6 +48,15 @@ describe('checkRaces', () => {
     expect((await raceOf(checkRaces(twice(increment)))).message).toContain('first, then second: first = 1, second = 2')
   })
 
+  it('passes two calls that poll for a third, although the search of their pair holds it back', { tags: 'slow' }, async () => {
+    const poll = async ({ get }: Counter) => {
+      while ((await get()) === 0) await sleep(1)
+    }
+    const calls = { a: poll, b: poll, add: ({ atomic }: Counter) => atomic() }
+    const { samples } = await checkRaces({ setup: createCounter, calls, check: ({ store }) => store.count === 1, schedules: 12 })
+    expect(samples).toBeGreaterThan(12)
+  })
+
   it('exhausts a correct program', async () => {
     expect(await checkRaces(twice((counter) => counter.atomic()))).toMatchObject({ exhausted: true, uncontrolled: [] })
   })

@@ -12,7 +12,8 @@ async function search(lengths: number[], overrides: Partial<SearchPlan> = {}) {
     for (;;) {
       const steps = lengths.flatMap((length, call): StepChoice[] => {
         const done = trace.flatMap((step, i) => (step.call === call ? [i] : []))
-        const step = { ...everything, id: `${call}.${done.length}`, kind: 'send' as const, call, isDetached: false, causes: done.slice(-1) }
+        const kind = done.length === 0 ? 'start' : 'send'
+        const step: StepChoice = { ...everything, id: `${call}.${done.length}`, kind, call, isDetached: false, causes: done.slice(-1) }
         return done.length < length ? [step] : []
       })
       if (steps.length === 0) break

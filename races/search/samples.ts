@@ -34,7 +34,7 @@ export class Sampler {
   readonly #plan: SamplePlan
   readonly #counts: Readonly<Record<'random' | 'sameTick', number>>
   readonly #starts: SameTickStarts
-  /** The indexes of the calls that have taken a step. */
+  /** The indexes of the calls that have a start step. `recover` has none. */
   readonly #calls: Set<number> = new Set()
   #randomRuns = 0
   #sameTickRuns = 0
@@ -53,7 +53,7 @@ export class Sampler {
   /** Wraps a strategy, so that the sampler learns from its run. */
   watch(strategy: SchedulingStrategy): SchedulingStrategy {
     const counting = replaceChoose(strategy, (steps, isTimerNear) => {
-      for (const { call } of steps) if (call >= 0) this.#calls.add(call)
+      for (const { call, kind } of steps) if (kind === 'start') this.#calls.add(call)
       return strategy.choose(steps, isTimerNear)
     })
     return this.#plan.areCallsSeparate ? counting : this.#starts.watch(counting)

@@ -31,13 +31,17 @@ export function replaceChoose(strategy: SchedulingStrategy, choose: SchedulingSt
   }
 }
 
+/** The number of steps after which a pair of calls is assumed to poll for another call. */
+const maxPairSteps = 500
+
 /** Lets a strategy interleave two calls and the background. The other calls run one after another once those two cannot continue. */
 export function restrictToPair(strategy: SchedulingStrategy, pair: readonly number[]): SchedulingStrategy {
   let isPairDone = false
+  let pairSteps = 0
   return {
     choose: (steps, isTimerNear) => {
       const own = steps.filter(({ call }) => call < 0 || pair.includes(call))
-      isPairDone ||= own.every(({ call, kind }) => call < 0 && kind === 'timer')
+      isPairDone ||= ++pairSteps > maxPairSteps || own.every(({ call, kind }) => call < 0 && kind === 'timer')
       return isPairDone ? 0 : steps.indexOf(own[strategy.choose(own, isTimerNear)] as StepChoice)
     },
     decide: (question) => !isPairDone && strategy.decide?.(question) === true,
