@@ -121,7 +121,7 @@ export default defineConfig({
     hookTimeout: quickTimeoutMs,
     tags: [
       { name: 'slow', description: 'Takes more than about a quarter of a second, so `npm test` leaves it out', timeout: slowTimeoutMs },
-      { name: 'smoke', description: 'The one test of a server or the browser that the gate runs' },
+      { name: 'smoke', description: 'A test of a heavy file that the gate runs' },
     ],
     expect: { poll: { timeout: slowTimeoutMs / 2 } },
     projects: [

@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { CheckResult, Verdict } from 'counterpoint'
 import { buildSync } from 'esbuild'
+import { deepModelNames } from './deep/names.ts'
 import { type CheckUsage, measurePackagedCheck } from './packaged-check.ts'
 import { formatCount, printMarkdownTable } from './table.ts'
 
@@ -45,20 +46,7 @@ const { values } = parseArgs({
 const { smoke, only } = values
 if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error(`--jobs must be a positive integer, not "${values.jobs}"`)
 
-const deepModels: readonly Subject[] = [
-  'raft-commit',
-  'paxos-five',
-  'raft-membership',
-  'kafka-epoch',
-  'vr-view-change',
-  'raft-stale-append',
-  'raft-read-index',
-  'bookkeeper-fencing',
-  'zab-no-trunc',
-  'chain-repair',
-  'kafka-kip101',
-  'vr-state-transfer',
-].map((name) => ({ name }))
+const deepModels: readonly Subject[] = deepModelNames.map((name) => ({ name }))
 
 /** These searches finish, but take long enough for the default strategy to start its walks. */
 const completeSearches: readonly Subject[] = [

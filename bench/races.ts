@@ -7,6 +7,7 @@ import type { ProgramOptions, RaceProgram } from '../races/programs/testing/prog
 import { racePrograms } from '../races/programs/testing/programs.ts'
 import { formatSkipNote, ProgramServers } from '../races/programs/testing/servers.ts'
 import { postgresSkipNote, startTestPostgres } from '../races/testing/postgres.ts'
+import { handlerTables, listCorrectHandlers } from './correct-handlers.ts'
 import { median } from './statistics.ts'
 import { formatCount, printTable } from './table.ts'
 
@@ -34,6 +35,27 @@ try {
 if (postgresSkipNote === '') {
   await measureCorrectCode()
   await measureDefaultPasses()
+  await measureCorrectHandlers()
+}
+
+/** Measures the runs and the CPU time of a default pass of each correct handler, beside those of as many serial runs. */
+async function measureCorrectHandlers(): Promise<void> {
+  const server = await startTestPostgres(handlerTables)
+  const pool = new pg.Pool({ connectionString: server.url })
+  try {
+    const rows: string[][] = []
+    for (const [name, options] of listCorrectHandlers((sql, ...values) => pool.query(sql, values)).slice(0, smoke ? 1 : undefined)) {
+      let runs = 0
+      const seconds = await measureCpu(() => checkRaces({ ...options, teardown: () => runs++ }))
+      const plain = await measureCpu(() => runSerially(options, runs))
+      rows.push([name, formatCount(runs), seconds.toFixed(1), (seconds / plain).toFixed(1)])
+    }
+    console.log()
+    printTable(['correct handler', 'runs', 'CPU, s', 'relative to serial runs'], rows)
+  } finally {
+    await pool.end()
+    await server.stop()
+  }
 }
 
 /** Measures the CPU time of two default passes, and that of as many plain queries as each has sent. */

@@ -37,6 +37,7 @@ export const expiringLock: RaceProgram = {
   name: 'expiring lock',
   servers: ['redis'],
   symptom: /a deposit was lost.*expires/s,
+  hasFixedCallers: true,
   async open(variant, urls) {
     const redis = new Redis(urls.redis)
     const options = defineOptions({

@@ -18,6 +18,8 @@ export interface RaceProgram {
   readonly servers: readonly ProgramServer[]
   /** Matches the report of the program's race, and no report of an unrelated failure. */
   readonly symptom: RegExp
+  /** Whether the test is about exactly these calls, so that the corpus cannot repeat one of them. */
+  readonly hasFixedCallers?: boolean
   open(variant: ProgramVariant, urls: ProgramUrls): Promise<OpenProgram>
 }
 

@@ -1,0 +1,47 @@
+/**
+ * The unit of the corpus. A *subject* is a program with a bug and its fix. A *case* gives one mechanical variation of a subject to one
+ * entry point, with default options.
+ */
+import type { ProgramServers } from '../../races/programs/testing/servers.ts'
+
+/** One variation of a subject at one entry point. */
+export interface CorpusCase {
+  readonly subject: string
+  readonly entryPoint: 'checkRaces' | 'fast-check' | 'defineSystem' | 'checkCluster' | 'check'
+  readonly variation: string
+  /** What to install if the case cannot run here, as a suffix for its title. */
+  readonly skipNote?: string
+  /** Whether the case needs no server and so little time that the gate can run it. */
+  readonly isQuick: boolean
+  /**
+   * Checks the bug, and resolves to the work until it was found, or to `null` if it was missed. Work is counted in runs of the program, or
+   * in steps of a model. A system runs its whole catalogue. Rejects if the check fails for another reason.
+   */
+  findBug(servers: ProgramServers): Promise<number | null>
+  /** Checks the fix, and rejects unless it passes. */
+  passFix(servers: ProgramServers): Promise<unknown>
+}
+
+export const unvaried = 'as written'
+export const seeds: readonly number[] = [1, 2, 3]
+
+/** Returns the name under which a case is recorded. */
+export function nameOf({ subject, entryPoint, variation }: CorpusCase): string {
+  return `${subject} / ${entryPoint} / ${variation}`
+}
+
+/** Returns a copy of an object in which the named functions begin with one more `await`. */
+export function addAwait<T extends object>(functions: T, names: readonly string[]): T {
+  const delay =
+    (original: (...args: unknown[]) => unknown) =>
+    async (...args: unknown[]): Promise<unknown> => {
+      await null
+      return original(...args)
+    }
+  return Object.fromEntries(Object.entries(functions).map(([name, value]) => [name, names.includes(name) ? delay(value) : value])) as T
+}
+
+/** Returns a copy of an object with its members in the opposite order. */
+export function reverseMembers<T extends object>(members: T): T {
+  return Object.fromEntries(Object.entries(members).reverse()) as T
+}

@@ -1,0 +1,22 @@
+/** The corpus of bugs that default options must keep finding. CONTRIBUTING.md says how to add a subject. */
+import { protocols } from '../../cluster/testing/protocols.ts'
+import { racePrograms } from '../../races/programs/testing/programs.ts'
+import { deepModelNames } from '../deep/names.ts'
+import type { CorpusCase } from './case.ts'
+import { listLockCases, listObjectCases } from './object-cases.ts'
+import { listRaceCases } from './race-cases.ts'
+import { listClusterCases, listModelCases } from './seeded-cases.ts'
+import { handlers } from './subjects/handlers.ts'
+import { locks } from './subjects/locks.ts'
+import { objects } from './subjects/objects.ts'
+import { systems } from './subjects/systems.ts'
+import { listSystemCases } from './system-cases.ts'
+
+export const corpus: readonly CorpusCase[] = [
+  ...locks.flatMap(listLockCases),
+  ...objects.flatMap(listObjectCases),
+  ...[...racePrograms, ...handlers].flatMap(listRaceCases),
+  ...systems.flatMap((subject) => listSystemCases(subject)),
+  ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
+  ...deepModelNames.flatMap(listModelCases),
+]
