@@ -7,7 +7,15 @@ import type { ProgramServers } from '../../races/programs/testing/servers.ts'
 /** One variation of a subject at one entry point. */
 export interface CorpusCase {
   readonly subject: string
-  readonly entryPoint: 'checkRaces' | 'fast-check' | 'defineSystem' | 'checkCluster' | 'check'
+  readonly entryPoint:
+    | 'checkRaces'
+    | 'fast-check'
+    | 'defineSystem'
+    | 'checkCluster'
+    | 'check'
+    | 'assertConsistency'
+    | 'assertSerializable'
+    | 'fuzz'
   readonly variation: string
   /** What to install if the case cannot run here, as a suffix for its title. */
   readonly skipNote?: string
