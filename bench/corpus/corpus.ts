@@ -9,13 +9,14 @@ import { listClusterCases, listModelCases } from './seeded-cases.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
+import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
 import { systems } from './subjects/systems.ts'
 import { listSystemCases } from './system-cases.ts'
 
 export const corpus: readonly CorpusCase[] = [
-  ...locks.flatMap(listLockCases),
-  ...objects.flatMap(listObjectCases),
-  ...[...racePrograms, ...handlers].flatMap(listRaceCases),
+  ...[...locks, ...reportedLocks].flatMap(listLockCases),
+  ...[...objects, ...reportedObjects].flatMap(listObjectCases),
+  ...[...racePrograms, ...handlers, ...reportedPrograms].flatMap(listRaceCases),
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
   ...deepModelNames.flatMap(listModelCases),
