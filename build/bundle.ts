@@ -79,7 +79,6 @@ for (const [path, text] of files) {
   mkdirSync(dirname(join(dist, path)), { recursive: true })
   writeFileSync(join(dist, path), text)
 }
-cpSync(join(dist, page), join(dist, 'cjs', page), { recursive: true })
 cpSync(join(root, 'maelstrom/virtual-clock.cjs'), join(dist, 'cjs/maelstrom/virtual-clock.cjs'))
 chmodSync(join(dist, 'cli/main.js'), 0o755)
 

@@ -74,10 +74,10 @@ interface PageAssets {
 
 let cachedAssets: PageAssets | undefined
 
-/** Loads the built script and style sheet: from page/ in the package, or from dist/ when running from source. */
+/** Loads the built script and style sheet: from page/ in the package, which dist/cjs/ shares, or from dist/ when running from source. */
 function loadPageAssets(): PageAssets {
   if (cachedAssets !== undefined) return cachedAssets
-  const folder = ['page/', '../../dist/reports/html/page/']
+  const folder = ['page/', '../../../reports/html/page/', '../../dist/reports/html/page/']
     .map((path) => new URL(path, import.meta.url))
     .find((url) => existsSync(new URL('page.js', url)))
   if (folder === undefined)
