@@ -330,11 +330,12 @@ function precedenceKey(history: History): string {
   return runs.map((run) => run.sort().join('\n')).join('\n\n')
 }
 
-function describeInterleaving({ log }: ProgramAttempt, isDeterministic: boolean): string {
+function describeInterleaving({ log, hasEarlyTimer }: ProgramAttempt, isDeterministic: boolean): string {
   const warning =
     'Not reproducible: the same interleaving behaved differently when replayed, so the system has nondeterminism that the scheduler does not control.\n'
   const lines = formatSchedule(log.slice(0, maxReportedSteps))
   if (log.length > maxReportedSteps) lines.push(`      and ${log.length - maxReportedSteps} more`)
+  if (hasEarlyTimer) lines.push('', 'note: A timer fires here while an operation is delayed. If its expiry is no bug, set latency: 0.')
   const heading = `the interleaving, ${log.length} step${log.length === 1 ? '' : 's'}:`
   return `${isDeterministic ? '' : `${warning}\n`}${heading}\n\n${lines.join('\n')}\n`
 }

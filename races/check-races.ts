@@ -116,8 +116,9 @@ class RaceSearch {
     const { ordered, all, diverged } = parts
     const schedules = this.#schedules - this.#samples
     // Calls that start together read the same date, from which they may derive the same name or ID. In lockstep they also read later ones.
-    for (const choose of separate ? [] : first.callClock.ticks > 1 ? [() => 0, chooseOldest] : [() => 0])
-      if (this.#found === undefined) this.#count(await this.#attempt({ choose }, { startsTogether: true }), true)
+    const continuations = first.callClock.ticks > 1 ? [() => 0, chooseOldest] : [() => 0]
+    for (const choose of continuations)
+      if (!separate && this.#found === undefined) this.#count(await this.#attempt({ choose }, { startsTogether: true }), true)
     if (this.#found !== undefined) return this.#explain(await this.#simplify(this.#found), this.#found.schedules)
 
     const isExhausted = all?.isExhausted === true

@@ -55,6 +55,8 @@ export interface PauseCounter {
 const tickMs = 2
 /** The number of steps without a timer after which a client is taken to be polling. */
 const maxBusySteps = 1000
+/** The number of steps in a row after which a client is no longer a strategy's default choice. It may be spinning on another's lock. */
+const maxTurnSteps = 20
 /** The longest virtual time by which a strategy can delay the start of a task. */
 const maxStartDelayMs = 100
 
@@ -254,7 +256,9 @@ export class SteppedRun {
       sortBy(ready, ({ cause }) => cause),
       ({ call }) => call,
     )
-    const steps = sortBy(oldest, ({ call }) => call !== this.#run.runningCall)
+    const { runningCall, trace } = this.#run
+    const hasHadTurn = trace.length >= maxTurnSteps && trace.slice(-maxTurnSteps).every(({ call }) => call === runningCall.index)
+    const steps = hasHadTurn ? oldest : sortBy(oldest, ({ call }) => call !== runningCall)
     if (timer === undefined) return steps
     const maxDelayMs = this.isRealTime ? 0 : Math.min(limitMs, maxStartDelayMs)
     return ready.every(({ kind, sinceMs }) => kind === 'start' && (timer.dueMs as number) - sinceMs <= maxDelayMs)

@@ -207,6 +207,16 @@ describe('a correct system passes', () => {
     expect(await checkCounter(system, { latency: 100 }, 3)).toContain('timed out')
   })
 
+  it('if its values expire after 100 ms, or sooner with the latency that the report suggests', { tags: 'slow' }, async () => {
+    const expiring = (ttlMs: number) => () => {
+      const cell = { count: 10 }
+      return { increment: () => setTimeout(() => Object.assign(cell, { count: 10 }), ttlMs) && ++cell.count }
+    }
+    expect(await checkCounter(expiring(100), { initial: 10 }, 2)).toBe('passed')
+    expect(await checkCounter(expiring(20), { initial: 10 }, 2)).toContain('set latency: 0')
+    expect(await checkCounter(expiring(20), { initial: 10, latency: 0 }, 2)).toBe('passed')
+  })
+
   it('with mayBlock, if an operation polls forever', { tags: 'slow' }, async () => {
     const system = (schedule: ClientSchedule) => {
       const items: number[] = []

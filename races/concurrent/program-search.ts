@@ -51,7 +51,7 @@ export class ProgramSearch {
   }
 
   /**
-   * Searches the interleavings of a generated test. The result depends only on the test, so that fast-check can replay and shrink it. If
+   * Searches the interleavings of a generated test. Their order depends only on the test, so that fast-check can replay and shrink it. If
    * the adapters cannot control a server, such as one behind a connection pooler, this and all later searches run without them.
    */
   async search(program: ConcurrentProgram, judge: Judge, maxRuns?: number): Promise<ProgramSearchResult> {

@@ -76,6 +76,8 @@ export interface ProgramAttempt extends ProgramRun {
   readonly log: readonly RaceLogEntry[]
   /** Whether any step did more than start an operation. */
   readonly hasSchedulingPoint: boolean
+  /** Whether a timer fired although another step could have run. */
+  readonly hasEarlyTimer: boolean
   readonly usesAdapters: boolean
   readonly usesServers: boolean
   /** The I/O whose order the run did not control, as noun phrases. */
@@ -97,15 +99,16 @@ type SystemUnderTest = Readonly<Record<string, ((input: Value, key?: Value) => u
 
 const maxSteps = 10_000
 /**
- * The default of the option `latency`. With 0, no timer overtakes a step, so the timeouts of a system do not expire merely because it is
+ * The default of the option `latency`. With 0, no timer overtakes a request or a reply, so the timeouts of a system do not expire merely because it is
  * being tested.
  */
 const defaultLatencyMs = 0
 /**
  * The time by which a search delays the start of an operation, unless `latency` is set. If no operation is running, a longer timer is
- * probably the end of a lease or of a cached value, which the specification does not expect.
+ * probably the end of a lease or of a cached value, which the specification does not expect. Tests often give those round
+ * durations, which the limits exclude.
  */
-const startLatenciesMs = { whileRunning: 1000, whileIdle: 100 } as const
+const startLatenciesMs = { whileRunning: 999, whileIdle: 99 } as const
 /** The number of steps that the adapters' operations get after the clients have finished, so that they return their connections. */
 const maxFinalSteps = 200
 
@@ -164,6 +167,7 @@ export async function attemptProgram(
   /** The operations that have started and not finished. */
   const running = new Set<RunCall>()
   let finalSteps = 0
+  let hasEarlyTimer = false
   let idleTimers = 0
   /** Returns the limits on waiting for a blocked operation. It is cached by history length, because a waiting run asks repeatedly. */
   const findLimits = memoize((_length: number) => blockingLimits[mayBlock(record.history) ? 'allowed' : 'forbidden'])
@@ -229,6 +233,7 @@ export async function attemptProgram(
       failures: [...failures],
       log: run.log.filter(({ text }) => text !== 'starts'),
       hasSchedulingPoint: run.trace.some(({ kind }) => kind !== 'start'),
+      hasEarlyTimer,
       usesAdapters: run.trace.some(isAdapterStep) || run.reached.has('handler'),
       usesServers: run.reached.has('server') || run.reached.has('handler'),
       uncontrolled: run.uncontrolled,
@@ -240,6 +245,7 @@ export async function attemptProgram(
       const step = enabled[index]
       if (step !== undefined) steps.push({ client: step.call, text: describeStep(step) })
       if (step?.kind === 'timer' && enabled.length === 1) idleTimers++
+      hasEarlyTimer ||= step?.kind === 'timer' && enabled.length > 1
       if (isDecided()) finalSteps++
       return index
     }

@@ -22,7 +22,7 @@ interface Candidate {
   readonly rank: number
 }
 
-/** The number of distinct situations after which further runs add no candidates. No budget could reach them. */
+/** The number of distinct situations after which further runs add no candidates. It bounds the memory of a long search. */
 const maxSituations = 1000
 /** The number of candidates that run with servers although they wake no call. A call that begins with a query has few awaits to race at. */
 const maxPlainStartsWithServers = 4

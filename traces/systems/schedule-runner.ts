@@ -130,7 +130,7 @@ export class ScheduleRunner {
   }
 
   /**
-   * Searches the interleavings of the calls that overlap in a trial, and returns its schedule with one that fails, if there is any.
+   * Searches the interleavings of the calls that overlap in a trial, and returns a run that fails, if there is any.
    * @param fails judges each run
    * @param isOver returns whether the search must end early
    */
@@ -139,13 +139,13 @@ export class ScheduleRunner {
     maxRuns: number,
     fails: (trial: Trial) => boolean,
     isOver: () => boolean,
-  ): Promise<SystemSchedule | undefined> {
+  ): Promise<Trial | undefined> {
     const attempt = async (strategy: SchedulingStrategy): Promise<Trial | null> => {
       const [trial] = await this.#execute(schedule, { isControl: false, strategy })
       return fails(trial) ? trial : null
     }
     const { found } = await findFailure({ attempt, maxRuns, usesServers, isOver })
-    return found && { ...schedule, interleaving: found.replay }
+    return found && { ...found.failure, schedule: { ...schedule, interleaving: found.replay } }
   }
 
   /** Returns the replay string of a schedule. */

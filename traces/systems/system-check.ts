@@ -206,13 +206,31 @@ export class SystemCheck {
     let skipped: AnomalyResult | undefined
     const spent = { schedules: 0, cost: 0 }
     const queue = [...schedules]
-    const searched = isForbidden && !plan.isExact ? schedules.filter(hasInterleavings).slice(0, interleavingBudget.schedules) : []
-    for (let schedule = queue.shift(); schedule !== undefined; schedule = queue.shift()) {
-      // An interleaving is queued last, because a plain schedule is easier to read. It has failed already, so no limit applies to it.
-      if (count >= (plan.limit ?? Number.POSITIVE_INFINITY) && schedule.interleaving === undefined) continue
+    /** The runs of the listed schedules that have overlapping calls. */
+    const overlapping: Trial[] = []
+    /** Judges a run, and returns the anomaly's result if the run decides it. */
+    const judge = (trial: Trial): Promise<AnomalyResult> | undefined => {
+      const own = trial.observation.findViolation(violates)
+      const violation = findViolatedClaim(trial, own === null ? plan : { claims: plan.claims })
+      if (violation !== null) {
+        const schedulesRun = count
+        const report = (): Promise<AnomalyResult> => this.#report(name, trial, { ...plan, excused: [] }, schedulesRun, true)
+        const explain = async (): Promise<AnomalyResult> => ({ ...(await report()), violatedClaim: violation.claim })
+        if (own !== null) return isForbidden ? report() : explain()
+        if (trial.deadlock !== null) return isForbidden && !plan.isExact ? report() : explain()
+        if (!this.#incidental.has(name)) this.#incidental.set(name, explain)
+      }
+      if (trial.failure !== null) failed ??= conclude('not-run', trial.failure, trial)
+      else if (own !== null) allowed ??= { ...conclude('reproduced', own, trial), isForbidden: false }
+      else if (omits !== undefined)
+        failed ??= conclude('not-run', `the trace has ${omits}, which an adapter cannot cause; use a node driver`, trial)
+      else prevented ??= conclude('prevented', describePrevention(trial, violates), trial)
+      return undefined
+    }
+    for (let schedule = queue.shift(); schedule !== undefined && count !== plan.limit; schedule = queue.shift()) {
       // The interruptions of a schedule follow it directly, and the budget does not end among them.
       const isListed = schedules.includes(schedule)
-      if (isListed && plan.limit === undefined && this.#isSpent(spent.schedules, spent.cost, budgets.anomaly)) continue
+      if (isListed && plan.limit === undefined && this.#isSpent(spent.schedules, spent.cost, budgets.anomaly)) break
       const stopReason = this.#findStopReason()
       if (stopReason !== null) return conclude('not-run', stopReason)
       const missing = this.#findMissingHook(schedule)
@@ -232,45 +250,43 @@ export class SystemCheck {
       spent.schedules += Number(isListed)
       spent.cost += trial.cost
       if (isListed && !plan.isExact) queue.unshift(...listInterruptions(schedule, trial.calls))
-      const own = trial.observation.findViolation(violates)
-      const violation = findViolatedClaim(trial, own === null ? plan : { claims: plan.claims })
-      if (violation !== null) {
-        const schedulesRun = count
-        const report = (): Promise<AnomalyResult> => this.#report(name, trial, { ...plan, excused: [] }, schedulesRun, true)
-        const explain = async (): Promise<AnomalyResult> => ({ ...(await report()), violatedClaim: violation.claim })
-        if (own !== null) return isForbidden ? report() : explain()
-        if (trial.deadlock !== null) return isForbidden && !plan.isExact ? report() : explain()
-        if (!this.#incidental.has(name)) this.#incidental.set(name, explain)
-      }
-      if (violation === null && trial.failure === null && searched.includes(schedule))
-        queue.push(...(await this.#searchInterleavings(trial, plan, searched.length)))
-      if (trial.failure !== null) {
-        failed ??= conclude('not-run', trial.failure, trial)
-        // Another schedule may still show the anomaly, but each might take until a timeout.
-        if (this.runner.profile.remote !== undefined || this.runner.profile.hasRealClock || trial.cost > 0) break
-      } else if (own !== null) allowed ??= { ...conclude('reproduced', own, trial), isForbidden: false }
-      else if (omits !== undefined)
-        failed ??= conclude('not-run', `the trace has ${omits}, which an adapter cannot cause; use a node driver`, trial)
-      else prevented ??= conclude('prevented', describePrevention(trial, violates), trial)
+      if (isListed && isForbidden && !plan.isExact && hasInterleavings(schedule)) overlapping.push(trial)
+      const result = judge(trial)
+      if (result !== undefined) return result
+      // Another schedule may still show the anomaly, but each might take until a timeout.
+      const { remote, hasRealClock } = this.runner.profile
+      if (trial.failure !== null && (remote !== undefined || hasRealClock || trial.cost > 0)) break
+    }
+    // The interleavings come last, because a plain schedule is easier to read.
+    const searched = overlapping.slice(0, interleavingBudget.schedules)
+    for (const trial of searched) {
+      if (failed !== undefined || this.#incidental.has(name)) break
+      const result = judge(await this.#searchInterleavings(trial, plan, searched.length))
+      if (result !== undefined) return result
     }
     return { ...((failed ?? allowed ?? prevented ?? skipped) as AnomalyResult), schedules: count }
   }
 
   /**
-   * Searches the interleavings of the calls that overlap in a trial. Returns the schedule of one that fails, or none.
+   * Searches the interleavings of the calls that overlap in a trial. Returns a run that violates a claim or could not be completed, or
+   * else the trial itself, which fails if the search was cut short.
    * @param shares the number of schedules that share the budget
    */
-  async #searchInterleavings(trial: Trial, plan: AnomalyPlan, shares: number): Promise<SystemSchedule[]> {
+  async #searchInterleavings(trial: Trial, plan: AnomalyPlan, shares: number): Promise<Trial> {
     const { remote, hasRealClock, hasOperations } = this.runner.profile
     // Runs with uncontrolled I/O do not repeat.
-    if (remote !== undefined || (hasRealClock && !hasOperations)) return []
+    if (remote !== undefined || (hasRealClock && !hasOperations)) return trial
     const affordable = trial.usesServers ? interleavingBudget.cost / trial.cost : Number.POSITIVE_INFINITY
     const maxRuns = Math.ceil(Math.min(interleavingBudget.runs, affordable) / shares)
-    const fails = (other: Trial): boolean => other.failure !== null || findViolatedClaim(other, plan) !== null
-    const isOver = (): boolean => this.#findStopReason() !== null
-    const found = await this.runner.searchInterleavings(trial, Math.min(maxRuns, plan.limit ?? maxRuns), fails, isOver)
-    // A search that was cut short puts its schedule back, so that the anomaly does not count as prevented.
-    return found !== undefined ? [found] : isOver() ? [{ ...trial.schedule }] : []
+    let incomplete: Trial | undefined
+    const violates = (other: Trial): boolean => {
+      if (findViolatedClaim(other, plan) !== null) return true
+      if (other.failure !== null) incomplete ??= other
+      return false
+    }
+    const isOver = (): boolean => incomplete !== undefined || this.#findStopReason() !== null
+    const found = await this.runner.searchInterleavings(trial, Math.min(maxRuns, plan.limit ?? maxRuns), violates, isOver)
+    return found ?? incomplete ?? { ...trial, failure: this.#findStopReason() }
   }
 
   /**
