@@ -4,20 +4,23 @@ import { racePrograms } from '../../races/programs/testing/programs.ts'
 import { deepModelNames } from '../deep/names.ts'
 import type { CorpusCase } from './case.ts'
 import { listLockCases, listObjectCases } from './object-cases.ts'
+import { createModelCase, listClusterCases } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
-import { listClusterCases, listModelCases } from './seeded-cases.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
 import { systems } from './subjects/systems.ts'
+import { workloads } from './subjects/workloads.ts'
 import { listSystemCases } from './system-cases.ts'
+import { listWorkloadCases } from './workload-cases.ts'
 
 export const corpus: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
   ...[...racePrograms, ...handlers, ...reportedPrograms].flatMap(listRaceCases),
   ...systems.flatMap((subject) => listSystemCases(subject)),
+  ...workloads.flatMap(listWorkloadCases),
   ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
-  ...deepModelNames.flatMap(listModelCases),
+  ...deepModelNames.map(createModelCase),
 ]

@@ -55,6 +55,7 @@ async function runCases(): Promise<CorpusRecord> {
       if (work === null && typeof record[name] === 'number') throw new Error('a recorded find is lost')
       if (!values['skip-fixes']) await one.passFix(servers)
       measured[name] = work
+      if (values.write) writeRecord({ ...readRecord(), [name]: work })
       console.error(`${name}: ${work ?? 'missed'}`)
     } catch (error) {
       console.error(`not ok: ${name}: ${thrownText(error)}`)
@@ -62,6 +63,5 @@ async function runCases(): Promise<CorpusRecord> {
     }
   }
   await servers.stop()
-  if (values.write) writeRecord({ ...readRecord(), ...measured })
   return measured
 }

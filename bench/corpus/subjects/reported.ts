@@ -150,7 +150,8 @@ const sharedWait: RaceProgram = {
         return running
       }
     }
-    const place = (item: string) => (enqueue: RunJob) => enqueue(async () => redis.set('room:items', `${await redis.get('room:items')} ${item}`))
+    const place = (item: string) => (enqueue: RunJob) =>
+      enqueue(async () => redis.set('room:items', `${await redis.get('room:items')} ${item}`))
     const options = defineOptions({
       setup: () => redis.set('room:items', 'door').then(variant === 'fixed' ? createQueue : createRacyQueue),
       calls: { ann: place('desk'), bob: place('lamp'), cat: place('rug') },

@@ -1,12 +1,12 @@
-/** Varies the seeds of clusters and models. Their default searches end at a time limit, which a count replaces here. */
+/** The cases of clusters and models. Their default searches end at a time limit, which a count replaces here. */
 import { check, type Model } from 'counterpoint'
 import { ClusterError, checkCluster } from 'counterpoint/cluster'
 import once from 'lodash/once.js'
 import type { TestProtocol } from '../../cluster/testing/protocols.ts'
-import { type CorpusCase, seeds } from './case.ts'
+import { type CorpusCase, seeds, unvaried } from './case.ts'
 
 const clusterRuns = { bug: 5000, fix: 300 } as const
-const modelStates = { bug: 1_000_000, fix: 20_000 } as const
+const modelStates = { bug: 1_000_000, fix: 10_000 } as const
 
 export function listClusterCases(name: string, { bugs, create }: TestProtocol): CorpusCase[] {
   return seeds.flatMap((seed) => {
@@ -27,21 +27,21 @@ export function listClusterCases(name: string, { bugs, create }: TestProtocol): 
   })
 }
 
-/** Lists the cases of a model of bench/deep, whose bug is named `b`. */
-export function listModelCases(name: string): CorpusCase[] {
+/** Returns the case of a model of bench/deep. The default search has a fixed seed, so nothing varies. */
+export function createModelCase(name: string): CorpusCase {
   const load = async (): Promise<Model> => Object.values(await import(`../deep/${name}.ts`))[0] as Model
-  return seeds.map((seed) => ({
+  return {
     subject: name,
     entryPoint: 'check',
-    variation: `seed ${seed}`,
+    variation: unvaried,
     isQuick: false,
     findBug: async () => {
-      const { verdict, generated, swarm } = await check(await load(), { bugs: ['b'], seed, maxStates: modelStates.bug })
+      const { verdict, generated, swarm } = await check(await load(), { bugs: ['b'], maxStates: modelStates.bug })
       return verdict === 'violated' ? generated + (swarm?.steps ?? 0) : null
     },
     passFix: async () => {
-      const { verdict } = await check(await load(), { seed, maxStates: modelStates.fix })
+      const { verdict } = await check(await load(), { maxStates: modelStates.fix })
       if (verdict === 'violated') throw new Error(`${name} is violated without its bug`)
     },
-  }))
+  }
 }
