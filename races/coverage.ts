@@ -168,6 +168,6 @@ export class SearchCoverage {
 
 function describeShallowSearch(areCallsAtomic: boolean): string {
   return areCallsAtomic
-    ? 'No call reached a scheduling point, so the calls ran only one after another and all at once; wrap the functions that wait in controlled().'
+    ? 'No call reached a scheduling point, so the calls ran only one after another and within one tick; wrap the functions that wait in controlled().'
     : 'No HTTP handler reached a scheduling point, so only the order of whole requests was varied.'
 }

@@ -245,6 +245,6 @@ it('falls back to real time, and says so, if a lease follows the clock of anothe
   expect(result, result.text).toMatchObject({
     verdict: 'holds',
     warnings: [expect.stringContaining('ran in real time')],
-    untested: [expect.stringContaining('were not interrupted')],
+    untested: [expect.stringContaining('were not interrupted'), expect.stringContaining('share connections')],
   })
 })

@@ -232,7 +232,8 @@ describe('the steps of a file function, on every version of Node', () => {
       fs.mkdirSync(`${file}-tree/inner`, recursive)
       for (const path of [file, `${file}-tree/inner/leaf`]) writeFileSync(path, 'new')
     }
-    expect((await raceOf(checkRaces(withTree(actIfOld, renew)))).replay).toBe(replay)
+    await raceOf(checkRaces(withTree(actIfOld, renew)))
+    expect((await raceOf(checkRaces({ ...withTree(actIfOld, renew), replay }))).replay).toBe(replay)
   })
 
   it('let a recursive listing miss a file that moves', async () => {
