@@ -18,8 +18,11 @@ export interface ObjectSubject {
   readonly name: string
   readonly spec: Spec
   readonly commands: Commands
-  /** The concurrent calls that show the bug, each as a sequence of operations with their inputs. A `read` also observes the final state. */
-  readonly calls: Readonly<Record<string, readonly (readonly [operation: string, input?: Value])[]>>
+  /**
+   * The concurrent calls that show the bug, each as a sequence of operations with their inputs. A `read` also observes the final state.
+   * They are absent if only real-time order shows the bug, about which `checkRaces` merely warns.
+   */
+  readonly calls?: Readonly<Record<string, readonly (readonly [operation: string, input?: Value])[]>>
   create(isFixed: boolean, io: MarkIo): Operations
 }
 
@@ -31,7 +34,8 @@ export interface LockSubject {
 
 export function listObjectCases(subject: ObjectSubject): CorpusCase[] {
   const { name, commands, calls, create } = subject
-  const toCall = (operations: ObjectSubject['calls'][string]) => async (object: Operations) => {
+  if (calls === undefined) return listPropertyCases(subject)
+  const toCall = (operations: (typeof calls)[string]) => async (object: Operations) => {
     const results: unknown[] = []
     for (const [operation, input] of operations) results.push(await object[operation]?.(input as never))
     return results
@@ -85,7 +89,7 @@ function defineProgram(name: string, createOptions: (isFixed: boolean) => Progra
   return { name, servers: [], symptom: /check failed|no serial order|cannot finish/, open }
 }
 
-function listPropertyCases({ name, spec, commands, create }: Omit<ObjectSubject, 'calls'>): CorpusCase[] {
+function listPropertyCases({ name, spec, commands, create }: ObjectSubject): CorpusCase[] {
   const plain = { seed: 1, clients: 3, commands, delayed: [] as string[] }
   const variations: (typeof plain & { readonly variation: string })[] = [
     ...seeds.map((seed) => ({ ...plain, seed, variation: seed === plain.seed ? unvaried : `seed ${seed}` })),

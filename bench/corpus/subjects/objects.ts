@@ -83,7 +83,6 @@ export const objects: readonly ObjectSubject[] = [
   {
     name: 'buffer is cleared before its flush ends',
     ...asRegister,
-    calls: { writer: [['write', 1]], reader: [['read'], ['read']] },
     create(isFixed, io) {
       const { get, set } = openCell<number | null>(io, null)
       let buffered: number | undefined
