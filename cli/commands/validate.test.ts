@@ -29,8 +29,8 @@ describe('counterpoint validate', () => {
 
       the 2 events before it are explained by 2 steps of the model
 
-      the model does not allow this event here
-        commit is not enabled
+      the model does not allow this event at its position
+        commit is not enabled there
 
       steps that the model allows at this point
         receivePrepared(0)

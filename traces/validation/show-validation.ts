@@ -78,10 +78,10 @@ function failureLines(validation: Validation, failure: Failure): StyledText[] {
     const what = limit === 'interrupted' ? 'the search was interrupted' : `the search reached its limit on ${limitNames[limit ?? 'states']}`
     lines.push([span(`${what}${limit === 'interrupted' ? '' : `; ${remedy}`}`, 'bold')])
     lines.push([span('the first unexplained event:')])
-  } else lines.push([span('the model does not allow this event here', 'bold')])
+  } else lines.push([span('the model does not allow this event at its position', 'bold')])
   const inSome = failure.states === 1 ? '' : ` in some of the ${plural(failure.states, 'state')} that explain the preceding events`
   lines.push(...failure.differences.slice(0, shownMax).map(differenceText))
-  if (failure.isNeverEnabled) lines.push([span(visible(`  ${actionText(failure.event)} is not enabled`))])
+  if (failure.isNeverEnabled) lines.push([span(visible(`  ${actionText(failure.event)} is not enabled there`))])
   lines.push(
     [],
     [

@@ -172,8 +172,8 @@ describe('a log that the model does not explain', () => {
 
       the 2 events before it are explained by 2 steps of the model
 
-      the model does not allow this event here
-        timeout(1) is not enabled
+      the model does not allow this event at its position
+        timeout(1) is not enabled there
 
       steps that the model allows at this point
         timeout(2)
@@ -197,7 +197,7 @@ describe('a log that the model does not explain', () => {
 
       the 1 event before it is explained by 1 step of the model
 
-      the model does not allow this event here
+      the model does not allow this event at its position
         in receive(1, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}}), args[1].message.trm:
           the log has 2, but the model has no such value
 
@@ -224,7 +224,7 @@ describe('a log that the model does not explain', () => {
 
       the 1 event before it is explained by 1 step of the model
 
-      the model does not allow this event here
+      the model does not allow this event at its position
         after receive(1, {from: 0, message: ask{candidate: {id: 0, log: []}, term: 1}}),
           server[1].votedFor: the log has 2, but the model has 0
 
