@@ -73,8 +73,8 @@ const fallbackSchedules = 6
  */
 const budgets = { anomaly: { schedules: 12, cost: 400 }, random: { schedules: 6, cost: 3000 } } as const
 /**
- * The budget for the interleavings of an anomaly's overlapping calls. Its first `schedules` with such calls share the `runs`, and with
- * servers or files also the `cost`.
+ * The budget for the interleavings of an anomaly's overlapping calls. Each of its schedules with such calls gets an equal share of the
+ * `runs`, and with servers or files also of the `cost`. Only the first `schedules` use theirs, since a long list varies the order by itself.
  */
 const interleavingBudget = { schedules: 3, runs: 180, cost: 400 } as const
 
@@ -259,9 +259,10 @@ export class SystemCheck {
     }
     // The interleavings come last, because a plain schedule is easier to read.
     const searched = overlapping.slice(0, interleavingBudget.schedules)
+    const shares = schedules.filter(hasInterleavings).length
     for (const trial of searched) {
       if (failed !== undefined || this.#incidental.has(name)) break
-      const result = judge(await this.#searchInterleavings(trial, plan, searched.length))
+      const result = judge(await this.#searchInterleavings(trial, plan, shares))
       if (result !== undefined) return result
     }
     return { ...((failed ?? allowed ?? prevented ?? skipped) as AnomalyResult), schedules: count }
