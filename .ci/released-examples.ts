@@ -22,7 +22,7 @@ for (const name of readdirSync(join(root, 'node_modules'))) symlinkSync(join(roo
 const postgres = await startTestPostgres()
 /** The Git hashes of the folders that have run. */
 const tested = new Set<string>()
-for (const commit of releaseCommits) {
+for (const commit of releaseCommits.toReversed()) {
   const checkout = extractExamples(commit)
   for (const [, hash = '', name = ''] of run('git', ['ls-tree', '-d', `${commit}:examples`], 0, root).matchAll(/(\w+)\t(.*)/g)) {
     const folder = join(checkout, 'examples', name)
@@ -46,7 +46,7 @@ if (tested.size === 0) throw new Error(`no release has tests in ${selected.join(
 function extractExamples(commit: string): string {
   const checkout = join(work, commit)
   mkdirSync(checkout)
-  run('git', ['archive', '--output', join(checkout, 'examples.tar'), commit, 'examples'], 0, root)
+  run('git', ['archive', '--output', join(checkout, 'examples.tar'), commit, 'examples', 'tsconfig.json'], 0, root)
   run('tar', ['-xf', 'examples.tar'], 0, checkout)
   writeFileSync(join(checkout, 'package.json'), '{ "private": true, "type": "module" }\n')
   // The tests of examples/found start their servers with the helpers in races/testing.
