@@ -11,6 +11,9 @@ import { startTestPostgres } from '../races/testing/postgres.ts'
 import { root, run, work } from './tarball-projects.ts'
 
 const releaseCommits = ['4ef28b0', '17b6742', '319a15b', 'c8a7f8f', '6fa0ce4', '2871db2']
+/** The tests that expect one particular counterexample, where the search now reports another. Their current versions still run. */
+const outdatedTests = ['node-persist 4.0.4 drops a write', 'node-json-db 3.0.0 loses what is pushed']
+const vitestOptions = ['--testTimeout=600000', '--hookTimeout=600000', `--testNamePattern=^(?!.*(${outdatedTests.join('|')}))`]
 const selected = process.argv.slice(2)
 
 // Vitest would compile a linked package like the examples' own files, so ours is copied.
@@ -31,7 +34,7 @@ for (const commit of releaseCommits.toReversed()) {
     tested.add(hash)
     try {
       if (name === 'races') run('env', [`DATABASE_URL=${postgres.url}`, 'npm', 'test'], 0, folder)
-      else run(join(modules, '.bin/vitest'), ['run', '--testTimeout=600000', '--hookTimeout=600000'], 0, folder)
+      else run(join(modules, '.bin/vitest'), ['run', ...vitestOptions], 0, folder)
       console.log(`ok: ${name} of ${commit}`)
     } catch (error) {
       console.error(`not ok: ${name} of ${commit}\n${thrownText(error)}`)
@@ -49,8 +52,8 @@ function extractExamples(commit: string): string {
   run('git', ['archive', '--output', join(checkout, 'examples.tar'), commit, 'examples', 'tsconfig.json'], 0, root)
   run('tar', ['-xf', 'examples.tar'], 0, checkout)
   writeFileSync(join(checkout, 'package.json'), '{ "private": true, "type": "module" }\n')
-  // The tests of examples/found start their servers with the helpers in races/testing.
-  symlinkSync(join(root, 'races'), join(checkout, 'races'))
+  // The tests of examples/found start their servers with the helpers in races/testing, and compare reports with the manual.
+  for (const name of ['races', 'docs']) symlinkSync(join(root, name), join(checkout, name))
   if (existsSync(join(checkout, 'examples/found')))
     symlinkSync(join(root, 'examples/found/node_modules'), join(checkout, 'examples/found/node_modules'))
   return checkout

@@ -53,7 +53,7 @@ describe.skipIf(skipped !== '')(`stores${skipped}`, () => {
     }
     // A write may wait for one of the package's timers while no other step is enabled.
     const property = linearizable(register, { ...writing, system, mayBlock: true })
-    expect(await faultOf(property, context, 41)).toMatch(/^client 0: read, write 1, read; client 1: write 2\n/)
+    expect(await faultOf(property, context, 41)).toMatch(/^client 0: write 1, read; client 1: read, write 2\n/)
   })
 
   it(`${withVersion('unstorage')} reads nothing from a file that is being written`, async (context) => {
@@ -101,7 +101,8 @@ describe.skipIf(skipped !== '')(`stores${skipped}`, () => {
         },
       }
     }
-    expect(await faultOf(linearizable(growOnlySet, { ...adding, system }), context, 34)).toMatch(/✗ read → \[2\]/)
+    // A reload that starts in the same tick as a push makes that push throw instead.
+    expect(await faultOf(linearizable(growOnlySet, { ...adding, system }), context, 34)).toMatch(/✗ read → \[2\]|DataBase not loaded/)
   })
 
   it(`${withVersion('zustand')} with persist forgets what was set before an asynchronous storage answered`, async (context) => {

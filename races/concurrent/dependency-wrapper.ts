@@ -61,14 +61,21 @@ export class DependencyWrapper {
   /** Maps each view to a function that returns the original object. It is the inverse of `#views`. */
   readonly #originals: WeakMap<object, () => unknown> = new WeakMap()
   readonly #callbacks: WeakMap<AnyFunction, AnyFunction> = new WeakMap()
+  #isCreating = true
 
   constructor(run: Run) {
     this.#run = run
+    run.on('end', () => this.endCreation())
   }
 
   wrap<T extends object>(dependency: T, name?: string): Scheduled<T> {
     const shown = name ?? (typeof dependency === 'function' ? (dependency as AnyFunction).name : getClassName(dependency))
     return this.#createProxy(dependency, () => shown, 'all') as Scheduled<T>
+  }
+
+  /** Marks the system as created. The calls that it has left pending become steps, however long the run takes to start. */
+  endCreation(): void {
+    this.#isCreating = false
   }
 
   /** Runs `body` after the end of the run. Its calls go directly to the dependencies, while those of abandoned operations never return. */
@@ -200,15 +207,15 @@ export class DependencyWrapper {
 
   /** Schedules the request and the reply of a call. While the system is being created, the request is made directly. */
   #schedule(invocation: Invocation): Promise<unknown> {
-    if (this.#run.phase !== 'setup') return this.#addOperation(invocation, false)
+    if (!this.#isCreating) return this.#addOperation(invocation, false)
     return this.#scheduleReply(invocation, new Promise((resolve) => resolve(invocation.invoke())))
   }
 
   /** Schedules the reply to a request that has been made. If it arrives while the system is being created, it needs no step. */
   async #scheduleReply(invocation: Invocation, result: unknown): Promise<unknown> {
-    if (this.#run.phase === 'setup') {
+    if (this.#isCreating) {
       await Promise.allSettled([result])
-      if (this.#run.phase === 'setup') return this.#exposeResult(await result, invocation)
+      if (this.#isCreating) return this.#exposeResult(await result, invocation)
     }
     return this.#addOperation({ ...invocation, invoke: () => result }, true)
   }
@@ -216,6 +223,7 @@ export class DependencyWrapper {
   async #addOperation(invocation: Invocation, isSent: boolean): Promise<unknown> {
     const run = this.#run
     if (unscheduled.getStore() === this) return this.#exposeResult(await invocation.invoke(), invocation)
+    if (run.phase === 'setup') await new Promise<void>((resolve) => run.on('start', resolve))
     // Other calls after the end of the run never return, which stops background loops.
     if (run.phase !== 'running') return new Promise(() => {})
     const caller = rawContext()?.call

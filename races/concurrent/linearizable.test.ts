@@ -138,6 +138,13 @@ describe('a lost update is found', () => {
         return incrementRacily(db)
       }
     },
+    'if a load that began with the system ends late': (schedule) => {
+      const cell = { n: 0 }
+      void schedule(createTable())
+        .get()
+        .then((n) => Object.assign(cell, { n }))
+      return async () => ++cell.n
+    },
     'across a long timer': () => {
       const table = createTable()
       return () => incrementRacily({ get: table.get, set: (n) => sleep(60_000).then(() => table.set(n)) })
@@ -147,6 +154,15 @@ describe('a lost update is found', () => {
   it.each(Object.entries(sources))('%s', { tags: 'slow' }, async (_, create) => {
     expect(await checkCounter((schedule) => ({ increment: create(schedule) }))).toContain('not linearizable')
   })
+})
+
+it('runs background work between the operations of one client, although the first run ends without it', async () => {
+  const system = (schedule: ClientSchedule) => {
+    const cell = { n: 10 }
+    void schedule(async () => ({ n: 10 }))().then((loaded) => Object.assign(cell, loaded))
+    return { increment: () => ++cell.n }
+  }
+  expect(await checkCounter(system, { clients: 1, initial: 10 }, 5)).toContain('not linearizable')
 })
 
 describe('a property that checks too little fails', () => {

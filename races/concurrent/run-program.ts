@@ -199,6 +199,7 @@ export async function attemptProgram(
     await adapters?.restore()
     const argument = Object.assign(schedule, { client: getActiveClient })
     system = (await runInContext({ call: run.background }, () => createSystem(argument))) as SystemUnderTest
+    dependencies.endCreation()
     const bodies = program.clients.map((calls, client) => {
       const recording = record.client(client)
       return [`client ${client}`, () => runClient(calls, recording).catch((error: unknown) => failures.push(error))] as const

@@ -148,6 +148,10 @@ class ExploringStrategy implements SchedulingStrategy {
       if (choice < 0) this.#branchAll(depth)
       else this.#branch(depth, choice)
     }
+    // A run may end while background work is pending. No race shows where that work could have come first.
+    const last = this.#exit === null ? this.#executed.at(-1) : undefined
+    for (const [choice, step] of this.path[last?.depth ?? -1]?.point.steps?.entries() ?? [])
+      if (step.isDetached && step.kind !== 'timer') this.#branch(last?.depth as number, choice)
     // Only the earliest timer can fire, so a step that sets a timer may disable that of another call. No footprint shows this race.
     for (const [position, { depth }] of this.#executed.entries()) if (this.#executed[position + 1]?.isTimerNear) this.#branchAll(depth)
   }
