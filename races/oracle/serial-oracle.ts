@@ -1,6 +1,6 @@
 /**
- * Decides whether a schedule shows a race, by comparing it with runs in which the calls do not overlap. This file performs those runs;
- * the rules by which an outcome must match them are in comparison.ts.
+ * Decides whether a schedule shows a race, by comparing it with runs in which the calls do not overlap. This file decides which of those
+ * runs are needed. serial-runs.ts performs them, and comparison.ts has the rules by which an outcome must match them.
  *
  * A key that can expire may do so between two calls without any race, so those serial runs count for a schedule in which a key
  * expires. If `check` rejects one of them, the test evidently assumes that the key lives on, and the search does not let it expire.
@@ -10,8 +10,7 @@
  * A call that is refused with a busy reply is like an aborted transaction: the orders without it count too. They run only when
  * needed.
  *
- * A *variant* of a serial order is a run in which keys expire, jobs are postponed or the background polls between the calls. Its *answers*
- * say yes or no to each such opportunity. A *follow-up* is a further run derived from a schedule; see late-retry.ts and late-unlock.ts.
+ * A *follow-up* is a further run derived from a schedule; see late-retry.ts and late-unlock.ts.
  */
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
@@ -21,9 +20,8 @@ import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
 import { isUnsuccessful } from '../attempts.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
-import { CallSleeps } from '../scheduler/call-sleeps.ts'
 import { leasesOf } from '../scheduler/leases.ts'
-import type { RaceLogEntry, SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import type { RaceLogEntry } from '../scheduler/types.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import {
   type ComparisonRules,
@@ -43,6 +41,7 @@ import { LateUnlockProbe } from './late-unlock.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
 import { type CallPrecedence, describeReversal, listPrecedences, respectsPrecedences } from './real-time-order.ts'
+import { extendVariant, SerialRunner, type SerialVariant } from './serial-runs.ts'
 import { containsWholeSeconds, listIntegers } from './text-pattern.ts'
 import { type FieldVariation, VaryingFields } from './varying-fields.ts'
 
@@ -67,26 +66,6 @@ interface SerialSamples extends SerialReference {
 /** A run that may match only the serial orders in which these pairs of calls keep their order. */
 interface OrderedExecution extends RaceExecution {
   readonly precedences?: readonly CallPrecedence[]
-}
-
-interface SerialRun {
-  readonly execution: RaceExecution
-  /**
-   * The times to live of the keys that could have expired between calls, 0 for each job that could have started later, and `pollTtl` for
-   * each point at which the background could have polled.
-   */
-  readonly ttls: readonly number[]
-}
-
-/** A serial order in which keys expire between the calls, jobs are postponed, or the background polls. */
-interface SerialVariant {
-  readonly order: readonly string[]
-  /** For each opportunity in turn, whether the key expires, the job is postponed or the background polls. The last element is true. */
-  readonly answers: readonly boolean[]
-  /** The element of `SerialRun.ttls` to which the last answer refers. */
-  readonly ttlMs: number
-  /** The number of answers that let the background poll. */
-  readonly polls: number
 }
 
 /** Ends a search whose outcomes depend on how much time has passed, so that they can be compared only if it stands still. */
@@ -114,8 +93,6 @@ const maxProbes = 12
  */
 const maxVariantsPerOrder = 32
 const maxDeferredVariants = 256
-/** The element of `SerialRun.ttls` that stands for a poll. */
-const pollTtl = -1
 /** The time between the steps of every other repetition of a serial run. It reveals the values that are computed from elapsed time. */
 const slowTickMs = 5
 
@@ -123,6 +100,7 @@ export class SerialOracle {
   readonly #options: AnyRaceOptions
   readonly #rules: ComparisonRules
   readonly #executor: RaceExecutor
+  readonly #runner: SerialRunner
   readonly #lateRetries: LateRetryProbe
   readonly #lateUnlocks: LateUnlockProbe
   readonly #findings: OracleFindings = new OracleFindings()
@@ -135,8 +113,6 @@ export class SerialOracle {
   readonly #counted: Set<string> = new Set()
   /** The variants of serial runs that have yet to run. The key of each is its order and answers as JSON, as in `#samples`. */
   readonly #deferred: Map<string, SerialVariant> = new Map()
-  /** The sleeps of the calls in each serial run, keyed by its order, answers and repeated call as JSON. */
-  readonly #sleeps: Map<string, CallSleeps> = new Map()
   /** The sets of calls, as JSON, without which the orders have run since the last `runSerialOrders`. */
   readonly #omissions: Set<string> = new Set()
   /** Caches the result of `#isRepeatable` for each call name. */
@@ -157,6 +133,7 @@ export class SerialOracle {
       ignoresResults: options.results?.ignore === true,
     }
     this.#executor = executor
+    this.#runner = new SerialRunner(executor, this.#rules.calls, this.#findings, this.#counted)
     this.#lateRetries = new LateRetryProbe(executor)
     this.#lateUnlocks = new LateUnlockProbe(executor)
   }
@@ -235,7 +212,7 @@ export class SerialOracle {
     let [count, haveAllThrown] = [0, true]
     for (const order of permutations(names)) {
       if (hasCheck && count++ === maxOrdersWithCheck) break
-      const plain = await this.#runInOrder(order, [])
+      const plain = await this.#runner.run(order, [])
       const { stuck, checkFailure, run } = plain.execution
       const recovery = run.calls[names.length]?.outcome
       if (recovery?.isError) throw recovery.value
@@ -322,7 +299,7 @@ export class SerialOracle {
   async #isRepeatable(name: string): Promise<boolean> {
     if (!this.#repeatable.has(name)) {
       const order = sortBy(this.#rules.calls, (other) => other === name)
-      const { run, conflicts } = (await this.#runInOrder(order, [], { repeated: name })).execution
+      const { run, conflicts } = (await this.#runner.run(order, [], { repeated: name })).execution
       const outcome = run.calls.find((call) => call.name === name)?.outcome
       this.#repeatable.set(name, outcome?.isError === false && !isUnsuccessful(outcome.value) && !conflicts.includes(name))
     }
@@ -516,7 +493,7 @@ export class SerialOracle {
       this.#omissions.add(JSON.stringify(omitted))
       for (const order of permutations(this.#listOmitted(omitted))) {
         // The other calls or `observe` may fail without the omitted calls. Such an order explains nothing.
-        const plain = await this.#runInOrder(order, [], settings).catch(() => this.#options.signal?.throwIfAborted())
+        const plain = await this.#runner.run(order, [], settings).catch(() => this.#options.signal?.throwIfAborted())
         if (plain === undefined || plain.execution.stuck.length > 0) continue
         await this.#learn(order, [], plain.execution.outcome)
         for (const variant of extendVariant(order, [], plain.ttls)) this.#defer(variant)
@@ -558,7 +535,7 @@ export class SerialOracle {
     const isCompared = !hasCheck || Object.values(outcome.results).some((result) => errorOf(result) !== undefined)
     if (isCompared && !this.#executor.tracksIds) {
       this.#executor.tracksIds = true
-      return this.#learn(order, answers, (await this.#runInOrder(order, answers)).execution.outcome, hasExpiry)
+      return this.#learn(order, answers, (await this.#runner.run(order, answers)).execution.outcome, hasExpiry)
     }
     samples.outcomes.push(outcome)
     if (!isCompared) {
@@ -574,7 +551,7 @@ export class SerialOracle {
       await waitForNext(1)
       const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
       const tickMs = !hasCheck && repetition % repetitionsPerRound !== 2 ? slowTickMs : 1
-      const repeat = async (): Promise<RaceOutcome> => (await this.#runInOrder(order, answers, { avoidedIds, tickMs })).execution.outcome
+      const repeat = async (): Promise<RaceOutcome> => (await this.#runner.run(order, answers, { avoidedIds, tickMs })).execution.outcome
       const repeated = await repeat()
       samples.varied.push(repeated)
       const pattern = addSample(repeated)
@@ -582,7 +559,7 @@ export class SerialOracle {
       if (!hasCheck && hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
       if (hasCheck || this.#matches(pattern, previous, ignoresResults)) return
       // A run that skips no IDs shows which numbers are computed from them.
-      if (repeated.clock.idRanges?.size && this.#matches(addSample((await this.#runInOrder(order, answers)).execution.outcome), previous))
+      if (repeated.clock.idRanges?.size && this.#matches(addSample((await this.#runner.run(order, answers)).execution.outcome), previous))
         return
       const isUnexplained = repetition % repetitionsPerRound === 0 && !(await this.#widenByRepetition(samples, previous, repeat))
       if (isUnexplained && hasTimeMoved) throw new ElapsedTimeError()
@@ -619,7 +596,7 @@ export class SerialOracle {
   /** Learns the outcome of a variant, and returns those that extend it. */
   async #runVariant({ order, answers, ttlMs }: SerialVariant): Promise<SerialVariant[]> {
     if (ttlMs >= this.expiryLimitMs) return []
-    const { execution, ttls } = await this.#runInOrder(order, answers)
+    const { execution, ttls } = await this.#runner.run(order, answers)
     if (execution.stuck.length > 0 || execution.checkFailure !== null) {
       const failure = execution.stuck.length > 0 ? 'a call does not finish' : 'check fails'
       this.#limitExpiries(ttlMs, `${failure} if one expires between calls; fix that if it is a bug, or else make the test allow it`)
@@ -639,40 +616,6 @@ export class SerialOracle {
     if (ttlMs > 0 && ttlMs < this.expiryLimitMs) this.#expiryLimit = { ttlMs, reason }
   }
 
-  /**
-   * Runs the calls one after another.
-   * @param answers whether each key expires that could have expired since the previous call, each job is postponed, or the
-   * background polls; no by default
-   */
-  async #runInOrder(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
-    const ttls: number[] = []
-    const positions = this.#rules.calls.map((name) => order.indexOf(name))
-    const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
-    const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers, settings.repeated]), () => new CallSleeps())
-    let startedCall = -1
-    const strategy: SchedulingStrategy = {
-      choose: (steps) => {
-        const sleep = sleeps.findSleep(steps, startedCall)
-        if (sleep >= 0) return sleep
-        const hasAlternative = (job: number): boolean => steps.some(({ kind, startsJob }, i) => kind === 'start' || (startsJob && i > job))
-        const job = steps.findIndex(({ startsJob }, i) => startsJob && !(hasAlternative(i) && ask(0)))
-        const index = job < 0 ? chooseSerially(steps, positions) : job
-        if (steps[index]?.kind === 'start') startedCall = steps[index].call
-        return index
-      },
-      decide: (question) =>
-        question.kind === 'poll' ? ask(pollTtl) : question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
-    }
-    const omitted = this.#listOmitted(order)
-    const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
-    const { trace, calls, overlappedCalls } = execution.run
-    if (sleeps.endRun(trace)) return this.#runInOrder(order, answers, settings)
-    for (const call of sleeps.waitingCalls) this.#findings.addOverlap(calls[call]?.name, 'a job')
-    for (const name of overlappedCalls) this.#findings.addOverlap(name, 'another call')
-    const results = Object.fromEntries(Object.entries(execution.outcome.results).filter(([name]) => !omitted.includes(name)))
-    return { execution: { ...execution, outcome: this.restrict({ ...execution.outcome, results }) }, ttls }
-  }
-
   #listOmitted(order: readonly string[]): string[] {
     return this.#rules.calls.filter((name) => !order.includes(name))
   }
@@ -681,36 +624,6 @@ export class SerialOracle {
 /** Returns whether a name or a path is that of an effect or a file, which can be counted if its content cannot be compared. */
 function isCountable(name: string): boolean {
   return isEffectName(name) || name.startsWith('file ')
-}
-
-/** Returns the variants that have these answers and say yes to one later opportunity among `ttls`. */
-function extendVariant(order: readonly string[], answers: readonly boolean[], ttls: readonly number[]): SerialVariant[] {
-  const polls = answers.filter((answer, at) => answer && ttls[at] === pollTtl).length
-  return ttls.flatMap((ttlMs, at) =>
-    at < answers.length
-      ? []
-      : [
-          {
-            order,
-            answers: [...answers, ...Array(at - answers.length).fill(false), true],
-            ttlMs,
-            polls: polls + Number(ttlMs === pollTtl),
-          },
-        ],
-  )
-}
-
-/**
- * Prefers the steps of calls that have started, then their timers, and only then starts the next call or, last, a job. A job that is offered
- * with a timer comes first, since the call may be waiting for it.
- * @param positions by call, its position in the order
- */
-export function chooseSerially(steps: readonly StepChoice[], positions: readonly number[]): number {
-  const jobRank = steps.some(({ kind }) => kind === 'timer') ? 0 : Number.POSITIVE_INFINITY
-  const ranks = steps.map(({ kind, call, startsJob }) =>
-    startsJob ? jobRank : kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0,
-  )
-  return ranks.indexOf(Math.min(...ranks))
 }
 
 /**

@@ -1,0 +1,121 @@
+/**
+ * Runs the calls one after another, in a given order.
+ *
+ * A *variant* of a serial order is a run in which keys expire, jobs are postponed or the background polls between the calls. Its *answers*
+ * say yes or no to each such opportunity.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { ExecutionSettings, RaceExecution, RaceExecutor } from '../executor.ts'
+import { CallSleeps } from '../scheduler/call-sleeps.ts'
+import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
+import { dropPayloads } from './effects.ts'
+import type { OracleFindings } from './findings.ts'
+
+/** A run in which the calls do not overlap. */
+interface SerialRun {
+  readonly execution: RaceExecution
+  /**
+   * The times to live of the keys that could have expired between calls, 0 for each job that could have started later, and `pollTtl` for
+   * each point at which the background could have polled.
+   */
+  readonly ttls: readonly number[]
+}
+
+/** A serial order in which keys expire between the calls, jobs are postponed, or the background polls. */
+export interface SerialVariant {
+  readonly order: readonly string[]
+  /** For each opportunity in turn, whether the key expires, the job is postponed or the background polls. The last element is true. */
+  readonly answers: readonly boolean[]
+  /** The element of `SerialRun.ttls` to which the last answer refers. */
+  readonly ttlMs: number
+  /** The number of answers that let the background poll. */
+  readonly polls: number
+}
+
+/** The element of `SerialRun.ttls` that stands for a poll. */
+const pollTtl = -1
+
+/** The serial runs of one search. */
+export class SerialRunner {
+  readonly #executor: RaceExecutor
+  readonly #calls: readonly string[]
+  readonly #findings: OracleFindings
+  readonly #counted: ReadonlySet<string>
+  /** The sleeps of the calls in each serial run, keyed by its order, answers and repeated call as JSON. */
+  readonly #sleeps: Map<string, CallSleeps> = new Map()
+
+  /**
+   * @param findings receives the calls that had to overlap
+   * @param counted the effects and files whose contents the outcomes leave out. The caller may add to it later.
+   */
+  constructor(executor: RaceExecutor, calls: readonly string[], findings: OracleFindings, counted: ReadonlySet<string>) {
+    this.#executor = executor
+    this.#calls = calls
+    this.#findings = findings
+    this.#counted = counted
+  }
+
+  /**
+   * Runs the calls one after another.
+   * @param answers whether each key expires that could have expired since the previous call, each job is postponed, or the
+   * background polls; no by default
+   */
+  async run(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
+    const ttls: number[] = []
+    const positions = this.#calls.map((name) => order.indexOf(name))
+    const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
+    const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers, settings.repeated]), () => new CallSleeps())
+    let startedCall = -1
+    const strategy: SchedulingStrategy = {
+      choose: (steps) => {
+        const sleep = sleeps.findSleep(steps, startedCall)
+        if (sleep >= 0) return sleep
+        const hasAlternative = (job: number): boolean => steps.some(({ kind, startsJob }, i) => kind === 'start' || (startsJob && i > job))
+        const job = steps.findIndex(({ startsJob }, i) => startsJob && !(hasAlternative(i) && ask(0)))
+        const index = job < 0 ? chooseSerially(steps, positions) : job
+        if (steps[index]?.kind === 'start') startedCall = steps[index].call
+        return index
+      },
+      decide: (question) =>
+        question.kind === 'poll' ? ask(pollTtl) : question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
+    }
+    const omitted = this.#calls.filter((name) => !order.includes(name))
+    const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
+    const { trace, calls, overlappedCalls } = execution.run
+    if (sleeps.endRun(trace)) return this.run(order, answers, settings)
+    for (const call of sleeps.waitingCalls) this.#findings.addOverlap(calls[call]?.name, 'a job')
+    for (const name of overlappedCalls) this.#findings.addOverlap(name, 'another call')
+    const results = Object.fromEntries(Object.entries(execution.outcome.results).filter(([name]) => !omitted.includes(name)))
+    return { execution: { ...execution, outcome: dropPayloads({ ...execution.outcome, results }, this.#counted) }, ttls }
+  }
+}
+
+/** Returns the variants that have these answers and say yes to one later opportunity among `ttls`. */
+export function extendVariant(order: readonly string[], answers: readonly boolean[], ttls: readonly number[]): SerialVariant[] {
+  const polls = answers.filter((answer, at) => answer && ttls[at] === pollTtl).length
+  return ttls.flatMap((ttlMs, at) =>
+    at < answers.length
+      ? []
+      : [
+          {
+            order,
+            answers: [...answers, ...Array(at - answers.length).fill(false), true],
+            ttlMs,
+            polls: polls + Number(ttlMs === pollTtl),
+          },
+        ],
+  )
+}
+
+/**
+ * Prefers the steps of calls that have started, then their timers, and only then starts the next call or, last, a job. A job that is offered
+ * with a timer comes first, since the call may be waiting for it.
+ * @param positions by call, its position in the order
+ */
+export function chooseSerially(steps: readonly StepChoice[], positions: readonly number[]): number {
+  const jobRank = steps.some(({ kind }) => kind === 'timer') ? 0 : Number.POSITIVE_INFINITY
+  const ranks = steps.map(({ kind, call, startsJob }) =>
+    startsJob ? jobRank : kind === 'start' ? 2 + (positions[call] as number) : kind === 'timer' ? 1 : 0,
+  )
+  return ranks.indexOf(Math.min(...ranks))
+}
