@@ -1,5 +1,6 @@
 /** Turns the statements of SQL clients into operations of a run. It has everything that does not depend on the client library. */
 import { AsyncResource } from 'node:async_hooks'
+import { memoize } from '../../../core/collections.ts'
 import { badOption, thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { clip } from '../../../core/text/text.ts'
@@ -52,6 +53,8 @@ export class SqlScheduler implements AdapterSession {
   /** Whether any connection has used an isolation level at which a transaction keeps its first snapshot. */
   isRepeatable = false
   readonly #dialect: SqlDialectName
+  /** Parses a statement of the calls once for all schedules. */
+  readonly #parse: (sql: string) => ParsedSql = memoize((sql: string) => parseSql(sql, this.#dialect))
   readonly #tables: StoredTables = new StoredTables()
   readonly #ids: GeneratedIds = new GeneratedIds()
   readonly #windows: HiddenWindows = new HiddenWindows()
@@ -142,7 +145,7 @@ export class SqlScheduler implements AdapterSession {
 
   submit<T>(call: RunCall, client: SqlClient, request: ScheduledSql<T>): Promise<T> {
     const { run } = call
-    const sql = request.sql === null ? null : parseSql(request.sql, this.#dialect)
+    const sql = request.sql === null ? null : this.#parse(request.sql)
     if (run.phase === 'aborted' || run.isFenced) return runOutside(() => this.#refuse(run, request, sql))
     const connection = this.#findConnection(client)
     const enqueue = <R>(body: () => Promise<R>): Promise<R> => {
