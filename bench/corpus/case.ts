@@ -17,7 +17,7 @@ export interface CorpusCase {
     | 'assertSerializable'
     | 'fuzz'
   readonly variation: string
-  /** What to install if the case cannot run here, as a suffix for its title. */
+  /** A suffix for the title of a case that cannot run here. It names the missing package. */
   readonly skipNote?: string
   /** Whether the case needs no server and so little time that the gate can run it. */
   readonly isQuick: boolean

@@ -12,15 +12,16 @@ it('records every case of the corpus once, and no other', { tags: 'smoke' }, () 
   expect(corpus.map(nameOf).sort()).toEqual(Object.keys(record).sort())
 })
 
-// The gate runs the tests that are tagged `smoke`. A pass costs far more than a find, so it runs few of the fixes.
+// The gate runs the tests that are tagged `smoke`: every quick bug as written, and some variations and fixes of `checkRaces`, which cost least.
 for (const one of corpus)
   describe.skipIf(one.skipNote)(`${nameOf(one)}${one.skipNote ?? ''}`, () => {
+    const [isUnvaried, isCheap] = [one.variation === unvaried, one.entryPoint === 'checkRaces']
     if (record[nameOf(one)] !== null)
-      it('finds the bug', { tags: one.isQuick ? ['smoke'] : [] }, async () => {
+      it('finds the bug', { tags: one.isQuick && (isUnvaried || isCheap) ? ['smoke'] : [] }, async () => {
         expect(await one.findBug(servers)).toBeGreaterThan(0)
       })
 
-    it('passes the fix', { tags: one.isQuick && one.variation === unvaried ? ['smoke'] : [] }, async () => {
+    it('passes the fix', { tags: one.isQuick && isUnvaried && isCheap ? ['smoke'] : [] }, async () => {
       await expect(one.passFix(servers).then(() => 'passed')).resolves.toBe('passed')
     })
   })

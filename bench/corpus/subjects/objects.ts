@@ -100,6 +100,25 @@ export const objects: readonly ObjectSubject[] = [
     },
   },
   {
+    // This is the bug of zustand and redux-persist in examples/found.
+    name: 'late hydration overwrites a write',
+    ...asRegister,
+    create(isFixed, io) {
+      let value: number | null = null
+      void openCell(io, null)
+        .get()
+        .then((stored) => {
+          value = isFixed ? (value ?? stored) : stored
+        })
+      return {
+        read: () => value,
+        write(next: number) {
+          value = next
+        },
+      }
+    },
+  },
+  {
     name: 'key joins a batch that was sent',
     spec: defineSpec({ name: 'rows', initial: null, operations: { load: (_, id) => ({ returns: `row ${id}` }) } }) as unknown as Spec,
     commands: { load: fc.nat(3) },

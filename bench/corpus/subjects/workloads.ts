@@ -76,16 +76,16 @@ function keepNewer(store: Map<number, Version>, key: number, version: Version): 
   if (version.time > (store.get(key)?.time ?? -1)) store.set(key, version)
 }
 
+const asKeyValue = { spec: keyValue as unknown as Spec, symptom: /lost write/, keys }
+
 /**
  * Tombstones are purged before a repair, which then restores a row from the replica that missed its deletion.
  * https://github.com/scylladb/scylladb/issues/15243
  */
 const purgedTombstone: HistorySubject = {
   name: 'tombstone purged before repair',
-  spec: keyValue as unknown as Spec,
+  ...asKeyValue,
   level: 'eventual',
-  symptom: /lost write/,
-  keys,
   async run(isFixed, draw, update) {
     const replicas = Array.from({ length: clients }, () => new Map<number, Version>())
     const purge = (): void => {
@@ -114,10 +114,8 @@ const purgedTombstone: HistorySubject = {
  */
 const tiedTimestamps: HistorySubject = {
   name: 'two writes in one clock tick',
-  spec: keyValue as unknown as Spec,
+  ...asKeyValue,
   level: 'no-lost-writes',
-  symptom: /lost write/,
-  keys,
   async run(isFixed, draw, update) {
     const store = new Map<number, Version>()
     let clock = 0
