@@ -15,13 +15,28 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { searchForRaces } from '../races/check-races.ts'
 import type { GivenRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
-import type { RaceReport } from '../races/report.ts'
+import type { OperationsOptions, OperationsResult } from '../races/operations/options.ts'
+import type { RaceTimeline } from '../races/report.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 
 export { controlled } from '../races/adapters/controlled.ts'
+export { type ArgumentSource, abortSignal, type SuppliedArgument, uniqueNumber } from '../races/operations/arguments.ts'
+export { advanceClock, criticalSection, fallible } from '../races/operations/helpers.ts'
+export type { OperationsOptions, OperationsResult, RaceOperations } from '../races/operations/options.ts'
 export type { RaceCalls, RaceOptions, RaceResults, RaceSearchResult } from '../races/options.ts'
 export { RaceError } from '../races/report.ts'
 
+/**
+ * Generates concurrent scenarios from an object's operations, and runs each under many schedules. Resolves if a sequential order that
+ * respects real time explains the results of every run.
+ * @throws RaceError with each finding that `accept` does not list
+ * @example
+ * await checkRaces({
+ *   setup: () => new Cache({ load: fallible(async (key: string) => `row ${key}`) }),
+ *   operations: { get: [['a', 'b'], (cache, key) => cache.get(key)], clear: (cache) => cache.clear() },
+ * })
+ */
+export function checkRaces<App, const Entries>(options: OperationsOptions<App, Entries>): Promise<OperationsResult>
 /**
  * Runs the calls concurrently under many schedules of their queries, commands, requests and timers. Resolves if none shows a race.
  * @throws RaceError with the failing schedule and its `replay` string
@@ -32,16 +47,17 @@ export { RaceError } from '../races/report.ts'
  *   calls: { restock: (app) => app.adjust('mug', 5), sell: (app) => app.adjust('mug', -1) },
  * })
  */
-export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptions<App, Calls>): Promise<RaceSearchResult> {
-  return searchForRaces(options as unknown as GivenRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
+export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptions<App, Calls>): Promise<RaceSearchResult>
+export function checkRaces(options: object): Promise<RaceSearchResult> {
+  return searchForRaces(options as GivenRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
 }
 
 /** Loads the report page on demand, since most searches do not need it. */
-async function saveHtml(path: string, report: RaceReport): Promise<void> {
+async function saveHtml(path: string, timelines: readonly RaceTimeline[]): Promise<void> {
   const [{ raceReport }, { reportHtml }] = await Promise.all([
     import('../reports/html/race-report.ts'),
     import('../reports/html/report.ts'),
   ])
   await mkdir(dirname(path), { recursive: true })
-  await writeFile(path, reportHtml(raceReport(report)))
+  await writeFile(path, reportHtml(raceReport(timelines)))
 }

@@ -131,6 +131,14 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => void>> = 
     expect(project.runTests(0)).toContain(trimLines(project.readBlock('Fix it', 1)))
   },
 
+  'first-object.md': (project) => {
+    project.save('cache.mjs', project.readBlock('Write the code'))
+    project.save('cache.test.mjs', project.readBlock('List its operations'))
+    expect(project.runTests(1)).toContain(trimLines(project.readBlock('Read the report')))
+    replaceInFile(project.pathOf('cache.mjs'), /^ {4}const value(.*\n){3}/m, project.readBlock('Fix it'))
+    expect(project.runTests(0)).toContain('pass 1')
+  },
+
   'first-cluster.md': (project) => {
     project.save('replica.mjs', project.readBlock('Write the node'))
     // The tutorial's timeout is too short for a loaded machine.

@@ -8,7 +8,9 @@ import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefa
 import { type AnyRaceOptions, type GivenRaceOptions, type RaceSearchResult, resolveRaceOptions } from './options.ts'
 import { ElapsedTimeError, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
 import { chooseSerially } from './oracle/serial-runs.ts'
-import { RaceError, type RaceReport } from './report.ts'
+import type { GivenOperationsOptions } from './operations/options.ts'
+import { searchOperations } from './operations/search.ts'
+import { describeRace, RaceError, type RaceFailure, type RaceReport, type RaceTimeline } from './report.ts'
 import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
 import type { Run } from './scheduler/run.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
@@ -29,14 +31,28 @@ const maxDisturbances = 4
  * @param saveHtml implements the option `html`
  */
 export async function searchForRaces(
-  given: GivenRaceOptions,
+  given: GivenRaceOptions | GivenOperationsOptions,
   callerFiles: readonly string[],
-  saveHtml: (path: string, report: RaceReport) => Promise<void>,
+  saveHtml: (path: string, timelines: readonly RaceTimeline[]) => Promise<void>,
 ): Promise<RaceSearchResult> {
-  const options = withPrintedProgress('checkRaces', resolveRaceOptions(given))
   if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
+  const found = await (Object(given).operations === undefined
+    ? searchCalls(given as GivenRaceOptions, callerFiles)
+    : searchOperations(given as GivenOperationsOptions, callerFiles))
+  if (!('timelines' in found)) return found
+  if (given.html === undefined) throw new RaceError(found)
+  // A file that cannot be written must not hide the race.
+  const note = await saveHtml(given.html, found.timelines).then(
+    () => `The timeline is in ${given.html}.`,
+    (error: unknown) => `The timeline could not be saved: ${thrownText(error)}`,
+  )
+  throw new RaceError({ ...found, message: `${found.message}\nnote: ${note}` })
+}
+
+async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string[]): Promise<RaceSearchResult | RaceFailure> {
+  const options = withPrintedProgress('checkRaces', resolveRaceOptions(given))
   const coverage = new SearchCoverage(options)
   const watched = { ...options, calls: coverage.watchCalls() }
   const found = await withExecutor(watched, callerFiles, (executor) =>
@@ -49,14 +65,7 @@ export async function searchForRaces(
       return new RaceSearch(options, executor, coverage).run()
     }),
   )
-  if (!('problem' in found)) return found
-  if (options.html === undefined) throw new RaceError(found)
-  // A file that cannot be written must not hide the race.
-  const note = await saveHtml(options.html, found).then(
-    () => `The timeline is in ${options.html}.`,
-    (error: unknown) => `The timeline could not be saved: ${thrownText(error)}`,
-  )
-  throw new RaceError({ ...found, notes: [...found.notes, note] })
+  return 'problem' in found ? describeRace(found) : found
 }
 
 interface FailedExecution {

@@ -21,18 +21,63 @@ const missingOpportunities: Readonly<Record<RaceFaultKind, string>> = {
   replicaLag: 'no query that fits it ran on a read-only connection after a commit',
 }
 
-export class SearchCoverage {
+type CaveatOptions = Pick<AnyRaceOptions, 'check' | 'observe' | 'replay' | 'separate'>
+
+/** The blind spots that the scheduler and the adapters have recorded in the runs of a search. */
+export class RunCaveats {
   readonly notes: Set<string> = new Set()
   /** Sentences about the schedules that a search leaves out by design. */
   readonly untested: Set<string> = new Set()
   /** Sentences about the unchecked assumptions of the search, which a pass prints as warnings. */
   readonly assumptions: Set<string> = new Set()
-  readonly #options: AnyRaceOptions
-  readonly #uncontrolled: Set<string> = new Set()
+  readonly uncontrolled: Set<string> = new Set()
+  readonly #options: CaveatOptions
   readonly #unseen: Set<string> = new Set()
+  readonly #connections: SharedConnections = new SharedConnections()
+
+  constructor(options: CaveatOptions) {
+    this.#options = options
+  }
+
+  add(run: ManagedRun): void {
+    const { check, observe, replay, separate } = this.#options
+    // A single schedule cannot show that a pool has no other connection.
+    if (replay === undefined && !separate) this.#connections.add(run)
+    for (const note of run.notes) this.notes.add(note)
+    for (const sentence of run.untested) this.untested.add(sentence)
+    if (run.callClock.hasOutrunDatabase)
+      this.untested.add(
+        `After timers of over ${maxLeadMs} ms, the application's dates were ahead of the database's, so the two were not in order.`,
+      )
+    for (const assumption of run.assumptions) this.assumptions.add(assumption)
+    for (const io of run.uncontrolled) this.uncontrolled.add(io)
+    // The user's own functions do not depend on snapshots.
+    if (check === undefined && observe === undefined) for (const data of run.unseen) this.#unseen.add(data)
+  }
+
+  /**
+   * Returns the warnings about I/O that was not controlled, and writes that were not compared.
+   * @param alsoUnseen further such writes, as noun phrases
+   */
+  listGaps(alsoUnseen: readonly string[] = []): string[] {
+    const unseen = [...this.#unseen, ...alsoUnseen]
+    const remedy = this.#options.observe === undefined ? 'give check or observe' : 'give check'
+    return [
+      ...(this.uncontrolled.size === 0 ? [] : [`The order of this I/O was not controlled: ${[...this.uncontrolled].join(', ')}.`]),
+      ...(unseen.length === 0 ? [] : [`These writes were not compared: ${unseen.join(', ')}; ${remedy}.`]),
+    ]
+  }
+
+  listUntested(): string[] {
+    return [...this.untested, ...this.#connections.listUntested()]
+  }
+}
+
+/** The coverage of a search of `calls`. */
+export class SearchCoverage extends RunCaveats {
+  readonly #options: AnyRaceOptions
   readonly #offeredFaults: Set<RaceFaultKind> = new Set()
   readonly #reached: Set<OperationTarget> = new Set()
-  readonly #connections: SharedConnections = new SharedConnections()
   #hasSkippedTimer = false
   #hasRequests = false
   #hasSeveralRequests = false
@@ -42,6 +87,7 @@ export class SearchCoverage {
   #refusedRequest: string | undefined
 
   constructor(options: AnyRaceOptions) {
+    super(options)
     this.#options = options
   }
 
@@ -57,20 +103,8 @@ export class SearchCoverage {
     return Object.fromEntries(Object.entries(this.#options.calls).map(([name, call]) => [name, watch(call)]))
   }
 
-  add(run: ManagedRun): void {
-    const { check, observe, replay, separate } = this.#options
-    // A single schedule cannot show that a pool has no other connection.
-    if (replay === undefined && !separate) this.#connections.add(run)
-    for (const note of run.notes) this.notes.add(note)
-    for (const sentence of run.untested) this.untested.add(sentence)
-    if (run.callClock.hasOutrunDatabase)
-      this.untested.add(
-        `After timers of over ${maxLeadMs} ms, the application's dates were ahead of the database's, so the two were not in order.`,
-      )
-    for (const assumption of run.assumptions) this.assumptions.add(assumption)
-    for (const io of run.uncontrolled) this.#uncontrolled.add(io)
-    // The user's own functions do not depend on snapshots.
-    if (check === undefined && observe === undefined) for (const data of run.unseen) this.#unseen.add(data)
+  override add(run: ManagedRun): void {
+    super.add(run)
     for (const kind of run.offeredFaults) this.#offeredFaults.add(kind)
     for (const target of run.reached) this.#reached.add(target)
     if (run.trace.some(({ kind, call }) => kind === 'timer' && call >= 0)) this.#reached.add('other')
@@ -92,13 +126,10 @@ export class SearchCoverage {
     oracle: SerialOracle,
   ): Promise<RaceSearchResult> {
     const { faults = {}, replay, check, observe, requireExhaustive } = this.#options
-    const uncontrolled = [...this.#uncontrolled]
-    const unseen = [...this.#unseen, ...oracle.unseen]
-    const remedy = observe === undefined ? 'give check or observe' : 'give check'
+    const uncontrolled = [...this.uncontrolled]
     const unused = replay === undefined ? faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind)) : []
     const gaps = [
-      ...(uncontrolled.length === 0 ? [] : [`The order of this I/O was not controlled: ${uncontrolled.join(', ')}.`]),
-      ...(unseen.length === 0 ? [] : [`These writes were not compared: ${unseen.join(', ')}; ${remedy}.`]),
+      ...this.listGaps(oracle.unseen),
       ...unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`),
     ]
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
@@ -129,7 +160,7 @@ export class SearchCoverage {
     const skipped = this.#hasSkippedTimer ? ['No schedule fired a timeout that a call left pending.'] : []
     const shared = summarize([verdict], {
       warnings,
-      untested: [...this.untested, ...this.#connections.listUntested(), ...oracle.untested, ...skipped],
+      untested: [...this.listUntested(), ...oracle.untested, ...skipped],
     })
     enforceFailOnWarning('checkRaces', shared, this.#options)
     // A varying field may be state that `setup` does not reset, so it must show in a test that passes.

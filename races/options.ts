@@ -126,7 +126,7 @@ const faultRule: OptionRule = {
   fits: (value) => booleanRule.fits(value) || isRegExp(value),
 }
 
-const rules: OptionRules<GivenRaceOptions> = {
+export const raceOptionRules: OptionRules<GivenRaceOptions> = {
   setup: true,
   calls: true,
   check: functionRule,
@@ -152,7 +152,7 @@ const rules: OptionRules<GivenRaceOptions> = {
   ...sharedOptionRules,
   signal: rejectingSignalRule,
 }
-const resultRules: OptionRules<NonNullable<GivenRaceOptions['results']>> = {
+export const resultRules: OptionRules<NonNullable<GivenRaceOptions['results']>> = {
   conflict: { ...functionRule, expected: "an error class or a function, as in (result) => result.code === 'BUSY'" },
   ignore: booleanRule,
 }
@@ -163,16 +163,19 @@ const faultRules: OptionRules<RaceFaults> = { crash: faultRule, lostReply: fault
  * @throws UserError `bad-option`
  */
 export function resolveRaceOptions(given: GivenRaceOptions): AnyRaceOptions {
-  validateOptions('checkRaces', given, rules)
+  validateOptions('checkRaces', given, { ...raceOptionRules, operations: true } as typeof raceOptionRules)
   const { faults } = given
-  // Inherited options, such as the methods of a class, become own members, so that copies keep them.
-  const members = Object.keys(rules).flatMap((name) => (name in given ? [[name, Reflect.get(given, name)]] : []))
-  if (Array.isArray(faults)) members.push(['faults', Object.fromEntries(faults.map((kind) => [kind, true]))])
-  const options: AnyRaceOptions = Object.fromEntries(members)
+  const listed = Array.isArray(faults) && { faults: Object.fromEntries(faults.map((kind) => [kind, true])) }
+  const options = { ...copyOptions(given, raceOptionRules), ...listed } as AnyRaceOptions
   validateOptions('checkRaces', options.results ?? {}, resultRules, badOption, 'results')
   validateOptions('checkRaces', options.faults ?? {}, faultRules, badOption, 'faults')
   validateCombination(options)
   return options
+}
+
+/** Copies the options. Inherited ones, such as the methods of a class, become own members, so that further copies keep them. */
+export function copyOptions<T extends object>(given: T, rules: OptionRules<T>): T {
+  return Object.fromEntries(Object.keys(rules).flatMap((name) => (name in given ? [[name, Reflect.get(given, name)]] : []))) as T
 }
 
 /** Rejects options that are missing or contradict each other. */
@@ -183,7 +186,8 @@ function validateCombination(options: AnyRaceOptions): void {
   const { setup, calls, check, observe, replay, faults = {}, restart, retry } = options
   if (typeof setup !== 'function') fail('setup must be a function that resets all state and returns the application')
   const entries = Object.entries(calls ?? {})
-  if (entries.length === 0) fail('calls is empty; name the functions that run concurrently, as in { a: (app) => app.sell(), b: ... }')
+  if (entries.length === 0)
+    fail('calls is empty; name the functions that run concurrently, as in { a: (app) => app.sell(), b: ... }, or give operations')
   for (const [name, call] of entries) if (typeof call !== 'function') fail(`calls.${name} must be a function, as in (app) => app.sell()`)
   const limit = check === undefined ? maxCalls.withoutCheck : maxCalls.withCheck - Number(options.recover !== undefined)
   if (entries.length > limit)

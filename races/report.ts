@@ -25,24 +25,48 @@ export interface RaceReport {
   readonly notes: readonly string[]
 }
 
+/** A failing run, as the HTML report shows it. */
+export type RaceTimeline = RaceSummary & Pick<RaceReport, 'log' | 'replay' | 'schedules'>
+
+/** The outcome of a search that fails. */
+export interface RaceFailure {
+  readonly message: string
+  /** The application's error, if the failure is about one. */
+  readonly cause: unknown
+  readonly findings: RaceError['findings']
+  /** The failing runs. There is at least one. */
+  readonly timelines: readonly RaceTimeline[]
+}
+
 /** The rejection of `checkRaces` if it finds a race. Its message shows the schedule. */
 export class RaceError extends Error {
   /** The failing schedule, encoded as a string. Pass it as the option `replay` to run that schedule again. */
   readonly replay: string
   /** The number of schedules that were run until the race was found. */
   readonly schedules: number
+  /** The findings of a search of `operations` that `accept` does not list, each with its name and replay string. It is empty with `calls`. */
+  readonly findings: readonly { readonly name: string; readonly replay: string }[]
 
   /** @hidden */
-  constructor(report: RaceReport) {
-    super(formatReport(report), 'cause' in report.problem && report.problem.cause !== undefined ? { cause: report.problem.cause } : {})
+  constructor({ message, cause, findings, timelines }: RaceFailure) {
+    super(message, cause === undefined ? {} : { cause })
+    const [{ replay, schedules }] = timelines as [RaceTimeline]
     this.name = 'RaceError'
-    this.replay = report.replay
-    this.schedules = report.schedules
+    this.replay = replay
+    this.schedules = schedules
+    this.findings = findings
   }
 }
 
+export function describeRace(report: RaceReport): RaceFailure {
+  const { problem, log, replay, schedules } = report
+  const summary = summarizeRace(report)
+  const cause = 'cause' in problem ? problem.cause : undefined
+  return { message: formatReport(report, summary), cause, findings: [], timelines: [{ ...summary, log, replay, schedules }] }
+}
+
 /** The parts of a report's text, without its schedule. */
-export interface RaceSummary {
+interface RaceSummary {
   readonly cause: RaceCause | undefined
   readonly headline: string
   /** The outcome of the schedule, followed by those of the serial orders. */
@@ -64,7 +88,7 @@ const faultPhrases: Readonly<Record<RaceFaultKind, string>> = {
   replicaLag: 'with a lagging replica',
 }
 
-export function summarizeRace(report: RaceReport): RaceSummary {
+function summarizeRace(report: RaceReport): RaceSummary {
   const { problem, log } = report
   const victim = findDeadlockVictim(log)?.call
   const headline = match(problem)
@@ -113,8 +137,7 @@ export function summarizeRace(report: RaceReport): RaceSummary {
   }
 }
 
-function formatReport(report: RaceReport): string {
-  const { cause, headline, outcomes, notes } = summarizeRace(report)
+function formatReport(report: RaceReport, { cause, headline, outcomes, notes }: RaceSummary): string {
   const isLong = outcomes.join().length > maxBrief.characters
   const closest = findClosestOrder(report)
   return [

@@ -13,14 +13,14 @@ import { startTimer } from '../runtime/real-time.ts'
 import type { AdapterSet } from './adapters/adapter-set.ts'
 import { SourceLocator } from './scheduler/call-sites.ts'
 import { runInContext, runOutside } from './scheduler/context.ts'
-import { everything, sharedMemory } from './scheduler/footprint.ts'
+import { everything } from './scheduler/footprint.ts'
 import type { ManagedRun, PendingStep, RunCall } from './scheduler/run.ts'
 import { createRun } from './scheduler/run-loop.ts'
 import { isStopwatchReading } from './scheduler/search-clock.ts'
 import { scheduleStart } from './scheduler/starts.ts'
-import type { RaceLogEntry, SchedulingStrategy, StepChoice } from './scheduler/types.ts'
+import type { RaceLogEntry, SchedulingStrategy } from './scheduler/types.ts'
 import { unmarkedFeature } from './search/replay-string.ts'
-import { replaceChoose } from './search/strategies.ts'
+import { adaptToDrivenRun, preferRunningCall } from './search/strategies.ts'
 
 /** The I/O that tasks have been seen to do. The runs of one check share it. */
 export interface IoUsage {
@@ -55,8 +55,6 @@ export interface PauseCounter {
 const tickMs = 2
 /** The number of steps without a timer after which a client is taken to be polling. */
 const maxBusySteps = 1000
-/** The number of steps in a row after which a client is no longer a strategy's default choice. It may be spinning on another's lock. */
-const maxTurnSteps = 20
 /** The longest virtual time by which a strategy can delay the start of a task. */
 const maxStartDelayMs = 100
 
@@ -77,7 +75,6 @@ export class SteppedRun {
     const locator = locates ? new SourceLocator() : undefined
     this.#io = io
     this.#adapters = adapters
-    this.#strategy = strategy && this.#adaptStrategy(strategy)
     this.#locator = locator
     this.#run = createRun({
       latencyMs: 0,
@@ -93,6 +90,7 @@ export class SteppedRun {
       ...(strategy && { extendedSteps: unmarkedFeature, refinedSteps: unmarkedFeature }),
       ...(locator && { locate: () => locator.locate() }),
     })
+    this.#strategy = strategy && adaptToDrivenRun(strategy, this.#run)
   }
 
   get nowMs(): number {
@@ -256,32 +254,12 @@ export class SteppedRun {
       sortBy(ready, ({ cause }) => cause),
       ({ call }) => call,
     )
-    const { runningCall, trace } = this.#run
-    const hasHadTurn = trace.length >= maxTurnSteps && trace.slice(-maxTurnSteps).every(({ call }) => call === runningCall.index)
-    const steps = hasHadTurn ? oldest : sortBy(oldest, ({ call }) => call !== runningCall)
+    const steps = preferRunningCall(oldest, this.#run)
     if (timer === undefined) return steps
     const maxDelayMs = this.isRealTime ? 0 : Math.min(limitMs, maxStartDelayMs)
     return ready.every(({ kind, sinceMs }) => kind === 'start' && (timer.dueMs as number) - sinceMs <= maxDelayMs)
       ? [...steps, timer]
       : steps
-  }
-
-  /** Presents the steps that a strategy chooses as a whole run, of clients that may share memory. */
-  #adaptStrategy(strategy: SchedulingStrategy): SchedulingStrategy {
-    /** For each step of the run's trace, its index among the chosen steps; -1 before the first. */
-    const positions: number[] = []
-    let choices = 0
-    const adapt = (step: StepChoice): StepChoice => ({
-      ...step,
-      causes: step.causes.map((cause) => positions[cause] as number).filter((position) => position >= 0),
-      writes: step.kind === 'send' ? step.writes : [...step.writes, ...sharedMemory.writes],
-    })
-    return replaceChoose(strategy, (steps, isTimerNear) => {
-      // The steps since the previous choice, such as a start within its tick, count as a part of it.
-      while (positions.length < this.#run.trace.length) positions.push(choices - 1)
-      choices++
-      return strategy.choose(steps.map(adapt), isTimerNear)
-    })
   }
 
   #count(step: PendingStep): void {

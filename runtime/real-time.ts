@@ -35,3 +35,8 @@ export async function waitUntilDate(dateMs: number): Promise<void> {
   for (let attempt = 0; attempt < 4 && realDateNow() < dateMs; attempt++)
     await new Promise<void>((resolve) => startTimer(dateMs - realDateNow(), resolve))
 }
+
+/** Resolves once the real date, rounded down to a multiple of `unitMs`, has changed. */
+export function waitUntilNext(unitMs: number): Promise<void> {
+  return waitUntilDate((Math.floor(realDateNow() / unitMs) + 1) * unitMs)
+}

@@ -79,7 +79,13 @@ export class AdapterSet {
     if (this.#sessions.length === 0) return
     const errors: unknown[] = []
     this.sessionWork = runOutside(async () => {
-      for (const session of this.#sessions) await (async () => use(session))().catch((error: unknown) => errors.push(error))
+      for (const session of this.#sessions)
+        try {
+          const work = use(session)
+          if (work !== undefined) await work
+        } catch (error) {
+          errors.push(error)
+        }
     })
     await this.sessionWork
     if (errors.length > 0) throw errors[0]

@@ -2,7 +2,7 @@ import { badArgument, badOption } from '../../core/errors.ts'
 import { validateOptions } from '../../core/options.ts'
 import { formatValue } from '../../core/text/format-value.ts'
 import { copyValue } from '../oracle/outcome.ts'
-import { currentCall } from '../scheduler/context.ts'
+import { currentCall, rawContext } from '../scheduler/context.ts'
 import { refuseIfFenced } from '../scheduler/fence.ts'
 import { everything } from '../scheduler/footprint.ts'
 import { scheduleOperation } from '../scheduler/operation.ts'
@@ -29,6 +29,12 @@ export function controlled<This, Args extends unknown[], Result>(
   if (options.idempotencyKey !== undefined && (typeof options.idempotencyKey !== 'function' || !options.effect))
     throw badOption('controlled: idempotencyKey must be a function of the arguments, and needs effect: true')
   return function (this: This, ...args: Args): Promise<Awaited<Result>> {
+    const run = rawContext()?.call.run
+    const delay = run?.phase === 'setup' ? run.settings.delaySetupCall?.() : undefined
+    return delay === undefined ? perform.apply(this, args) : delay.then(() => perform.apply(this, args))
+  }
+
+  function perform(this: This, ...args: Args): Promise<Awaited<Result>> {
     const send = async (): Promise<Awaited<Result>> => await operation.apply(this, args)
     const call = currentCall()
     if (call === undefined) return refuseIfFenced() ?? send()

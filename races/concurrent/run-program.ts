@@ -16,7 +16,7 @@ import { rawContext, runInContext } from '../scheduler/context.ts'
 import type { ManagedRun, RunCall } from '../scheduler/run.ts'
 import { createRun } from '../scheduler/run-loop.ts'
 import { executeRun, withSchedulerRuntime } from '../scheduler/runtime.ts'
-import { describeStart, scheduleStart } from '../scheduler/starts.ts'
+import { createOperationCall, describeStart, scheduleStart } from '../scheduler/starts.ts'
 import type { DelegatingStrategy, RaceLogEntry, StepChoice } from '../scheduler/types.ts'
 import { unmarkedFeature } from '../search/replay-string.ts'
 import { DependencyWrapper, type Schedule } from './dependency-wrapper.ts'
@@ -308,24 +308,6 @@ function listEarlierCalls(history: History, process: number | string | undefined
       ? [{ f: invocation.f, input: invocation.value, output: completion.value }]
       : [],
   )
-}
-
-/**
- * Creates the call that owns the steps of one operation. It has its own outcome, so that work that the operation leaves behind counts as
- * background work, and shares the client's step counter, so that step IDs stay unique.
- */
-function createOperationCall(client: RunCall): RunCall {
-  return {
-    run: client.run,
-    name: client.name,
-    index: client.index,
-    get stepCount() {
-      return client.stepCount
-    },
-    set stepCount(count) {
-      client.stepCount = count
-    },
-  }
 }
 
 function getActiveClient(): number {

@@ -48,7 +48,7 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
   const copier = new ValueCopier()
   const results = run.calls.map(({ name, outcome }) => [
     name,
-    outcome?.isError ? { [thrownKey]: describeError(outcome.value) } : state && copier.copy(outcome?.value),
+    outcome?.isError ? copyError(outcome.value) : state && copier.copy(outcome?.value),
   ])
   const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
   await Promise.all(copier.bodyReads)
@@ -63,9 +63,15 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }
 }
 
-/** Copies a value that the application may change before the run ends. */
-export function copyValue(value: unknown): Json {
-  return new ValueCopier().copy(value)
+/**
+ * Copies a value that the application may change before the run ends.
+ * @param bodyReads receives the promises after which the copies of HTTP responses have their bodies
+ */
+export function copyValue(value: unknown, bodyReads: Promise<void>[] = []): Json {
+  const copier = new ValueCopier()
+  const copy = copier.copy(value)
+  bodyReads.push(...copier.bodyReads)
+  return copy
 }
 
 /** Returns the message if a result stands for an error. */
@@ -83,9 +89,10 @@ export function elementsOf(value: Json | undefined): readonly Json[] | undefined
   return Array.isArray(elements) ? elements : undefined
 }
 
-function describeError(thrown: unknown): string {
+/** Returns the result that stands for the error of a call. */
+export function copyError(thrown: unknown): Json {
   const isPlain = typeof thrown === 'object' && thrown !== null && !(thrown instanceof Error)
-  return isPlain ? JSON.stringify(copyValue(thrown)) : thrownText(thrown)
+  return { [thrownKey]: isPlain ? JSON.stringify(copyValue(thrown)) : thrownText(thrown) }
 }
 
 /** Replaces each JSON Web Token in a text with its claims. Whether two tokens are equal depends on the seconds in which they were signed. */

@@ -36,7 +36,7 @@ function listStatuses(value: unknown): number[] {
  * Whether a return value or an error means "busy, try again", by its status or by the user's mark.
  * @throws UserError `bad-option` if the mark is asynchronous
  */
-export function isConflict(value: unknown, { results }: AnyRaceOptions): boolean {
+export function isConflict(value: unknown, { results }: Pick<AnyRaceOptions, 'results'>): boolean {
   if (value instanceof InjectedFault) return false
   if (conflictStatuses.includes(listStatuses(value)[0] ?? value)) return true
   const mark = results?.conflict

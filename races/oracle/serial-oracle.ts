@@ -16,7 +16,7 @@ import { sortBy, uniqBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { formatCount } from '../../core/text/quantities.ts'
-import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
+import { waitUntilNext } from '../../runtime/real-time.ts'
 import { isUnsuccessful } from '../attempts.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
@@ -337,7 +337,7 @@ export class SerialOracle {
       (hasReadSkippedTime || containsWholeSeconds(JSON.stringify([results, state])))
     ) {
       this.#hasWaitedForSecond = true
-      await waitForNext(1000)
+      await waitUntilNext(1000)
     }
     await this.runSerialOrders()
     let confirmed = await this.#compareWithOmissions(execution)
@@ -374,7 +374,7 @@ export class SerialOracle {
       )
     while (this.#varying.all.length > 0 && hasFewRuns()) await this.runSerialOrders()
     const fresh = this.#listVariations()
-    if (fresh.length > 0) await waitForNext(1000)
+    if (fresh.length > 0) await waitUntilNext(1000)
     const candidates = uniqBy([...fresh, ...this.#varying.all], ({ name }) => name)
     return this.#widen(await this.#selectVarying(candidates, outcomes, repeat), hasPassed)
   }
@@ -426,7 +426,7 @@ export class SerialOracle {
   ): Promise<FieldVariation[]> {
     let varying: FieldVariation[] = []
     while (varying.length < candidates.length && outcomes.length <= maxProbes) {
-      await waitForNext(1)
+      await waitUntilNext(1)
       outcomes.push(await repeat())
       varying = this.#selectDiffering(candidates, outcomes)
     }
@@ -548,7 +548,7 @@ export class SerialOracle {
       return samples.patterns.at(-1) as RaceOutcomePattern
     }
     for (let repetition = 1, previous = outcome; ; repetition++) {
-      await waitForNext(1)
+      await waitUntilNext(1)
       const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
       const tickMs = !hasCheck && repetition % repetitionsPerRound !== 2 ? slowTickMs : 1
       const repeat = async (): Promise<RaceOutcome> => (await this.#runner.run(order, answers, { avoidedIds, tickMs })).execution.outcome
@@ -643,11 +643,6 @@ function requireComparableResults(outcomes: readonly RaceOutcome[], hidden: read
     throw badOption(
       `checkRaces: the faults were not checked, because the calls have no stored data or effects; give check or observe${cause}`,
     )
-}
-
-/** Waits until the real clock, rounded down to a multiple of `unitMs`, has changed. */
-function waitForNext(unitMs: number): Promise<void> {
-  return waitUntilDate((Math.floor(realDateNow() / unitMs) + 1) * unitMs)
 }
 
 /** Lists all subsets, from the whole set to the empty one. */

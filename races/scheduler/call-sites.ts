@@ -49,7 +49,12 @@ export class SourceLocator {
       const file = source?.startsWith('file:') ? fileURLToPath(source) : source
       if (file !== undefined && isApplicationFile(file)) return `${relative(process.cwd(), file)}:${line}`
     }
-    return this.#locations.get(executionAsyncResource())
+    return this.locateResource(executionAsyncResource())
+  }
+
+  /** Returns the location at which a promise or another asynchronous resource was created. */
+  locateResource(resource: object): string | undefined {
+    return this.#locations.get(resource)
   }
 
   close(): void {

@@ -82,6 +82,7 @@ class RunLoop extends RunRecord implements ManagedRun {
     super()
     this.settings = settings
     this.callClock = new RaceClock(() => this.nowMs, settings.clockMotion)
+    if (settings.startDateMs !== undefined) this.#startClock()
   }
 
   on(event: RunEvent, listener: () => void): void {
@@ -249,9 +250,13 @@ class RunLoop extends RunRecord implements ManagedRun {
     }
   }
 
-  begin(): void {
-    this.callClock.startMs = realDateNow()
+  #startClock(): void {
+    this.callClock.startMs = this.settings.startDateMs ?? realDateNow()
     this.clock = this.callClock
+  }
+
+  begin(): void {
+    this.#startClock()
     this.phase = 'running'
     for (const listener of this.#listeners.start) listener()
   }

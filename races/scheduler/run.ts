@@ -14,6 +14,7 @@ import type {
   ReplayFeature,
   RunQuestion,
   StepChoice,
+  TimerOwnership,
 } from './types.ts'
 
 export interface RunSettings {
@@ -43,6 +44,12 @@ export interface RunSettings {
   readonly refinedSteps?: ReplayFeature
   /** How time moves between steps. Without it, only timers advance the clocks. */
   readonly clockMotion?: ClockMotion
+  /** The date at which the calls start, which `setup` then reads too. By default, `setup` reads the real clock. */
+  readonly startDateMs?: number
+  /** Selects the pools that get virtual timers. By default, none does. */
+  readonly ownsTimer?: TimerOwnership
+  /** Delays a `controlled` function that `setup` calls. If the calls have started when it resolves, the function becomes a step. */
+  readonly delaySetupCall?: () => Promise<void>
   /** Whether background timers fire after the calls; see background.ts. Without it, they do not. */
   readonly backgroundRounds?: ReplayFeature
   /** Whether the first poll of the background is due within `latencyMs`, as if the calls arrived late in its period. */

@@ -20,3 +20,21 @@ export function describeStart(text: string, offset: number | undefined): string 
   if (offset === undefined) return text
   return `${text}, in the same tick${offset === 0 ? '' : `, ${plural(offset, 'microtask')} later`}`
 }
+
+/**
+ * Creates the call that owns the steps of one operation. It has its own outcome, so that work that the operation leaves behind counts as
+ * background work, and shares the client's step counter, so that step IDs stay unique.
+ */
+export function createOperationCall(client: RunCall): RunCall {
+  return {
+    run: client.run,
+    name: client.name,
+    index: client.index,
+    get stepCount() {
+      return client.stepCount
+    },
+    set stepCount(count) {
+      client.stepCount = count
+    },
+  }
+}

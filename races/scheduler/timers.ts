@@ -33,7 +33,8 @@ export function findTimerStarter(setter: AnyFunction): TimerStarter | undefined 
   if (call === undefined || (call.run.phase === 'finished' && !wokenRuns.has(call.run))) return undefined
   // A wrapper such as `util.promisify` is a frame of Node, so look past those, but not past its `fetch`.
   const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:') || file.includes('undici')) ?? ''
-  if (!isInfrastructure(caller)) return (request) => new RaceTimer(call, request)
+  if (!isInfrastructure(caller) || call.run.settings.ownsTimer?.(caller, () => listCallerFiles(setter, 16)))
+    return (request) => new RaceTimer(call, request)
   if (call.run.phase !== 'running') return undefined
   if (poolTimeoutFiles.test(caller)) return (request) => startPoolTimeout(call.run, request)
   return isRetryBackoff(caller) ? (request) => new SkippedSleep(request).refresh() : undefined

@@ -50,6 +50,13 @@ export interface ReplayFeature {
   admit(): boolean
 }
 
+/**
+ * Returns whether a timer of a client or pool is virtual, as those of the application are.
+ * @param caller the file that starts the timer
+ * @param listCallers returns the files of the whole stack, which is slow
+ */
+export type TimerOwnership = (caller: string, listCallers: () => readonly string[]) => boolean
+
 /** The microtasks that have followed a step; see microtasks.ts. */
 export interface TickProfile {
   /** The first offset by which all of them have run. */

@@ -3,6 +3,7 @@ import type { SchedulingStrategy } from '../scheduler/types.ts'
 import { runSearchParts } from './plan.ts'
 import { ReplayStrategy, recordChoices } from './replay-string.ts'
 import { simplifySchedule } from './simplify.ts'
+import { createDenseStrategy } from './strategies.ts'
 
 /** A program with its judge, and the limits of its search. */
 export interface FailureSearch<Failure> {
@@ -13,6 +14,8 @@ export interface FailureSearch<Failure> {
   readonly usesServers: boolean
   /** Returns whether the search must end early, as at a time limit. */
   readonly isOver?: () => boolean
+  /** Selects the random samples, for a check that searches many similar programs briefly. The samples then get most of the budget. */
+  readonly seed?: number
 }
 
 /** The outcome of `findFailure`. */
@@ -25,11 +28,12 @@ export interface FailureSearchResult<Failure> {
 }
 
 /** The share of the budget that each kind of sample may take before the systematic search has ended. */
-const sampleShare = 1 / 4
+const sampleShares = { usual: 1 / 4, seeded: 2 / 5 } as const
 
 /** Searches the schedules of a program for a failure, and simplifies the first that it finds. */
 export async function findFailure<Failure>(search: FailureSearch<Failure>): Promise<FailureSearchResult<Failure>> {
-  const { attempt, maxRuns, usesServers, isOver = () => false } = search
+  const { attempt, maxRuns, usesServers, seed, isOver = () => false } = search
+  const sampleShare = sampleShares[seed === undefined ? 'usual' : 'seeded']
   const failures = new Map<string, Failure>()
   let runs = 0
 
@@ -54,6 +58,7 @@ export async function findFailure<Failure>(search: FailureSearch<Failure>): Prom
     isBounded: false,
     usesServers,
     areCallsSeparate: false,
+    ...(seed !== undefined && { createSample: (index: number) => createDenseStrategy(seed * maxRuns + index) }),
   })
   const [first] = failures.keys()
   if (first === undefined) return { found: undefined, runs, isExhausted: all?.isExhausted === true }

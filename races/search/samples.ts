@@ -19,6 +19,8 @@ export interface SamplePlan {
   readonly maxSamples: number
   readonly usesServers: boolean
   readonly areCallsSeparate: boolean
+  /** Creates the strategy of the random sample with this index; `createRandomStrategy` by default. */
+  readonly createSample?: (index: number) => SchedulingStrategy
 }
 
 /** The usual numbers of samples. A run in memory costs a small fraction of one with servers. */
@@ -92,7 +94,8 @@ export class Sampler {
   }
 
   async #runRandom(count: number): Promise<void> {
-    while (this.#randomRuns < Math.min(count, this.#plan.maxSamples)) await this.#run(this.watch(createRandomStrategy(this.#randomRuns++)))
+    const { maxSamples, createSample = createRandomStrategy } = this.#plan
+    while (this.#randomRuns < Math.min(count, maxSamples)) await this.#run(this.watch(createSample(this.#randomRuns++)))
   }
 
   async #run(strategy: SchedulingStrategy): Promise<void> {

@@ -1,20 +1,29 @@
 /** Builds the report for a race: its schedule as a timeline, with one lane per call. */
 import { visible } from '../../core/text/text.ts'
 import { listSteps } from '../../races/format-schedule.ts'
-import { type RaceReport, summarizeRace } from '../../races/report.ts'
+import type { RaceTimeline } from '../../races/report.ts'
 import type { RaceLogEntry } from '../../races/scheduler/types.ts'
 import type { DrawnOperation, ReportDocument } from './document.ts'
 
-export function raceReport(report: RaceReport): ReportDocument {
-  const { cause, headline, outcomes, notes } = summarizeRace(report)
+/** @param timelines the failing runs, of which the first opens the page */
+export function raceReport(timelines: readonly RaceTimeline[]): ReportDocument {
+  const [{ cause, headline, outcomes, notes, schedules, replay }, ...others] = timelines as [RaceTimeline, ...RaceTimeline[]]
   const sentence = visible(headline.split('\n')[0] as string)
-  const operations = listOperations(report.log, cause?.steps ?? [])
+  const objects = timelines.map((timeline) => ({
+    name: others.length === 0 ? null : visible(timeline.headline),
+    operations: listOperations(timeline.log, timeline.cause?.steps ?? []),
+    order: null,
+    failing: null,
+    possible: [],
+    results: null,
+    gap: null,
+  }))
   return {
     header: {
       title: 'checkRaces',
       tone: 'bad',
       sentence,
-      facts: [{ name: 'schedules', value: String(report.schedules) }],
+      facts: [{ name: 'schedules', value: String(schedules) }],
       command: null,
       opening: {
         what: 'race',
@@ -23,7 +32,10 @@ export function raceReport(report: RaceReport): ReportDocument {
         rule: null,
         about: cause === undefined ? outcomes : [sentence, ...outcomes],
         step: 0,
-        next: [{ what: 'Repeat it with this option', command: `replay: '${report.replay}'` }],
+        next: [
+          { what: 'Repeat it with this option', command: `replay: '${replay}'` },
+          ...others.map((other) => ({ what: visible(other.headline), command: `replay: '${other.replay}'` })),
+        ],
       },
     },
     views: [
@@ -34,7 +46,7 @@ export function raceReport(report: RaceReport): ReportDocument {
         verdict: 'race',
         happened: null,
         sentence,
-        objects: [{ name: null, operations, order: null, failing: null, possible: [], results: null, gap: null }],
+        objects,
         notes,
       },
     ],

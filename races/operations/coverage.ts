@@ -1,0 +1,114 @@
+/** Collects what the runs of a search of `operations` have exercised, and turns that into the result of a pass. */
+import { enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
+import { badOption, thrownText } from '../../core/errors.ts'
+import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
+import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
+import { RunCaveats } from '../coverage.ts'
+import type { ScenarioExecution, ScenarioExecutor } from './executor.ts'
+import type { FindingSet } from './findings.ts'
+import type { ScenarioJudge } from './judge.ts'
+import type { OperationsPlan, OperationsResult } from './options.ts'
+
+export class OperationsCoverage extends RunCaveats {
+  scenarios = 0
+  schedules = 0
+  readonly #plan: OperationsPlan
+  /** Maps the name of each operation that has run to a clause about its first failure, or to `null` once it has succeeded. */
+  readonly #failures: Map<string, string | null> = new Map()
+  /** Maps the delay of each timeout to whether one has fired. */
+  readonly #timeouts: Map<number, boolean> = new Map()
+  /** Whether a call has overlapped another, or work that another has left behind. */
+  #hasOverlap = false
+  /** Whether any run has had something that can be wrong, other than an error. */
+  #hasEvidence: boolean
+
+  constructor(plan: OperationsPlan) {
+    super(plan)
+    this.#plan = plan
+    this.#hasEvidence = plan.check !== undefined
+  }
+
+  addExecution({ steps, calls, outcome: { state } }: ScenarioExecution): void {
+    this.schedules++
+    this.add(steps.run)
+    for (const [delayMs, hasFired] of steps.timeouts) this.#timeouts.set(delayMs, hasFired || this.#timeouts.get(delayMs) === true)
+    for (const [index, { call, outcome, returnedAt }] of calls.entries()) {
+      const { name } = call.operation
+      if (outcome?.isError === false) this.#failures.set(name, null)
+      else if (!this.#failures.has(name)) this.#failures.set(name, outcome ? `it throws "${thrownText(outcome.value)}"` : 'it blocks')
+      this.#hasOverlap ||= (calls[index + 1]?.invokedAt ?? returnedAt) < returnedAt
+      this.#hasEvidence ||= outcome === undefined || (!outcome.isError && outcome.result !== null)
+    }
+    this.#hasOverlap ||= steps.run.trace.some(({ kind }) => kind !== 'start')
+    this.#hasEvidence ||= steps.hasSection || Object.keys(state).length > 0
+  }
+
+  /**
+   * Returns the result, and prints its warnings.
+   * @throws UserError if an operation or the whole object was not checked
+   * @throws Error if `failOnWarning` is not met
+   */
+  conclude(executor: ScenarioExecutor, judge: ScenarioJudge, findings: FindingSet): OperationsResult {
+    const { scenarios, schedules } = this
+    const isReplay = this.#plan.replay !== undefined
+    if (!isReplay) this.#requireChecked(judge)
+    const undecided = [...judge.undecided].filter((scenario) => !findings.explains(scenario))
+    const warnings = [
+      ...this.listGaps(),
+      ...this.assumptions,
+      ...(isReplay ? [] : [...this.#describeWeakness(), ...toWarnings(judge.review.caveats)]),
+      ...describeAny(undecided, () => `Runs of ${plural(undecided.length, 'scenario')} had too many sequential orders to be judged.`),
+      ...describeAny(judge.varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`),
+      ...describeAny(judge.unrepeatable, (list) => `These failures did not recur, so setup may not reset everything: ${list}.`),
+      ...describeAny(isReplay ? [] : findings.unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
+      ...(executor.teardownFailure === undefined ? [] : [`teardown failed: ${executor.teardownFailure}`]),
+    ]
+    const accepted = findings.all.map(({ name }) => name)
+    const fired = Math.max(0, ...[...this.#timeouts].flatMap(([delayMs, hasFired]) => (hasFired ? [delayMs] : [])))
+    const unfired = [...this.#timeouts.keys()].filter((delayMs) => delayMs > 2 * fired)
+    const timeouts = describeAny(
+      isReplay ? [] : unfired,
+      () => `A timer of ${formatCount(Math.min(...unfired))} ms never fired; if it is a timeout, shorten it to 500 ms.`,
+    )
+    const untested = [
+      ...this.listUntested(),
+      ...timeouts,
+      ...(this.#hasReference ? [] : ['Bugs that also occur without concurrency; give a reference to find them.']),
+    ]
+    const verdict = `No race in ${plural(schedules, 'schedule')} of ${plural(scenarios, 'scenario')}`
+    const exception = accepted.length === 0 ? '' : `, apart from ${plural(accepted.length, 'accepted finding')}`
+    const shared = summarize([`${verdict}${exception}, but one may remain.`], { warnings, untested })
+    enforceFailOnWarning('checkRaces', shared, this.#plan)
+    printCaveats('checkRaces', { warnings: shared.warnings, untested: timeouts })
+    const notes = [...new Set([...this.notes, ...untested, ...warnings])]
+    return { scenarios, schedules, accepted, exhausted: false, uncontrolled: [...this.uncontrolled], notes, ...shared }
+  }
+
+  get #hasReference(): boolean {
+    return (this.#plan.createReference ?? this.#plan.spec) !== undefined
+  }
+
+  #requireChecked(judge: ScenarioJudge): void {
+    for (const name of new Set([...this.#plan.operations.map((operation) => operation.name), ...this.#failures.keys()])) {
+      const failure = this.#failures.get(name)
+      if (failure === undefined) throw badOption(`checkRaces: ${name} was not checked, because it never ran; raise schedules or timeMs`)
+      if (failure !== null)
+        throw badOption(`checkRaces: ${name} was not checked, because it never succeeds: ${failure}; fix it, or catch an expected error`)
+    }
+    const vacuity = findVacuity(judge.review.caveats)
+    if (vacuity !== null) throw badOption(`checkRaces: nothing was checked. ${vacuity}`)
+  }
+
+  #describeWeakness(): string[] {
+    if (!this.#hasEvidence)
+      return ['The operations return and store nothing, so only errors and hangs could be found; give observe, or use criticalSection().']
+    if (this.#hasOverlap || this.#hasReference) return []
+    return ['No two calls overlapped, so no race was possible; make each operation return its promise, or give a reference.']
+  }
+}
+
+/** Returns a sentence about the items, unless there are none. */
+function describeAny(items: Iterable<unknown>, describe: (list: string) => string): string[] {
+  const texts = [...items].map(String)
+  return texts.length === 0 ? [] : [describe(joinWithAnd(texts))]
+}

@@ -1,0 +1,335 @@
+/** Runs a scenario or a sequential order from `setup` to `teardown`, with the adapters installed. */
+import { runInThisContext } from 'node:vm'
+import { thrownText } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { Json } from '../../core/json.ts'
+import { type Random, seeded } from '../../core/random.ts'
+import { copyResult as copyRecordedResult } from '../../histories/recording/plain-copy.ts'
+import { divertMethods } from '../../runtime/patches.ts'
+import { nextTurn, realDateNow } from '../../runtime/real-time.ts'
+import { AdapterSet } from '../adapters/adapter-set.ts'
+import { clientAdapters, lowLevelAdapters } from '../adapters/adapters.ts'
+import { raceDefaults } from '../executor.ts'
+import { groupEffects } from '../oracle/effects.ts'
+import { copyError, copyValue, type RaceOutcome } from '../oracle/outcome.ts'
+import { SourceLocator } from '../scheduler/call-sites.ts'
+import { settlesWithin } from '../scheduler/cancellation.ts'
+import { currentContext, rawContext, runInContext } from '../scheduler/context.ts'
+import type { ManagedRun, Run, RunCall } from '../scheduler/run.ts'
+import { createRun } from '../scheduler/run-loop.ts'
+import { isStopwatchReading } from '../scheduler/search-clock.ts'
+import { wakeBackground } from '../scheduler/timers.ts'
+import type { RaceLogEntry, SchedulingStrategy, TimerOwnership } from '../scheduler/types.ts'
+import { recordChoices, unmarkedFeature } from '../search/replay-string.ts'
+import type { OperationsPlan } from './options.ts'
+import type { Scenario, ScenarioCall } from './scenario.ts'
+import { type CallRecord, findScenarioRun, type Patience, ScenarioRun, type TimerEvent } from './scenario-run.ts'
+import { meetsPrecondition } from './spec-calls.ts'
+import { LoopWatchdog } from './watchdog.ts'
+
+/** A completed run. Its members exclude `check` and `teardown`. */
+export interface Execution {
+  readonly steps: ScenarioRun
+  /** The calls that have started, with `observe` last. */
+  readonly calls: readonly CallRecord[]
+  readonly timers: readonly TimerEvent[]
+  readonly uncaught: readonly unknown[]
+  readonly log: readonly RaceLogEntry[]
+  /** The results of the finished calls by `nameResult`, and the stored data and effects. */
+  readonly outcome: RaceOutcome
+  /** The reason why `check` failed. */
+  readonly checkFailure: string | undefined
+}
+
+/** A completed run of a scenario. */
+export interface ScenarioExecution extends Execution {
+  readonly scenario: Scenario
+  readonly schedule: string
+}
+
+/** One element of a sequential order: a call, or the passing of virtual time. */
+export type SequentialStep = { readonly call: ScenarioCall; readonly isHeld: boolean } | { readonly untilMs: number }
+
+/** A completed run of a sequential order. */
+export interface SequentialExecution extends Execution {
+  /** The moment and the virtual time at the end of each element of the order. */
+  readonly ends: readonly { readonly at: number; readonly nowMs: number }[]
+}
+
+export interface ExecutionSettings {
+  /** Whether to record source locations and the texts of results, which is slow. */
+  readonly locates?: boolean
+  /** The number of earlier runs of the same order. Each has other random numbers and another date, which reveals generated values. */
+  readonly repetition?: number
+  /** See `IdTracking`. */
+  readonly avoidedIds?: readonly number[]
+}
+
+/** The usual limits on waiting, and those with which a blocked call is confirmed. */
+export const patiences = { usual: { idleSteps: 1000, idleMs: 0 }, confirming: { idleSteps: 40_000, idleMs: 200 } } as const
+
+const hourMs = 3_600_000
+/** The cost of a step with files or servers, relative to one in memory. */
+const serverStepCost = 2
+/** The real time for which `teardown` may run after a run with servers. If calls are blocked, it probably waits for them. */
+const teardownMs = { finished: 10_000, aborted: 50 } as const
+
+const poolFiles = /node_modules[\\/](tarn|generic-pool|sequelize-pool)[\\/]/
+const poolOwnerFiles = /node_modules[\\/](knex|sequelize|mssql|@redis)[\\/]/
+
+/** Returns the name of a call's result in an outcome. */
+export function nameResult({ operation, id }: ScenarioCall): string {
+  return `${operation.name}#${id}`
+}
+
+export class ScenarioExecutor {
+  /** The work so far, in steps. Budgets use it because it does not depend on the machine's speed. */
+  work = 0
+  patience: Patience = patiences.usual
+  /** Whether runs record their generated IDs, which costs further queries. */
+  tracksIds = false
+  /** Whether any run has used files or servers. It is `undefined` before the first. */
+  usesServers: boolean | undefined
+  /** The first error of `teardown`. It may be the consequence of a finding, and so must not end the search. */
+  teardownFailure: string | undefined
+  readonly watchdog: LoopWatchdog = new LoopWatchdog()
+  readonly #plan: OperationsPlan
+  readonly #adapters: AdapterSet
+  /** The runs of this search, with the seeds of their random numbers. */
+  readonly #seeds: WeakMap<Run, number> = new WeakMap()
+  readonly #generators: WeakMap<RunCall, Random> = new WeakMap()
+  /** The packages whose pools belong to a database client. */
+  readonly #clientPools: Set<string> = new Set()
+  /** Whether any run has used a database with a real clock. */
+  #hasRealClock = false
+  /** The date at which runs start. */
+  #dateMs: number = realDateNow()
+  #run: ManagedRun | undefined
+
+  /** @param origins the files from which the project's packages are resolved */
+  constructor(plan: OperationsPlan, origins: readonly string[]) {
+    this.#plan = plan
+    this.#adapters = new AdapterSet(origins, plan.signal)
+  }
+
+  get latencyMs(): number {
+    // A lock at a server is a lease, which a longer delay would break by design.
+    return this.#plan.latency ?? (this.usesServers ? raceDefaults.latency : raceDefaults.maxPause)
+  }
+
+  /** Installs the adapters. `close` must follow, even if this throws. */
+  open(): void {
+    const { patches, cancellation } = this.#adapters
+    // Keys expire only when they are due, which `advanceClock` can bring about.
+    this.#adapters.open([...lowLevelAdapters, ...clientAdapters], 0)
+    divertMethods(patches, () => this.#findGenerator(), Math, { random: (draw) => (draw(2 ** 26) + draw(2 ** 27) / 2 ** 27) / 2 ** 26 })
+    const seeds = this.#seeds
+    // Jest gives each test file a copy of `process`, on which Node emits nothing.
+    patches.replace(runInThisContext('process') as NodeJS.EventEmitter, 'emit', (original) => {
+      return function emit(this: unknown, event, ...args): boolean {
+        if (event === 'rejectionHandled') return original.call(this, event, ...args) || true
+        const run = event === 'unhandledRejection' || event === 'uncaughtException' ? rawContext()?.call.run : undefined
+        if (run === undefined || run.phase === 'setup' || !seeds.has(run)) return original.call(this, event, ...args)
+        if (run.phase === 'running') findScenarioRun()?.addUncaught(args[0])
+        return true
+      }
+    })
+    cancellation.signal.addEventListener('abort', () => {
+      this.#run?.fence()
+      if (this.#run?.phase === 'running') this.#run.abort()
+    })
+  }
+
+  async close(): Promise<void> {
+    await this.watchdog.close()
+    if (this.#plan.signal?.aborted) await this.#adapters.cancellation.drain()
+    await this.#adapters.close()
+  }
+
+  /**
+   * Sets the date for the runs of the next scenario. They share it, so that a value computed from it is the same in all of them. A server
+   * needs a date close to the real one. Otherwise it is a whole hour, so that the windows of a rate limiter always fall in the same way.
+   */
+  resetDate(): void {
+    const unitMs = this.usesServers === false ? hourMs : 1000
+    this.#dateMs = Math.ceil(realDateNow() / unitMs) * unitMs
+  }
+
+  /** @throws whatever `setup` throws, and the signal's reason */
+  async runScenario(scenario: Scenario, strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<ScenarioExecution> {
+    const tokens: string[] = []
+    const execution = await this.#execute(false, settings, async (steps) => {
+      for (const call of scenario.prefix) await steps.runAlone(call, 'before')
+      if (scenario.clients.length > 0) await steps.runClients(scenario, recordChoices(strategy, tokens))
+      for (const call of scenario.suffix) await steps.runAlone(call, 'after')
+    })
+    return { ...execution, scenario, schedule: tokens.join('') }
+  }
+
+  /** Runs an order on the reference object, or on the object itself if there is none. */
+  async runOrder(order: readonly SequentialStep[], settings: ExecutionSettings = {}): Promise<SequentialExecution> {
+    const ends: { at: number; nowMs: number }[] = []
+    const execution = await this.#execute(this.#plan.createReference !== undefined, settings, async (steps) => {
+      for (const step of order) {
+        await ('call' in step ? steps.runAlone(step.call, 'before', step.isHeld) : steps.waitUntil(step.untilMs))
+        ends.push({ at: steps.tick(), nowMs: steps.run.nowMs })
+      }
+    })
+    return { ...execution, ends }
+  }
+
+  async #execute(isReference: boolean, settings: ExecutionSettings, perform: (steps: ScenarioRun) => Promise<void>): Promise<Execution> {
+    const { setup, createReference = setup, teardown, signal } = this.#plan
+    await this.#adapters.restore()
+    signal?.throwIfAborted()
+    const locator = settings.locates ? new SourceLocator() : undefined
+    let isSetUp = false
+    const run = this.#createRun(settings.repetition ?? 0, locator, () => isSetUp)
+    const firstMs = run.clock?.dateMs ?? realDateNow()
+    let release: (() => unknown) | undefined
+    try {
+      const object = await runInContext({ call: run.background }, async () => (isReference ? createReference() : setup()))
+      isSetUp = true
+      if (teardown !== undefined && !isReference) release = () => teardown(object)
+      const bodyReads: Promise<void>[] = []
+      const steps = this.#createSteps(run, object, locator, bodyReads)
+      let recorded: Omit<Execution, 'outcome'>
+      let state: Record<string, unknown>
+      try {
+        await this.#adapters.beginRun(run, this.tracksIds ? { avoided: settings.avoidedIds } : undefined)
+        run.begin()
+        await perform(steps)
+        recorded = await this.#inspect(steps, isReference)
+        state = await groupEffects(run.effects, this.#plan.harmless)
+        this.usesServers ||= run.reached.has('server') || run.reached.has('handler')
+        this.#hasRealClock ||= run.callClock.hasDatabase
+        // In memory, `teardown` gets virtual time too. With servers it must follow the snapshot.
+        if (release !== undefined && !this.usesServers) {
+          const body = release
+          release = undefined
+          const outcome = (await runHook(steps, 'teardown', async () => void (await body())))?.outcome
+          if (outcome?.isError) this.teardownFailure ??= thrownText(outcome.value)
+        }
+      } finally {
+        this.work += steps.work * (this.usesServers && !isReference ? serverStepCost : 1)
+        if (steps.calls.some(({ outcome }) => outcome === undefined)) run.abort()
+        await this.#adapters.endRun(run)
+        signal?.throwIfAborted()
+      }
+      await Promise.all(bodyReads)
+      return { ...recorded, outcome: await this.#captureOutcome(recorded, state, firstMs) }
+    } finally {
+      run.end()
+      locator?.close()
+      if (release !== undefined) await this.#tearDown(run, release)
+    }
+  }
+
+  #createRun(repetition: number, locator: SourceLocator | undefined, isSetUp: () => boolean): ManagedRun {
+    const run: ManagedRun = createRun({
+      latencyMs: 0,
+      areCallsSeparate: false,
+      maxSteps: Number.POSITIVE_INFINITY,
+      idleTimeoutMs: 0,
+      extendedSteps: unmarkedFeature,
+      refinedSteps: unmarkedFeature,
+      ownsTimer: this.#ownsTimer,
+      // A call that `setup` does not await, such as the first load of a store, becomes a step that the operations can overtake.
+      delaySetupCall: async () => {
+        await nextTurn()
+        if (isSetUp() && run.phase === 'setup') await new Promise<void>((resolve) => run.on('start', resolve))
+      },
+      ...(this.#hasRealClock
+        ? { clockMotion: { feature: unmarkedFeature, tickMs: 1, hasDatabase: false, isStopwatchReading } }
+        : { startDateMs: this.#dateMs + repetition * (this.usesServers ? 1000 : hourMs) }),
+      ...(locator && { locate: () => locator.locate() }),
+    })
+    this.#seeds.set(run, repetition)
+    this.#run = run
+    return run
+  }
+
+  #createSteps(run: ManagedRun, object: unknown, locator: SourceLocator | undefined, bodyReads: Promise<void>[]): ScenarioRun {
+    const { spec } = this.#plan
+    return new ScenarioRun(run, {
+      object,
+      locator,
+      watchdog: this.watchdog,
+      patience: this.patience,
+      latencyMs: this.latencyMs,
+      copyResult: (isError, value, { operation }) =>
+        isError ? copyError(value) : spec === undefined ? copyValue(value, bodyReads) : (copyRecordedResult(value, operation.name) as Json),
+      mayCall: (call, earlier) => spec === undefined || call.id === 0 || meetsPrecondition(spec, call, earlier),
+    })
+  }
+
+  /** Runs `observe` and `check` after the calls, and copies what the run has recorded. */
+  async #inspect(steps: ScenarioRun, isReference: boolean): Promise<Omit<Execution, 'outcome'>> {
+    const { observe, check } = this.#plan
+    await steps.settle()
+    if (observe !== undefined) await runHook(steps, 'observe', observe)
+    const calls = steps.calls.map((record) => ({ ...record }))
+    const recorded = { steps, calls, timers: [...steps.timers], uncaught: [...steps.uncaught], log: [...steps.run.log] }
+    if (check === undefined || isReference) return { ...recorded, checkFailure: undefined }
+    const outcome = (await runHook(steps, 'check', async (object) => (await check(object)) !== false))?.outcome
+    if (outcome === undefined) return { ...recorded, checkFailure: 'it never finishes' }
+    return { ...recorded, checkFailure: outcome.isError ? thrownText(outcome.value) : outcome.value ? undefined : 'it returns false' }
+  }
+
+  async #captureOutcome({ steps: { run }, calls }: Omit<Execution, 'outcome'>, effects: object, firstMs: number): Promise<RaceOutcome> {
+    const { observe, createReference, spec } = this.#plan
+    const isOwnReference = createReference === undefined && spec === undefined
+    const stored: Record<string, unknown> = isOwnReference ? { ...effects } : {}
+    if (isOwnReference && observe === undefined && this.usesServers)
+      await this.#adapters.forEachSession(async (session) => Object.assign(stored, await session.snapshot?.(run)))
+    const { callClock, nowMs, idRanges } = run
+    return {
+      results: Object.fromEntries(calls.flatMap(({ call, outcome }) => (outcome ? [[nameResult(call), outcome.result]] : []))),
+      state: Object.fromEntries(Object.entries(stored).map(([name, value]) => [name, copyValue(value)])),
+      clock: {
+        firstMs,
+        lastMs: Math.max(callClock.peekDate(), realDateNow()),
+        virtualMs: nowMs + callClock.driftMs,
+        mayShareDates: run.hasSameTickStart && callClock.ticks > 0,
+        idRanges,
+      },
+    }
+  }
+
+  /** Calls `teardown` after a run, with real timers. */
+  async #tearDown(run: ManagedRun, release: () => unknown): Promise<void> {
+    const released = (async () => release())().catch((error: unknown) => (this.teardownFailure ??= thrownText(error)))
+    if (await settlesWithin(released, teardownMs.aborted)) return
+    wakeBackground(run)
+    if (run.phase === 'finished' && this.teardownFailure === undefined && !(await settlesWithin(released, teardownMs.finished)))
+      this.teardownFailure = 'it did not finish'
+  }
+
+  /** Gives a pool virtual timers unless it belongs to a database client. Its first timer shows that, since the client is then on the stack. */
+  readonly #ownsTimer: TimerOwnership = (caller, listCallers) => {
+    const [, pool] = poolFiles.exec(caller) ?? []
+    if (pool === undefined) return this.usesServers === false && /[\\/]pg-pool[\\/]/.test(caller)
+    if (this.usesServers !== false && !this.#clientPools.has(pool) && listCallers().some((file) => poolOwnerFiles.test(file)))
+      this.#clientPools.add(pool)
+    return !this.#clientPools.has(pool)
+  }
+
+  /** Returns the generator of `Math.random` for the running call. A call draws the same numbers in every order, and `setup` real ones. */
+  #findGenerator(): Random | undefined {
+    const context = currentContext()?.call
+    const seed = context && this.#seeds.get(context.run)
+    if (context === undefined || seed === undefined) return undefined
+    return getOrMake(this.#generators, context, () => {
+      const id = findScenarioRun()?.calls.find((record) => record.context === context)?.call.id ?? -1
+      const generator = seeded(Math.imul(1000 * seed + id + 2, 0x9e3779b1))
+      // The first numbers of related seeds are related too.
+      for (let draws = 0; draws < 4; draws++) generator(2)
+      return generator
+    })
+  }
+}
+
+/** Runs a function of the test as a sequential call with the ID 0. */
+function runHook(steps: ScenarioRun, name: string, body: (object: unknown) => unknown): Promise<CallRecord | undefined> {
+  return steps.runAlone({ operation: { name, domains: [], body }, args: [], id: 0 }, 'after')
+}

@@ -1,0 +1,104 @@
+/**
+ * Names failures, and tells new ones from those that are known.
+ *
+ * A *finding* is a shrunk failure. Its name consists of its *trigger*, which is the parallel operations and the faults, and its symptom, as
+ * in `delete | fetch: get returns nothing`. A later failure is taken for a known finding if its scenario contains the trigger and it has the
+ * same symptom. If it has further operations, they may distort a wrong result, so it only needs to concern the same result.
+ */
+import { joinWithAnd } from '../../core/text/quantities.ts'
+import type { Failure } from './judge.ts'
+import { listCalls, type Scenario, type ScenarioCall } from './scenario.ts'
+import type { Symptom } from './symptoms.ts'
+
+export interface Finding extends Failure {
+  readonly name: string
+  readonly trigger: string
+  readonly isAccepted: boolean
+  /** The number of schedules that had run when it was found. */
+  readonly schedules: number
+}
+
+/** The findings of one search. */
+export class FindingSet {
+  readonly all: Finding[] = []
+  /** The shrunk failures, of which several may have one name. */
+  readonly #known: Failure[] = []
+  readonly #accept: readonly (string | RegExp)[]
+
+  constructor(accept: readonly (string | RegExp)[] = []) {
+    this.#accept = accept
+  }
+
+  get unaccepted(): Finding[] {
+    return this.all.filter(({ isAccepted }) => !isAccepted)
+  }
+
+  /** The entries of `accept` that match no finding. */
+  get unusedEntries(): (string | RegExp)[] {
+    return this.#accept.filter((entry) => !this.all.some(({ name }) => matchesEntry(name, entry)))
+  }
+
+  /** Records a shrunk failure, which is a new finding if its name is new. */
+  add(failure: Failure, schedules: number): void {
+    this.#known.push(failure)
+    const trigger = describeTrigger(failure.execution.scenario)
+    const name = `${trigger}: ${failure.symptom.text}`
+    if (this.all.some((finding) => finding.name === name)) return
+    this.all.push({ ...failure, name, trigger, schedules, isAccepted: this.#accept.some((entry) => matchesEntry(name, entry)) })
+  }
+
+  /** Returns whether a known failure accounts for a symptom in a scenario, or, if none is given, could account for one. */
+  explains(scenario: Scenario, symptom?: Symptom): boolean {
+    return this.#known.some(
+      (known) =>
+        containsTrigger(scenario, known.execution.scenario) &&
+        (symptom === undefined || isSameSymptom(scenario, symptom, known.execution.scenario, known.symptom)),
+    )
+  }
+}
+
+/** Returns whether the symptom of a scenario is that of a smaller one. */
+export function isSameSymptom(larger: Scenario, symptom: Symptom, smaller: Scenario, other: Symptom): boolean {
+  const countOperations = (scenario: Scenario): number => new Set(listNames(listTriggeringCalls(scenario))).size
+  return symptom.text === other.text || (symptom.subject === other.subject && countOperations(larger) > countOperations(smaller))
+}
+
+function describeTrigger(scenario: Scenario): string {
+  const names = [...new Set(listNames(listTriggeringCalls(scenario)))].sort()
+  if (scenario.clients.length === 0) return names.length === 0 ? 'setup' : `${joinWithAnd(names)} in sequence`
+  const faults = [...new Set(listFaults(scenario))].sort()
+  const operations = names.length === 1 && scenario.clients.flat().length > 1 ? [...names, ...names] : names
+  return operations.join(' | ') + (faults.length === 0 ? '' : `, when ${joinWithAnd(faults)}`)
+}
+
+function listTriggeringCalls(scenario: Scenario): readonly ScenarioCall[] {
+  return scenario.clients.length > 0 ? scenario.clients.flat() : listCalls(scenario)
+}
+
+/** Describes each fault of a scenario as a clause. */
+export function listFaults({ clients, failures, hasEarlyTimers }: Scenario): string[] {
+  return [
+    ...failures.map(({ name }) => `${name} fails`),
+    ...listNames(clients.flat().filter(({ isAborted }) => isAborted)).map((name) => `${name} is aborted`),
+    ...(hasEarlyTimers ? ['a timer fires early'] : []),
+  ]
+}
+
+function containsTrigger(scenario: Scenario, known: Scenario): boolean {
+  const calls = known.clients.length > 0 ? scenario.clients.flat() : listCalls(scenario)
+  return containsAll(listNames(calls), listNames(listTriggeringCalls(known))) && containsAll(listFaults(scenario), listFaults(known))
+}
+
+/** Returns whether one list has each element of another at least as often. */
+function containsAll(items: readonly string[], wanted: readonly string[]): boolean {
+  const count = (list: readonly string[], item: string): number => list.filter((other) => other === item).length
+  return wanted.every((item) => count(items, item) >= count(wanted, item))
+}
+
+function listNames(calls: readonly ScenarioCall[]): string[] {
+  return calls.map(({ operation }) => operation.name)
+}
+
+function matchesEntry(name: string, entry: string | RegExp): boolean {
+  return typeof entry === 'string' ? name === entry : name.search(entry) >= 0
+}

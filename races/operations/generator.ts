@@ -1,0 +1,148 @@
+/** Generates scenarios, the smallest first. The choices depend only on the seed and on the profile of the object. */
+import { sortBy, uniqBy } from '../../core/collections.ts'
+import { type Random, seeded } from '../../core/random.ts'
+import type { OperationsPlan, ResolvedOperation } from './options.ts'
+import { createCall, type ObjectProfile, type OperationTraits } from './profile.ts'
+import { type CallbackFailure, createScenario, mapCalls, type Scenario, type ScenarioCall } from './scenario.ts'
+
+/** The faults that the runs of a scenario have offered. */
+export interface FaultOffers {
+  readonly failures: CallbackFailure[]
+  hasTimer: boolean
+}
+
+/** The number of calls of each client, for the scenarios that follow the pairs in turn. */
+const shapes = [
+  [1, 1],
+  [1, 1, 1],
+  [1, 1],
+  [2, 1],
+  [1, 1, 1],
+  [1, 1],
+  [2, 1, 1],
+  [2, 2],
+  [1, 1, 1],
+  [3, 1],
+] as const
+/** The number of operations in a suffix that are chosen because their results show the state. */
+const maxReaders = 3
+/** The length of the random sequences that are compared with a reference. */
+const sequenceLength = 10
+
+export class ScenarioGenerator {
+  readonly #operations: readonly ResolvedOperation[]
+  readonly #hasFinalState: boolean
+  readonly #profile: ObjectProfile
+  readonly #random: Random
+  readonly #pairs: readonly (readonly ResolvedOperation[])[]
+  /** The first arguments of the current scenario's calls so far, as text, and the percentage of calls that repeat one. */
+  #keys: { readonly used: string[]; readonly sharing: number } = { used: [], sharing: 100 }
+
+  constructor({ operations, observe, check, seed }: OperationsPlan, profile: ObjectProfile) {
+    this.#operations = operations
+    this.#hasFinalState = (observe ?? check) !== undefined
+    this.#profile = profile
+    this.#random = seeded(seed)
+    this.#pairs = operations.flatMap((second, index) => operations.slice(0, index + 1).map((first) => [first, second]))
+  }
+
+  /** Lists the scenarios that every search runs: each pair of operations in sequence, each operation alone, and each pair in parallel. */
+  listBasic(): Scenario[] {
+    const sequences = this.#pairs.map((pair) => createScenario({ prefix: [...pair, ...pair].map((operation) => createCall(operation)) }))
+    const parallel = [...this.#operations.map((operation) => [operation]), ...this.#pairs].map((operations) => {
+      const suffix = [...this.#drawReaders(), this.#pick(operations)].map((operation) => createCall(operation))
+      return createScenario({ clients: operations.map((operation) => [createCall(operation)]), suffix })
+    })
+    return [...sequences, ...parallel]
+  }
+
+  /** Yields random scenarios without end. The pairs take turns, and get a prefix, other arguments and further calls. */
+  *generateLarger(): Generator<Scenario> {
+    // Calls that take no time cannot overlap, unless they await something that is no step.
+    const slowPairs = this.#pairs.filter((pair) => pair.some((operation) => this.#profile.of(operation).takesTime))
+    for (let round = 0, count = 0; ; round++)
+      for (const pair of this.#shuffle(round % 3 === 1 || slowPairs.length === 0 ? this.#pairs : slowPairs)) {
+        yield this.#drawScenario(pair, shapes[count++ % shapes.length] as readonly number[])
+        const sequence = Array.from({ length: 1 + this.#random(sequenceLength) }, () => this.#pick(this.#operations))
+        yield createScenario({ prefix: sequence.map((operation) => this.#drawCall(operation)) })
+      }
+  }
+
+  /** Returns up to `count` variants of a scenario, each with a fault. The kinds of fault take turns, and the last variant may have two. */
+  addFaults(scenario: Scenario, { failures, hasTimer }: FaultOffers, count: number): Scenario[] {
+    type Fault = (base: Scenario) => Scenario
+    const abortable = scenario.clients
+      .flat()
+      .filter(({ operation }) => operation.domains.some(({ supplies }) => supplies === 'abortSignal'))
+    const kinds: Fault[][] = [
+      uniqBy(failures, (failure) => JSON.stringify(failure)).map((failure) => (base) => ({
+        ...base,
+        failures: [...base.failures, failure],
+      })),
+      abortable.map(
+        ({ id }) =>
+          (base) =>
+            mapCalls(base, (call) => (call.id === id ? { ...call, isAborted: true } : call)),
+      ),
+      hasTimer ? [(base) => ({ ...base, hasEarlyTimers: true })] : [],
+    ]
+    const ranked = this.#shuffle(kinds).flatMap((faults) => this.#shuffle(faults).map((fault, rank) => ({ fault, rank })))
+    const faults = sortBy(ranked, 'rank').map(({ fault }) => fault)
+    const variants = faults.slice(0, count).map((fault) => fault(scenario))
+    const [first, second] = faults
+    const isDoubled = first && second && (scenario.clients.length === 1 || this.#random(3) === 0)
+    return isDoubled ? [...variants, second(first(scenario))] : variants
+  }
+
+  #drawScenario(pair: readonly ResolvedOperation[], shape: readonly number[]): Scenario {
+    this.#keys = { used: [], sharing: this.#pick([100, 100, 60, 0]) }
+    const drawCalls = (operations: readonly ResolvedOperation[]): ScenarioCall[] => operations.map((operation) => this.#drawCall(operation))
+    const drawAny = (preferred: readonly ResolvedOperation[]): ResolvedOperation =>
+      this.#pick(preferred.length > 0 && this.#random(3) > 0 ? preferred : this.#operations)
+    const further = Array.from({ length: shape.reduce((sum, length) => sum + length, -pair.length) }, () => drawAny(pair))
+    const parallel = drawCalls(this.#shuffle([...pair, ...further]))
+    const prefix = Array.from({ length: this.#pick(further.length > 0 ? [0, 0, 1, 2] : [0, 1, 1, 1, 2, 3]) }, () =>
+      drawAny(this.#select('mutates')),
+    )
+    const clocks = this.#select('advancesClock')
+    if (clocks.length > 0 && prefix.length > 0 && this.#random(2) === 0) prefix.push(this.#pick(clocks))
+    // A suffix may repair the state that `observe` would have shown. Repeating one operation exhausts the slots that remain.
+    const last = this.#pick(pair)
+    const suffix = [...this.#drawReaders(), ...this.#pick([[drawAny(clocks), last], [last], [last], [last, last, last]])]
+    const clients = shape.map((length) => parallel.splice(0, length))
+    const before = drawCalls(prefix)
+    this.#keys = { ...this.#keys, sharing: Math.max(this.#keys.sharing, 80) }
+    return createScenario({ prefix: before, clients, suffix: this.#hasFinalState && this.#random(3) === 0 ? [] : drawCalls(suffix) })
+  }
+
+  /** Draws operations whose results depend on the state. Those that leave it unchanged come first. */
+  #drawReaders(): ResolvedOperation[] {
+    const readers = this.#operations.filter((operation) => this.#profile.of(operation).results.size > 1)
+    return sortBy(this.#shuffle(readers), (operation) => this.#profile.of(operation).mutates === true).slice(0, maxReaders)
+  }
+
+  /** Draws the arguments of a call. Calls conflict if they have the same key, which is usually their first argument. */
+  #drawCall(operation: ResolvedOperation): ScenarioCall {
+    const { used, sharing } = this.#keys
+    const args = operation.domains.map(({ values, supplies }, position) => {
+      if (position > 0 || supplies !== undefined) return [this.#random(values.length)]
+      const shared = values.flatMap(({ text }, index) => (used.includes(text) ? [index] : []))
+      const index = shared.length > 0 && this.#random(100) < sharing ? this.#pick(shared) : this.#random(values.length)
+      used.push(values[index]?.text as string)
+      return [index]
+    })
+    return { operation, args, id: 0 }
+  }
+
+  #select(trait: keyof OperationTraits): ResolvedOperation[] {
+    return this.#operations.filter((operation) => this.#profile.of(operation)[trait])
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[this.#random(items.length)] as T
+  }
+
+  #shuffle<T>(items: readonly T[]): T[] {
+    return sortBy(items, () => this.#random(2 ** 30))
+  }
+}

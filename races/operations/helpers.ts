@@ -1,0 +1,74 @@
+/** The functions with which a test of `operations` gives the search further choices: failing callbacks, guarded tasks and passing time. */
+import { isAsyncFunction } from 'node:util/types'
+import { badArgument, badOption } from '../../core/errors.ts'
+import { countRule } from '../../core/options.ts'
+import { controlled } from '../adapters/controlled.ts'
+import { currentCall } from '../scheduler/context.ts'
+import { findScenarioRun } from './scenario-run.ts'
+
+/**
+ * Like `controlled`, but a search of `operations` may also make an invocation fail, without running the function. It then rejects, or, if
+ * the function is not declared `async`, may also throw at once. Use it for the loaders, factories and tasks that an object calls.
+ * @param name the function's name in reports
+ * @example
+ * const load = fallible(async (key: string) => rows.get(key), 'load')
+ */
+export function fallible<This, Args extends unknown[], Result>(
+  callback: (this: This, ...args: Args) => Result,
+  name: string = callback?.name || 'callback',
+): (this: This, ...args: Args) => Promise<Awaited<Result>> {
+  if (typeof callback !== 'function') throw badArgument('fallible: expected a function; wrap each method of an object separately')
+  const fail = (..._args: Args): never => {
+    throw new Error(`injected failure of ${name}`)
+  }
+  const [succeed, reject] = [controlled(callback, name), controlled(fail, name)]
+  return function (this: This, ...args: Args): Promise<Awaited<Result>> {
+    const run = findScenarioRun()
+    if (run === undefined) currentCall()?.run.addAssumption(`${name} never failed, because only a search of operations injects failures.`)
+    const failure = run?.findFailure(name, !isAsyncFunction(callback))
+    if (failure === undefined) return succeed.apply(this, args)
+    return failure.isImmediate ? fail(...args) : reject(...args)
+  }
+}
+
+/**
+ * Creates a task for a lock, a pool or a limiter to guard. The task takes a while, may fail as a `fallible` function does, and resolves to
+ * `'done'`. If more than `limit` invocations overlap, the search reports that. Outside a search of `operations`, the last of them rejects.
+ * @example
+ * const work = criticalSection()
+ * await checkRaces({ setup: () => new Mutex(), operations: { run: (mutex) => mutex.runExclusive(work) } })
+ */
+export function criticalSection(limit = 1, name = 'task'): () => Promise<'done'> {
+  if (!countRule.fits(limit)) throw badArgument(`criticalSection: the limit must be ${countRule.expected}, not ${limit}`, RangeError)
+  const work = fallible(async () => {}, name)
+  /** The number of running invocations in each run. A run may end while some are still waiting. */
+  const counts = new WeakMap<object, number>()
+  return async () => {
+    const owner = currentCall()?.run ?? work
+    const add = (change: number): number => counts.set(owner, (counts.get(owner) ?? 0) + change).get(owner) as number
+    const run = findScenarioRun()
+    const excess = add(1) > limit ? `${name} exceeds its limit of ${limit} at a time` : undefined
+    try {
+      run?.enterSection(excess)
+      if (excess !== undefined && run === undefined) throw new Error(excess)
+      await work()
+      return 'done'
+    } finally {
+      add(-1)
+    }
+  }
+}
+
+/**
+ * Moves the virtual clock, and fires the timers that become due. An operation that returns it makes the passing of time a part of the
+ * scenarios. Unlike sleeps, two that overlap add up, as they do in a sequential order.
+ * @throws UserError outside an operation
+ * @example
+ * const operations = { expire: () => advanceClock(61_000) }
+ */
+export function advanceClock(ms: number): Promise<void> {
+  if (!countRule.fits(ms)) throw badArgument(`advanceClock: the milliseconds must be ${countRule.expected}, not ${ms}`, RangeError)
+  const run = findScenarioRun()
+  if (run === undefined) throw badOption('advanceClock works only within the operations of checkRaces')
+  return run.advanceClock(ms)
+}

@@ -1,0 +1,145 @@
+/** Lists everything that is wrong with a run of a scenario, and confirms a symptom before it is reported. */
+import { sortBy } from '../../core/collections.ts'
+import { type CaveatSet, mergeCaveatSets, noCaveats } from '../../properties/review/caveat.ts'
+import { ReplayStrategy } from '../search/replay-string.ts'
+import { patiences, type ScenarioExecution, type ScenarioExecutor, type SequentialStep } from './executor.ts'
+import { type HistoryCall, listHistoryCalls } from './history.ts'
+import { findOrder } from './object-spec.ts'
+import type { OperationsPlan } from './options.ts'
+import type { ObjectProfile } from './profile.ts'
+import { createScenario, encodeReplay, listCalls, type Scenario } from './scenario.ts'
+import type { CallRecord } from './scenario-run.ts'
+import { OrderTrie, SequentialRun } from './sequential-runs.ts'
+import { checkWithSpec } from './spec-verdict.ts'
+import { describeCall, describeMismatch, listDirectSymptoms, type Symptom } from './symptoms.ts'
+
+/** A run with one of its symptoms. */
+export interface Failure {
+  readonly execution: ScenarioExecution
+  readonly symptom: Symptom
+}
+
+export class ScenarioJudge {
+  /** The scenarios with a run that has too many orders to decide. */
+  readonly undecided: Set<Scenario> = new Set()
+  /** The names of the fields that differ between runs of one order, and so are not compared. */
+  readonly varyingFields: Set<string> = new Set()
+  /** The symptoms that have not recurred. */
+  readonly unrepeatable: Set<string> = new Set()
+  /** The merged caveats of the histories that a specification has passed. */
+  review: CaveatSet = noCaveats
+  readonly #plan: OperationsPlan
+  readonly #executor: ScenarioExecutor
+  readonly #profile: ObjectProfile
+  /** The latest scenario, the key of its calls, and their sequential runs. Its variants with faults share them. */
+  #cache: { readonly scenario: Scenario; readonly key: string; readonly trie: OrderTrie } | undefined
+  #hasGeneratedValues = false
+  #isConfirming = false
+
+  constructor(plan: OperationsPlan, executor: ScenarioExecutor, profile: ObjectProfile) {
+    this.#plan = plan
+    this.#executor = executor
+    this.#profile = profile
+  }
+
+  /** Returns the first symptom of a run that `isWanted` accepts. A wrong call does not hide the next, because it is then ignored. */
+  async findFailure(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<Failure | null> {
+    let symptom = listDirectSymptoms(execution).find(isWanted)
+    for (const ignored = new Set<CallRecord>(); symptom === undefined; ) {
+      const symptoms = await this.#compare(execution, listHistoryCalls(execution, this.#plan, this.#profile, ignored))
+      const culprit = symptoms[0]?.culprit
+      symptom = symptoms.find(isWanted)
+      if (culprit === undefined || ignored.has(culprit)) break
+      ignored.add(culprit)
+    }
+    return symptom === undefined ? null : { execution, symptom }
+  }
+
+  /**
+   * Returns whether a failure persists if the sequential runs are repeated to find generated values, blocked calls get more time, and its
+   * schedule is replayed. Later runs keep the precaution that has dismissed a failure.
+   */
+  async confirm({ execution, symptom }: Failure): Promise<boolean> {
+    const executor = this.#executor
+    const persists = async (run: ScenarioExecution): Promise<boolean> =>
+      (await this.findFailure(run, ({ text }) => text === symptom.text)) !== null
+    const replay = (): Promise<ScenarioExecution> => executor.runScenario(execution.scenario, new ReplayStrategy(execution.schedule))
+    const { patience, tracksIds } = executor
+    this.#isConfirming = executor.tracksIds = true
+    this.#cache = undefined
+    try {
+      if (!(await persists(execution))) return false
+      // A race in I/O that the search does not control is real, although it need not recur.
+      if (execution.steps.run.uncontrolled.size === 0 && !(await persists(await replay())) && !(await persists(await replay()))) {
+        if (tracksIds || !this.#hasGeneratedValues) this.unrepeatable.add(symptom.text)
+        return false
+      }
+    } finally {
+      this.#isConfirming = false
+      executor.tracksIds = this.#hasGeneratedValues
+    }
+    if (patience === patiences.confirming || ![execution, symptom.mismatch?.node.run.execution].some((one) => one?.steps.hasBlockedCall))
+      return true
+    executor.patience = patiences.confirming
+    const isReal = await this.#withFreshOrders(async () => persists(await replay()))
+    if (isReal) executor.patience = patience
+    else this.#profile.forgetHangs()
+    return isReal
+  }
+
+  async #withFreshOrders<T>(body: () => Promise<T>): Promise<T> {
+    this.#cache = undefined
+    return body().finally(() => {
+      this.#cache = undefined
+    })
+  }
+
+  /** Returns the symptoms of the first call that no order explains, or else those of the final state. */
+  async #compare(execution: ScenarioExecution, calls: readonly HistoryCall[]): Promise<Symptom[]> {
+    const { spec, createReference } = this.#plan
+    if (spec !== undefined) {
+      const verdict = checkWithSpec(spec, execution, calls, this.#profile)
+      if ('text' in verdict) return [verdict]
+      this.review = mergeCaveatSets(this.review, verdict)
+      return []
+    }
+    const trie = this.#findTrie(execution.scenario)
+    const runOrder = async (order: readonly SequentialStep[]): Promise<void> => trie.add(await this.#runOrder(order))
+    const verdict = await findOrder(execution, calls, {
+      trie,
+      runOrder,
+      profile: this.#profile,
+      ignoresMessages: createReference !== undefined,
+    })
+    if (verdict.kind === 'unexplained') {
+      const descriptions = verdict.mismatches.map((mismatch) => describeMismatch(mismatch, execution))
+      return sortBy(descriptions, [(symptoms) => symptoms.length, ([first]) => first?.text])[0] as Symptom[]
+    }
+    if (verdict.kind === 'undecided') this.undecided.add(execution.scenario)
+    else if (createReference === undefined)
+      for (const { record, isResultUnknown } of calls)
+        if (record.outcome === undefined && !isResultUnknown && !(await this.#profile.mayWait(record.call, verdict.witness.order)))
+          return [
+            {
+              ...describeCall(record, undefined, execution),
+              explanation: 'It also blocks without concurrency, and no operation wakes it.',
+            },
+          ]
+    return []
+  }
+
+  #findTrie(scenario: Scenario): OrderTrie {
+    if (this.#cache?.scenario === scenario) return this.#cache.trie
+    const key = encodeReplay(createScenario({ prefix: listCalls(scenario) }))
+    this.#cache = { scenario, key, trie: this.#cache?.key === key ? this.#cache.trie : new OrderTrie() }
+    return this.#cache.trie
+  }
+
+  async #runOrder(order: readonly SequentialStep[]): Promise<SequentialRun> {
+    const run = new SequentialRun(order, await this.#executor.runOrder(order))
+    if (this.#isConfirming || this.#hasGeneratedValues) await run.repeat(this.#executor, this.#isConfirming)
+    this.#hasGeneratedValues ||= run.hasGeneratedValues
+    for (const { name, isFraction } of run.varying.all) if (!isFraction) this.varyingFields.add(name.replace(/#\d+/, ''))
+    return run
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Learns how each operation behaves without concurrency, from sequential runs of every pair. The generator aims with this knowledge, and
+ * the judge tells a wait from a hang and a timeout from a sleep. A replay learns the same.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import { ReplayStrategy } from '../search/replay-string.ts'
+import type { Execution, ScenarioExecutor, SequentialStep } from './executor.ts'
+import type { ResolvedOperation } from './options.ts'
+import { createScenario, type ScenarioCall } from './scenario.ts'
+import type { CallRecord } from './scenario-run.ts'
+
+/** The sequential behaviour of one operation. */
+export interface OperationTraits {
+  /** Its distinct results, as JSON. */
+  readonly results: Set<string>
+  /** The most steps that one call has taken on the object itself. */
+  steps: number
+  /** Whether it changes the result of a later call. */
+  mutates?: boolean
+  /** Whether it has steps, or waits, so that another call can overlap it. */
+  takesTime?: boolean
+  advancesClock?: boolean
+  /** Whether it has succeeded after a timer. */
+  sleeps?: boolean
+  /** Whether it has failed after a timer, or returned nothing. */
+  timesOut?: boolean
+  /** Whether it has been blocked, and then succeeded because of a later call. */
+  waits?: boolean
+}
+
+/** The number of calls of one operation that may be needed to wake a call, and the number of its arguments that are tried. */
+const wakeUpAttempts = 3
+
+export class ObjectProfile {
+  readonly #operations: readonly ResolvedOperation[]
+  readonly #executor: ScenarioExecutor
+  readonly #traits: Map<string, OperationTraits> = new Map()
+  /** Caches the result of `mayWait` for each operation's name. */
+  readonly #mayWait: Map<string, boolean> = new Map()
+
+  constructor(operations: readonly ResolvedOperation[], executor: ScenarioExecutor) {
+    this.#operations = operations
+    this.#executor = executor
+  }
+
+  of({ name }: ResolvedOperation): OperationTraits {
+    return getOrMake(this.#traits, name, () => ({ results: new Set(), steps: 0 }))
+  }
+
+  async learn(): Promise<void> {
+    const formatResult = (record: CallRecord | undefined): string => JSON.stringify(record?.outcome?.result)
+    for (const second of this.#operations) {
+      await this.#measure(second)
+      const [alone] = (await this.#run([createCall(second, 2)])).calls
+      for (const first of this.#operations) {
+        const { calls } = await this.#run([first, second, first, first, second].map((operation, index) => createCall(operation, index + 1)))
+        this.of(first).mutates ||= formatResult(calls[1]) !== formatResult(alone)
+      }
+    }
+  }
+
+  /**
+   * Returns whether an operation that stays blocked in a sequential order waits for another operation, as `acquire` waits for `release`.
+   * If none ever wakes it, it has lost its wake-up or its slot.
+   */
+  async mayWait(blocked: ScenarioCall, order: readonly SequentialStep[]): Promise<boolean> {
+    const { operation } = blocked
+    if (this.of(operation).waits) return true
+    if (!this.#mayWait.has(operation.name)) this.#mayWait.set(operation.name, await this.#tryWaking(operation, order))
+    return this.#mayWait.get(operation.name) === true
+  }
+
+  /** Forgets the operations that seemed to hang, since they may only have needed more time. */
+  forgetHangs(): void {
+    for (const [name, mayWait] of this.#mayWait) if (!mayWait) this.#mayWait.delete(name)
+  }
+
+  async #tryWaking(blocked: ResolvedOperation, order: readonly SequentialStep[]): Promise<boolean> {
+    for (const wakers of [...this.#operations.map((operation) => [operation]), this.#operations]) {
+      const choices = Math.max(1, ...wakers.flatMap(({ domains }) => domains.map(({ values }) => values.length)))
+      for (let choice = 0; choice < Math.min(choices, wakeUpAttempts); choice++) {
+        const repeated = Array.from({ length: wakeUpAttempts }, () => wakers).flat()
+        const added = repeated.map((operation, index) => ({ call: createCall(operation, 100 + index, choice), isHeld: false }))
+        const { calls } = await this.#executor.runOrder([...order, ...added])
+        if (calls.some((record) => record.call.operation === blocked && wasWoken(record))) return true
+      }
+    }
+    return false
+  }
+
+  /** Measures an operation on the object itself, since a reference takes no time: as the first call, and after each other operation. */
+  async #measure(operation: ResolvedOperation): Promise<void> {
+    const prefix = [operation, ...this.#operations.flatMap((other) => [other, operation])].map((one) => createCall(one))
+    const { calls } = await this.#executor.runScenario(createScenario({ prefix }), new ReplayStrategy(''))
+    const own = calls.filter(({ call }) => call.operation === operation)
+    const traits = this.of(operation)
+    traits.steps = Math.max(0, ...own.map(({ steps }) => steps))
+    traits.takesTime = traits.steps > 1 || own.some(({ returnedAt, quietAt }) => returnedAt > quietAt)
+  }
+
+  async #run(order: readonly ScenarioCall[]): Promise<Execution> {
+    const execution = await this.#executor.runOrder(order.map((call) => ({ call, isHeld: false })))
+    for (const record of execution.calls) {
+      const { call, outcome, invokedAt, returnedAt, quietAt, advancesClock = false } = record
+      const traits = this.of(call.operation)
+      const hasTimer = returnedAt < quietAt && !advancesClock && execution.timers.some(({ at }) => invokedAt < at && at < returnedAt)
+      traits.results.add(JSON.stringify(outcome?.result))
+      traits.advancesClock ||= advancesClock
+      traits.sleeps ||= hasTimer && outcome?.isError === false
+      traits.timesOut ||= hasTimer && (outcome?.isError === true || !outcome?.value)
+      traits.waits ||= wasWoken(record)
+    }
+    return execution
+  }
+}
+
+/** Creates a call whose arguments are the values with this index, or else the last ones. */
+export function createCall(operation: ResolvedOperation, id = 0, choice = 0): ScenarioCall {
+  return { operation, id, args: operation.domains.map(({ values }) => [Math.min(choice, values.length - 1)]) }
+}
+
+function wasWoken({ outcome, returnedAt, quietAt }: CallRecord): boolean {
+  return outcome?.isError === false && returnedAt > quietAt
+}

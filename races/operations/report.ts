@@ -1,0 +1,138 @@
+/** Formats the findings of a search of `operations`. */
+import { inspect } from 'node:util'
+import { groupBy } from '../../core/collections.ts'
+import { textWidth } from '../../core/text/characters.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { clip, visible } from '../../core/text/text.ts'
+import { formatSchedule } from '../format-schedule.ts'
+import { formatDifference } from '../oracle/format-outcome.ts'
+import type { RaceFailure, RaceTimeline } from '../report.ts'
+import type { Execution, ScenarioExecution } from './executor.ts'
+import { type Finding, listFaults } from './findings.ts'
+import { encodeReplay, formatScenarioCall, type Scenario } from './scenario.ts'
+import type { CallRecord } from './scenario-run.ts'
+import { formatOrder } from './sequential-runs.ts'
+
+/** A finding whose run has been repeated with source locations. */
+export interface LocatedFinding extends Finding {
+  /** The same for its closest sequential order. */
+  readonly closest: Execution | undefined
+  readonly hasRecurred: boolean
+}
+
+const maxCellWidth = 70
+/** The number of steps that are shown at each end of a long schedule. */
+const stepsPerEnd = 20
+
+/** Shows the first finding of each trigger in full, and only lists the other symptoms of that trigger. */
+export function describeFindings(findings: readonly LocatedFinding[], notes: readonly string[]): RaceFailure {
+  const groups = Object.values(groupBy(findings, 'trigger')) as [LocatedFinding, ...LocatedFinding[]][]
+  const sections = groups.flatMap(([first, ...others]) => [
+    `Race: ${first.name}`,
+    '',
+    ...[...formatCalls(first), '', ...explain(first)].map((line) => `  ${line}`.trimEnd()),
+    ...(first.execution.scenario.clients.length > 0 ? formatSteps(first) : []),
+    `replay: '${encodeFinding(first)}'`,
+    ...others.flatMap((other) => ['', `Also: ${other.name}`, `replay: '${encodeFinding(other)}'`]),
+    '',
+  ])
+  const accept = findings.map(({ name }) => `  ${inspect(name, { breakLength: Number.POSITIVE_INFINITY })},`)
+  const lines = [
+    ...sections,
+    `If ${findings.length === 1 ? 'this' : 'a'} finding is intended, add its name to the option accept:`,
+    ...accept,
+    ...notes.map((note) => `note: ${note}`),
+  ]
+  return {
+    message: lines.map(visible).join('\n'),
+    cause: findings[0]?.symptom.cause,
+    findings: findings.map((finding) => ({ name: finding.name, replay: encodeFinding(finding) })),
+    timelines: findings.map((finding) => toTimeline(finding, notes)),
+  }
+}
+
+/** Returns one line for each part of a scenario, and for each finding, without results. */
+export function outlineSearch(scenario: Scenario, findings: readonly Finding[]): string[] {
+  const clients = scenario.clients.map((calls, index) => [`client ${index + 1}`, calls] as const)
+  const parts = [['before', scenario.prefix] as const, ...clients, ['after', scenario.suffix] as const].filter(
+    ([, calls]) => calls.length > 0,
+  )
+  return [
+    ...parts.map(([title, calls]) => `${title}: ${calls.map(formatScenarioCall).join(', ')}`),
+    ...listFaults(scenario).map((fault) => `fault: ${fault}`),
+    ...findings.map((finding) => `found earlier: ${finding.name}; replay: '${encodeFinding(finding)}'`),
+  ]
+}
+
+function toTimeline(finding: LocatedFinding, notes: readonly string[]): RaceTimeline {
+  const { name, execution, schedules } = finding
+  const outcomes = explain(finding).filter((line) => line !== '')
+  return { headline: name, cause: undefined, outcomes, notes, log: execution.log, replay: encodeFinding(finding), schedules }
+}
+
+function encodeFinding({ execution: { scenario, schedule } }: Finding): string {
+  return encodeReplay(scenario, schedule)
+}
+
+/** Returns a table with the prefix, a column for each client, and the suffix. */
+function formatCalls({ execution, symptom }: LocatedFinding): string[] {
+  const lanes = groupBy(execution.calls, ({ context }) => context.name)
+  const listCells = (lane: string): string[] =>
+    (lanes[lane] ?? []).map((record) => clip(visible(formatRecord(record)), maxCellWidth) + (record === symptom.culprit ? '  ✗' : ''))
+  const columns = execution.scenario.clients.map((_, index) => [`client ${index + 1}`, ...listCells(`client ${index + 1}`)])
+  if (columns.length === 0) return [...listCells('before'), ...listCells('after')]
+  const pad = (cells: readonly string[], cell = ''): string => cell + ' '.repeat(Math.max(...cells.map(textWidth)) - textWidth(cell))
+  const height = Math.max(...columns.map(({ length }) => length))
+  const rows = Array.from({ length: height }, (_, row) => columns.map((cells) => pad(cells, cells[row])).join('  │  '))
+  const parts = { before: listCells('before'), parallel: rows, after: listCells('after') }
+  return Object.entries(parts).flatMap(([title, lines]) => lines.map((line, index) => (index === 0 ? title : '').padEnd(10) + line))
+}
+
+function formatRecord({ call, outcome }: CallRecord): string {
+  if (outcome === undefined) return `${formatScenarioCall(call)} never finishes`
+  if (outcome.isError) return `${formatScenarioCall(call)} ${outcome.text}`
+  return `${formatScenarioCall(call)} → ${outcome.text || JSON.stringify(outcome.result)}`
+}
+
+/** Returns the sentences that say why a run is wrong, followed by an empty line. */
+function explain({ execution, symptom: { mismatch, explanation }, closest, hasRecurred }: LocatedFinding): string[] {
+  const lines = explanation?.trim().split('\n') ?? []
+  if (mismatch !== undefined) {
+    const { node, culprit, expected } = mismatch
+    const order = node.run.order.slice(0, node.length)
+    const {
+      actual,
+      expected: [stored = []],
+    } = formatDifference(execution.outcome, [node.run.pattern])
+    const same = expected && closest?.calls.find(({ call }) => call.id === expected.call.id)
+    const instead =
+      culprit === undefined ? stored.join(', ') : same ? formatRecord(same) : `${formatScenarioCall(culprit.call)} still waits`
+    lines.push(
+      `No sequential order explains: ${culprit === undefined ? actual.join(', ') : formatRecord(culprit)}`,
+      `The closest is: ${formatOrder(order) || 'no call at all'}`,
+      `There: ${instead}`,
+      ...suggestRemedy(culprit, execution),
+    )
+  }
+  if (!hasRecurred) lines.push('It did not occur again on replay, so something is nondeterministic or not controlled.')
+  return lines.length === 0 ? [] : [...lines.map((line) => clip(line, 400)), '']
+}
+
+function suggestRemedy(culprit: CallRecord | undefined, { scenario }: ScenarioExecution): string[] {
+  if (culprit === undefined) return ['If this difference does not matter, give observe to compare less.']
+  const { isParallel, outcome } = culprit
+  const mayBeRefusal = isParallel && scenario.clients.length > 1 && (outcome?.isError || outcome?.value === false)
+  return mayBeRefusal ? ['If this result means that another call got in the way, mark it with results.conflict.'] : []
+}
+
+/** Returns the steps from the start of the clients to the suffix, followed by an empty line. */
+function formatSteps({ execution: { log } }: LocatedFinding): string[] {
+  const from = Math.max(
+    0,
+    log.findIndex(({ call }) => call !== 'before'),
+  )
+  const lines = formatSchedule(log.slice(from))
+  const omitted = lines.length - 2 * stepsPerEnd
+  if (omitted > 1) lines.splice(stepsPerEnd, omitted, `      and ${plural(omitted, 'other step')}; the option html saves all of them`)
+  return [...lines, '']
+}

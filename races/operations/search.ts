@@ -1,0 +1,240 @@
+/**
+ * Implements the option `operations` of `checkRaces`. It generates scenarios, gives each to the search of search/plan.ts, and goes on after
+ * a failure, so that one finding does not hide another. The method is that of Line-Up (Burckhardt et al., PLDI 2010) and Lincheck (Koval et
+ * al., CAV 2023), with timers, I/O and faults.
+ */
+import { clamp } from '../../core/collections.ts'
+import { withPrintedProgress } from '../../core/progress.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { elapsedMs } from '../../runtime/real-time.ts'
+import type { RaceFailure } from '../report.ts'
+import { runOutside } from '../scheduler/context.ts'
+import type { SchedulingStrategy } from '../scheduler/types.ts'
+import { findFailure } from '../search/find-failure.ts'
+import { ReplayStrategy } from '../search/replay-string.ts'
+import { runExclusively } from '../search-queue.ts'
+import { OperationsCoverage } from './coverage.ts'
+import { ScenarioExecutor } from './executor.ts'
+import { type Finding, FindingSet, isSameSymptom, listFaults } from './findings.ts'
+import { type FaultOffers, ScenarioGenerator } from './generator.ts'
+import { type Failure, ScenarioJudge } from './judge.ts'
+import { type GivenOperationsOptions, type OperationsPlan, type OperationsResult, resolveOperationsOptions } from './options.ts'
+import { createCall, ObjectProfile } from './profile.ts'
+import { describeFindings, type LocatedFinding, outlineSearch } from './report.ts'
+import { createScenario, decodeReplay, encodeReplay, type Scenario } from './scenario.ts'
+import { type ShrinkCandidate, shrinkFailure } from './shrink.ts'
+import type { Symptom } from './symptoms.ts'
+
+/** The default budget of the scenarios that follow the basic ones, in steps. Confirming and shrinking a failure are free. */
+const defaultWork = { base: 16_000, perOperation: 2000 } as const
+/**
+ * The number of schedules of one scenario. A race late in a long call needs a late switch, so it grows with the steps that the clients take.
+ * The abort of a lone call can be tried at most of its microtasks.
+ */
+const runsPerScenario = {
+  basic: { least: 20, perStep: 2.5, most: 150 },
+  larger: { least: 14, perStep: 0.5, most: 40 },
+  shrunk: { least: 40, perStep: 3, most: 150 },
+  loneAbort: { least: 80, perStep: 25, most: 250 },
+} as const
+type SearchDepth = keyof typeof runsPerScenario
+/** The number of variants of one scenario that have a fault. */
+const variantsPerScenario = { basic: 6, larger: 2 } as const
+/** The numbers of unaccepted triggers and findings at which the search ends. */
+const maxReported = { triggers: 6, findings: 20 } as const
+/** The number of failures that are examined in one scenario. */
+const maxFailuresPerScenario = 12
+
+/** @param origins the files from which the project's packages are resolved */
+export function searchOperations(given: GivenOperationsOptions, origins: readonly string[]): Promise<OperationsResult | RaceFailure> {
+  const plan = withPrintedProgress('checkRaces', resolveOperationsOptions(given, origins))
+  const replay = plan.replay === undefined ? undefined : decodeReplay(plan.replay, plan.operations)
+  return runExclusively(async () => {
+    plan.signal?.throwIfAborted()
+    const executor = new ScenarioExecutor(plan, origins)
+    try {
+      executor.open()
+      return await runOutside(() => new OperationsSearch(plan, executor).run(replay))
+    } finally {
+      await executor.close()
+    }
+  })
+}
+
+class OperationsSearch {
+  readonly #plan: OperationsPlan
+  readonly #executor: ScenarioExecutor
+  readonly #profile: ObjectProfile
+  readonly #judge: ScenarioJudge
+  readonly #generator: ScenarioGenerator
+  readonly #findings: FindingSet
+  readonly #coverage: OperationsCoverage
+  readonly #deadlineMs: number
+  /** The number of searches of the same clients and faults so far. An object with few operations repeats them, and gets deeper searches. */
+  readonly #repetitions: Map<string, number> = new Map()
+  /** The value of the executor's `work` at which the search ends. */
+  #maxWork: number = Number.POSITIVE_INFINITY
+
+  constructor(plan: OperationsPlan, executor: ScenarioExecutor) {
+    this.#plan = plan
+    this.#executor = executor
+    this.#profile = new ObjectProfile(plan.operations, executor)
+    this.#judge = new ScenarioJudge(plan, executor, this.#profile)
+    this.#generator = new ScenarioGenerator(plan, this.#profile)
+    this.#findings = new FindingSet(plan.accept)
+    this.#coverage = new OperationsCoverage(plan)
+    this.#deadlineMs = elapsedMs() + (plan.timeMs ?? 1000 * (plan.seconds ?? Number.POSITIVE_INFINITY))
+  }
+
+  async run(replay: { readonly scenario: Scenario; readonly schedule: string } | undefined): Promise<OperationsResult | RaceFailure> {
+    this.#executor.watchdog.describe(['The operations were running one at a time.'])
+    // The first run opens connections, loads modules, and shows which I/O the object has.
+    const prefix = this.#plan.operations.map((operation) => createCall(operation))
+    await this.#executor.runScenario(createScenario({ prefix }), new ReplayStrategy(''))
+    this.#executor.resetDate()
+    await this.#profile.learn()
+    await (replay === undefined ? this.#searchAll() : this.#replay(replay.scenario, replay.schedule))
+    const located: LocatedFinding[] = []
+    for (const finding of this.#findings.unaccepted) located.push(await this.#locate(finding))
+    if (located.length === 0) return this.#coverage.conclude(this.#executor, this.#judge, this.#findings)
+    const rest = this.#hasEnoughFindings() ? ['The search stopped at these findings, so there may be more.'] : []
+    return describeFindings(located, [...rest, ...this.#coverage.listGaps()])
+  }
+
+  async #searchAll(): Promise<void> {
+    const { schedules, operations } = this.#plan
+    for (const scenario of this.#generator.listBasic()) await this.#searchWithFaults(scenario, 'basic')
+    const hasAllPairs = !this.#isOver()
+    if (schedules === undefined) this.#maxWork = this.#executor.work + defaultWork.base + defaultWork.perOperation * operations.length
+    for (const scenario of this.#generator.generateLarger()) {
+      if (this.#isOver()) break
+      await this.#searchWithFaults(scenario, 'larger')
+    }
+    const limit = this.#isLate() ? 'timeMs' : 'schedules'
+    if (!hasAllPairs) this.#coverage.assumptions.add(`The search stopped before it had covered every pair of operations; raise ${limit}.`)
+    else if (this.#isLate() && schedules !== Number.POSITIVE_INFINITY)
+      this.#coverage.assumptions.add('The search stopped early; raise timeMs.')
+  }
+
+  async #searchWithFaults(scenario: Scenario, stage: 'basic' | 'larger'): Promise<void> {
+    this.#executor.resetDate()
+    const offers = await this.#searchScenario(scenario, stage)
+    for (const variant of this.#generator.addFaults(scenario, offers, variantsPerScenario[stage])) {
+      const [first, second] = variant.clients.flat()
+      const isLoneAbort = first?.isAborted && second === undefined && listFaults(variant).length === 1
+      await this.#searchScenario(variant, isLoneAbort ? 'loneAbort' : stage)
+    }
+  }
+
+  /** Searches a scenario until it shows no new failure, and returns the faults that it could have. */
+  async #searchScenario(scenario: Scenario, depth: SearchDepth): Promise<FaultOffers> {
+    const offers: FaultOffers = { failures: [], hasTimer: false }
+    if (this.#isOver()) return offers
+    this.#announce(scenario)
+    const seed = this.#coverage.scenarios++
+    const key = encodeReplay({ ...scenario, prefix: [], suffix: [] })
+    const repetition = (this.#repetitions.get(key) ?? 0) + 1
+    this.#repetitions.set(key, repetition)
+    const examined = new Set<string>()
+    const attempt = async (strategy: SchedulingStrategy): Promise<Failure | null> => {
+      const execution = await this.#executor.runScenario(scenario, strategy)
+      this.#coverage.addExecution(execution)
+      this.#reportProgress()
+      offers.failures.push(...execution.steps.possibleFailures)
+      offers.hasTimer ||= execution.steps.hasWithheldTimer
+      return this.#judge.findFailure(execution, (symptom) => !examined.has(symptom.text) && !this.#findings.explains(scenario, symptom))
+    }
+    for (let failures = 0; failures < maxFailuresPerScenario; failures++) {
+      const failure = await this.#searchSchedules(attempt, this.#countRuns(scenario, depth) * repetition, seed, () => this.#isOver())
+      if (failure === null) break
+      const { work } = this.#executor
+      if (!(await this.#judge.confirm(failure))) continue
+      examined.add(failure.symptom.text)
+      this.#findings.add(
+        await shrinkFailure(failure, (candidate, current) => this.#reproduce(candidate, current)),
+        this.#coverage.schedules,
+      )
+      this.#maxWork += this.#executor.work - work
+    }
+    return offers
+  }
+
+  #countRuns({ clients }: Scenario, depth: SearchDepth): number {
+    const { least, perStep, most } = runsPerScenario[depth]
+    const steps = clients.flat().reduce((sum, { operation }) => sum + this.#profile.of(operation).steps, 0)
+    return clamp(Math.ceil(perStep * steps), least, most)
+  }
+
+  async #searchSchedules(
+    attempt: (strategy: SchedulingStrategy) => Promise<Failure | null>,
+    maxRuns: number,
+    seed: number,
+    isOver: () => boolean,
+  ): Promise<Failure | null> {
+    const usesServers = this.#executor.usesServers === true
+    const { found } = await findFailure({ attempt, maxRuns, usesServers, isOver, seed: 1000 * this.#plan.seed + seed })
+    return found?.failure ?? null
+  }
+
+  async #reproduce({ scenario, needsSearch }: ShrinkCandidate, { execution, symptom }: Failure): Promise<Failure | null> {
+    const isWanted = (other: Symptom): boolean => isSameSymptom(execution.scenario, symptom, scenario, other)
+    const attempt = async (strategy: SchedulingStrategy): Promise<Failure | null> =>
+      this.#judge.findFailure(await this.#executor.runScenario(scenario, strategy), isWanted)
+    if (this.#isLate()) return null
+    this.#announce(scenario)
+    this.#reportProgress()
+    const replayed = await attempt(new ReplayStrategy(execution.schedule))
+    return replayed ?? (needsSearch ? this.#searchSchedules(attempt, this.#countRuns(scenario, 'shrunk'), 0, () => this.#isLate()) : null)
+  }
+
+  async #replay(scenario: Scenario, schedule: string): Promise<void> {
+    this.#announce(scenario)
+    this.#coverage.scenarios++
+    for (let failures = 0; failures < maxFailuresPerScenario; failures++) {
+      const execution = await this.#executor.runScenario(scenario, new ReplayStrategy(schedule))
+      if (failures === 0) this.#coverage.addExecution(execution)
+      if (execution.schedule !== schedule || execution.steps.injectedFailures.length < scenario.failures.length)
+        this.#coverage.assumptions.add('The replay string does not fit this code, so a similar schedule was run.')
+      const failure = await this.#judge.findFailure(execution, (symptom) => !this.#findings.explains(scenario, symptom))
+      if (failure === null) return
+      if (await this.#judge.confirm(failure)) this.#findings.add(failure, 1)
+    }
+  }
+
+  /** Repeats the run of a finding and its closest order, to record their source locations and results. */
+  async #locate(finding: Finding): Promise<LocatedFinding> {
+    const { scenario, schedule } = finding.execution
+    const execution = await this.#executor.runScenario(scenario, new ReplayStrategy(schedule), { locates: true })
+    const again = await this.#judge.findFailure(execution, ({ text }) => text === finding.symptom.text)
+    const order = (again ?? finding).symptom.mismatch?.node.run.order
+    return {
+      ...finding,
+      ...again,
+      hasRecurred: again !== null,
+      closest: order && (await this.#executor.runOrder(order, { locates: true })),
+    }
+  }
+
+  #announce(scenario: Scenario): void {
+    this.#executor.watchdog.describe(outlineSearch(scenario, this.#findings.unaccepted))
+  }
+
+  #reportProgress(): void {
+    const [first] = this.#findings.unaccepted
+    this.#plan.onProgress?.(`${plural(this.#coverage.schedules, 'schedule')}${first === undefined ? '' : `; found ${first.name}`}`)
+  }
+
+  #isOver(): boolean {
+    const { schedules = Number.POSITIVE_INFINITY } = this.#plan
+    return this.#executor.work >= this.#maxWork || this.#coverage.schedules >= schedules || this.#isLate() || this.#hasEnoughFindings()
+  }
+
+  #isLate(): boolean {
+    return elapsedMs() > this.#deadlineMs
+  }
+
+  #hasEnoughFindings(): boolean {
+    const { unaccepted } = this.#findings
+    return unaccepted.length >= maxReported.findings || new Set(unaccepted.map(({ trigger }) => trigger)).size >= maxReported.triggers
+  }
+}
