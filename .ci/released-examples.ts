@@ -12,7 +12,7 @@ import { root, run, work } from './tarball-projects.ts'
 
 const releaseCommits = ['4ef28b0', '17b6742', '319a15b', 'c8a7f8f', '6fa0ce4', '2871db2']
 /** The tests that expect one particular counterexample, where the search now reports another. Their current versions still run. */
-const outdatedTests = ['node-persist 4.0.4 drops a write', 'node-json-db 3.0.0 loses what is pushed']
+const outdatedTests = ['node-persist 4.0.4 (drops|never makes) a write', 'node-json-db 3.0.0 loses what is pushed']
 const vitestOptions = ['--testTimeout=600000', '--hookTimeout=600000', `--testNamePattern=^(?!.*(${outdatedTests.join('|')}))`]
 const selected = process.argv.slice(2)
 
@@ -53,7 +53,9 @@ function extractExamples(commit: string): string {
   run('tar', ['-xf', 'examples.tar'], 0, checkout)
   writeFileSync(join(checkout, 'package.json'), '{ "private": true, "type": "module" }\n')
   // The tests of examples/found start their servers with the helpers in races/testing, and compare reports with the manual.
-  for (const name of ['races', 'docs']) symlinkSync(join(root, name), join(checkout, name))
+  mkdirSync(join(checkout, 'docs'))
+  for (const name of ['races', 'docs/results']) symlinkSync(join(root, name), join(checkout, name))
+  symlinkSync(join(root, 'docs/results/bugs-found.md'), join(checkout, 'docs/found.md'))
   if (existsSync(join(checkout, 'examples/found')))
     symlinkSync(join(root, 'examples/found/node_modules'), join(checkout, 'examples/found/node_modules'))
   return checkout
