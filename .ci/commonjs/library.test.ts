@@ -7,7 +7,7 @@ import { linearizable } from 'counterpoint/fast-check'
 import { recorder } from 'counterpoint/histories'
 import { twoPhaseCommit } from 'counterpoint/models'
 import { register } from 'counterpoint/properties'
-import { checkRaces, controlled, RaceError } from 'counterpoint/races'
+import { checkRaces, controlled, fallible, RaceError } from 'counterpoint/races'
 import { loadTla } from 'counterpoint/tla'
 import { readTrace, writeTrace } from 'counterpoint/traces'
 import fc from 'fast-check'
@@ -66,6 +66,16 @@ test('a lost update is found and saved as a page', async () => {
   })
   await expect(search).rejects.toThrow(RaceError)
   expect(readFileSync('race.html', 'utf8')).toContain('<script')
+})
+
+test("an operation's unhandled rejection is a finding", async () => {
+  const save = fallible(async (key: string) => key, 'save')
+  const search = checkRaces({
+    setup: () => new Set<string>(),
+    operations: { add: [fc.constantFrom('a', 'b'), (keys, key) => void save(key).then(() => keys.add(key))], size: (keys) => keys.size },
+    schedules: 50,
+  })
+  await expect(search).rejects.toThrow('add, when save fails: nothing catches "injected failure of save"')
 })
 
 test("a node's unhandled rejection is a violation", async () => {

@@ -3,6 +3,7 @@ import 'counterpoint/vitest'
 import { linearizable, walks } from 'counterpoint/fast-check'
 import { recorder } from 'counterpoint/histories'
 import { register } from 'counterpoint/properties'
+import { checkRaces } from 'counterpoint/races'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CarefulCache, RacingCache } from './cache.js'
@@ -25,6 +26,15 @@ test('the matchers for histories pass and fail', async () => {
   await client.call('read', null, () => null)
   expect(record).not.toBeLinearizable(register)
   expect(() => expect(record).toBeLinearizable(register)).toThrow('linearizable')
+})
+
+test('operations draw and shrink the values of an arbitrary', async () => {
+  const search = checkRaces({
+    setup: () => ({ sum: 0 }),
+    operations: { add: [fc.integer({ min: 7, max: 9999 }), async (cell, amount) => (cell.sum = (await cell.sum) + amount)] },
+    schedules: 30,
+  })
+  await expect(search).rejects.toThrow('add(7) → 7')
 })
 
 test('toSatisfy still accepts a predicate', () => {

@@ -88,12 +88,17 @@ export class ArgumentDomain {
 
 /** Copies the arrays and plain objects within an argument, so that an operation that modifies it cannot affect later runs. */
 export function copyArgument(value: unknown, copies: Map<unknown, unknown>): unknown {
-  if (typeof value !== 'object' || value === null || !(Array.isArray(value) || value.constructor?.name === 'Object')) return value
+  if (!isPlainContainer(value)) return value
   if (copies.has(value)) return copies.get(value)
   const copy = Array.isArray(value) ? [...value] : { ...value }
   copies.set(value, copy)
   for (const [name, member] of Object.entries(copy)) Reflect.set(copy, name, copyArgument(member, copies))
   return copy
+}
+
+/** Returns whether a value is an array or an object literal, even from another realm, as under Jest. */
+export function isPlainContainer(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && (Array.isArray(value) || value.constructor?.name === 'Object')
 }
 
 function createValue(value: unknown, shrink: ArgumentValue['shrink'] = () => []): ArgumentValue {
@@ -103,7 +108,11 @@ function createValue(value: unknown, shrink: ArgumentValue['shrink'] = () => [])
 /** Draws distinct values from an arbitrary, the shortest first. Equal arbitraries give equal values, so that operations share their keys. */
 function drawValues(arbitrary: FastCheck.Arbitrary<unknown>, seed: number, origins: readonly string[]): ArgumentValue[] {
   const wrap = ({ value, context }: FastCheck.Value<unknown>): ArgumentValue =>
-    createValue(value, () => [...arbitrary.shrink(value, context).take(arbitraryLimits.shrinks)].map(wrap))
+    createValue(value, () => {
+      const simpler: ArgumentValue[] = []
+      for (const shrunk of arbitrary.shrink(value, context)) if (simpler.push(wrap(shrunk)) === arbitraryLimits.shrinks) break
+      return simpler
+    })
   const drawn: ArgumentValue[] = []
   // `sample` drops the contexts that shrinking needs, so the values are collected as they are generated.
   const generate: typeof arbitrary.generate = (random, bias) => {

@@ -1,5 +1,6 @@
 /** Collects what the runs of a search of `operations` have exercised, and turns that into the result of a pass. */
 import { enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
+import { pick } from '../../core/collections.ts'
 import { badOption, thrownText } from '../../core/errors.ts'
 import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
@@ -23,7 +24,8 @@ export class OperationsCoverage extends RunCaveats {
   #hasEvidence: boolean
 
   constructor(plan: OperationsPlan) {
-    super(plan)
+    // Unlike with `calls`, `check` does not replace the comparison of stored data.
+    super(pick(plan, 'observe', 'replay'))
     this.#plan = plan
     this.#hasEvidence = plan.check !== undefined
   }
@@ -52,6 +54,8 @@ export class OperationsCoverage extends RunCaveats {
     const { scenarios, schedules } = this
     const isReplay = this.#plan.replay !== undefined
     if (!isReplay) this.#requireChecked(judge)
+    const { teardownFailure } = executor
+    if (teardownFailure !== undefined && findings.all.length === 0) throw teardownFailure.error
     const undecided = [...judge.undecided].filter((scenario) => !findings.explains(scenario))
     const warnings = [
       ...this.listGaps(),
@@ -61,7 +65,8 @@ export class OperationsCoverage extends RunCaveats {
       ...describeAny(judge.varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`),
       ...describeAny(judge.unrepeatable, (list) => `These failures did not recur, so setup may not reset everything: ${list}.`),
       ...describeAny(isReplay ? [] : findings.unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
-      ...(executor.teardownFailure === undefined ? [] : [`teardown failed: ${executor.teardownFailure}`]),
+      ...(teardownFailure === undefined ? [] : [`teardown failed: ${thrownText(teardownFailure.error)}`]),
+      ...(executor.hasTeardownHung ? ['teardown did not always finish; if it must, make it an operation to see why.'] : []),
     ]
     const accepted = findings.all.map(({ name }) => name)
     const fired = Math.max(0, ...[...this.#timeouts].flatMap(([delayMs, hasFired]) => (hasFired ? [delayMs] : [])))

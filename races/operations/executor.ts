@@ -29,6 +29,7 @@ import { LoopWatchdog } from './watchdog.ts'
 
 /** A completed run. Its members exclude `check` and `teardown`. */
 export interface Execution {
+  readonly plan: OperationsPlan
   readonly steps: ScenarioRun
   /** The calls that have started, with `observe` last. */
   readonly calls: readonly CallRecord[]
@@ -91,9 +92,11 @@ export class ScenarioExecutor {
   /** Whether any run has used files or servers. It is `undefined` before the first. */
   usesServers: boolean | undefined
   /** The first error of `teardown`. It may be the consequence of a finding, and so must not end the search. */
-  teardownFailure: string | undefined
+  teardownFailure: { readonly error: unknown } | undefined
+  /** Whether `teardown` has failed to finish although no call was blocked. */
+  hasTeardownHung = false
   readonly watchdog: LoopWatchdog = new LoopWatchdog()
-  readonly #plan: OperationsPlan
+  readonly plan: OperationsPlan
   readonly #adapters: AdapterSet
   /** The runs of this search, with the seeds of their random numbers. */
   readonly #seeds: WeakMap<Run, number> = new WeakMap()
@@ -108,13 +111,13 @@ export class ScenarioExecutor {
 
   /** @param origins the files from which the project's packages are resolved */
   constructor(plan: OperationsPlan, origins: readonly string[]) {
-    this.#plan = plan
+    this.plan = plan
     this.#adapters = new AdapterSet(origins, plan.signal)
   }
 
   get latencyMs(): number {
     // A lock at a server is a lease, which a longer delay would break by design.
-    return this.#plan.latency ?? (this.usesServers ? raceDefaults.latency : raceDefaults.maxPause)
+    return this.plan.latency ?? (this.usesServers ? raceDefaults.latency : raceDefaults.maxPause)
   }
 
   /** Installs the adapters. `close` must follow, even if this throws. */
@@ -142,7 +145,7 @@ export class ScenarioExecutor {
 
   async close(): Promise<void> {
     await this.watchdog.close()
-    if (this.#plan.signal?.aborted) await this.#adapters.cancellation.drain()
+    if (this.plan.signal?.aborted) await this.#adapters.cancellation.drain()
     await this.#adapters.close()
   }
 
@@ -158,7 +161,7 @@ export class ScenarioExecutor {
   /** @throws whatever `setup` throws, and the signal's reason */
   async runScenario(scenario: Scenario, strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<ScenarioExecution> {
     const tokens: string[] = []
-    const execution = await this.#execute(false, settings, async (steps) => {
+    const execution = await this.#execute('scenario', settings, async (steps) => {
       for (const call of scenario.prefix) await steps.runAlone(call, 'before')
       if (scenario.clients.length > 0) await steps.runClients(scenario, recordChoices(strategy, tokens))
       for (const call of scenario.suffix) await steps.runAlone(call, 'after')
@@ -169,7 +172,7 @@ export class ScenarioExecutor {
   /** Runs an order on the reference object, or on the object itself if there is none. */
   async runOrder(order: readonly SequentialStep[], settings: ExecutionSettings = {}): Promise<SequentialExecution> {
     const ends: { at: number; nowMs: number }[] = []
-    const execution = await this.#execute(this.#plan.createReference !== undefined, settings, async (steps) => {
+    const execution = await this.#execute('order', settings, async (steps) => {
       for (const step of order) {
         await ('call' in step ? steps.runAlone(step.call, 'before', step.isHeld) : steps.waitUntil(step.untilMs))
         ends.push({ at: steps.tick(), nowMs: steps.run.nowMs })
@@ -178,8 +181,13 @@ export class ScenarioExecutor {
     return { ...execution, ends }
   }
 
-  async #execute(isReference: boolean, settings: ExecutionSettings, perform: (steps: ScenarioRun) => Promise<void>): Promise<Execution> {
-    const { setup, createReference = setup, teardown, signal } = this.#plan
+  async #execute(
+    kind: 'scenario' | 'order',
+    settings: ExecutionSettings,
+    perform: (steps: ScenarioRun) => Promise<void>,
+  ): Promise<Execution> {
+    const { setup, createReference = setup, teardown, signal } = this.plan
+    const isReference = kind === 'order' && this.plan.createReference !== undefined
     await this.#adapters.restore()
     signal?.throwIfAborted()
     const locator = settings.locates ? new SourceLocator() : undefined
@@ -192,7 +200,7 @@ export class ScenarioExecutor {
       isSetUp = true
       if (teardown !== undefined && !isReference) release = () => teardown(object)
       const bodyReads: Promise<void>[] = []
-      const steps = this.#createSteps(run, object, locator, bodyReads)
+      const steps = this.#createSteps(run, kind === 'scenario', object, locator, bodyReads)
       let recorded: Omit<Execution, 'outcome'>
       let state: Record<string, unknown>
       try {
@@ -200,15 +208,14 @@ export class ScenarioExecutor {
         run.begin()
         await perform(steps)
         recorded = await this.#inspect(steps, isReference)
-        state = await groupEffects(run.effects, this.#plan.harmless)
+        state = await groupEffects(run.effects, this.plan.harmless)
         this.usesServers ||= run.reached.has('server') || run.reached.has('handler')
         this.#hasRealClock ||= run.callClock.hasDatabase
         // In memory, `teardown` gets virtual time too. With servers it must follow the snapshot.
         if (release !== undefined && !this.usesServers) {
           const body = release
           release = undefined
-          const outcome = (await runHook(steps, 'teardown', async () => void (await body())))?.outcome
-          if (outcome?.isError) this.teardownFailure ??= thrownText(outcome.value)
+          await this.#tearDownWithin(steps, body)
         }
       } finally {
         this.work += steps.work * (this.usesServers && !isReference ? serverStepCost : 1)
@@ -249,8 +256,14 @@ export class ScenarioExecutor {
     return run
   }
 
-  #createSteps(run: ManagedRun, object: unknown, locator: SourceLocator | undefined, bodyReads: Promise<void>[]): ScenarioRun {
-    const { spec } = this.#plan
+  #createSteps(
+    run: ManagedRun,
+    obeysPrecondition: boolean,
+    object: unknown,
+    locator: SourceLocator | undefined,
+    bodyReads: Promise<void>[],
+  ): ScenarioRun {
+    const { spec } = this.plan
     return new ScenarioRun(run, {
       object,
       locator,
@@ -259,17 +272,17 @@ export class ScenarioExecutor {
       latencyMs: this.latencyMs,
       copyResult: (isError, value, { operation }) =>
         isError ? copyError(value) : spec === undefined ? copyValue(value, bodyReads) : (copyRecordedResult(value, operation.name) as Json),
-      mayCall: (call, earlier) => spec === undefined || call.id === 0 || meetsPrecondition(spec, call, earlier),
+      mayCall: (call, earlier) => spec === undefined || !obeysPrecondition || call.id === 0 || meetsPrecondition(spec, call, earlier),
     })
   }
 
   /** Runs `observe` and `check` after the calls, and copies what the run has recorded. */
   async #inspect(steps: ScenarioRun, isReference: boolean): Promise<Omit<Execution, 'outcome'>> {
-    const { observe, check } = this.#plan
+    const { observe, check } = this.plan
     await steps.settle()
     if (observe !== undefined) await runHook(steps, 'observe', observe)
     const calls = steps.calls.map((record) => ({ ...record }))
-    const recorded = { steps, calls, timers: [...steps.timers], uncaught: [...steps.uncaught], log: [...steps.run.log] }
+    const recorded = { plan: this.plan, steps, calls, timers: [...steps.timers], uncaught: [...steps.uncaught], log: [...steps.run.log] }
     if (check === undefined || isReference) return { ...recorded, checkFailure: undefined }
     const outcome = (await runHook(steps, 'check', async (object) => (await check(object)) !== false))?.outcome
     if (outcome === undefined) return { ...recorded, checkFailure: 'it never finishes' }
@@ -277,7 +290,7 @@ export class ScenarioExecutor {
   }
 
   async #captureOutcome({ steps: { run }, calls }: Omit<Execution, 'outcome'>, effects: object, firstMs: number): Promise<RaceOutcome> {
-    const { observe, createReference, spec } = this.#plan
+    const { observe, createReference, spec } = this.plan
     const isOwnReference = createReference === undefined && spec === undefined
     const stored: Record<string, unknown> = isOwnReference ? { ...effects } : {}
     if (isOwnReference && observe === undefined && this.usesServers)
@@ -296,13 +309,21 @@ export class ScenarioExecutor {
     }
   }
 
+  /** Calls `teardown` as the last call of a run. */
+  async #tearDownWithin(steps: ScenarioRun, release: () => unknown): Promise<void> {
+    const wasIdle = steps.calls.every(({ outcome }) => outcome !== undefined)
+    const { length } = steps.uncaught
+    const outcome = (await runHook(steps, 'teardown', async () => void (await release())))?.outcome
+    this.hasTeardownHung ||= wasIdle && outcome === undefined
+    for (const error of outcome?.isError ? [outcome.value] : steps.uncaught.slice(length)) this.teardownFailure ??= { error }
+  }
+
   /** Calls `teardown` after a run, with real timers. */
   async #tearDown(run: ManagedRun, release: () => unknown): Promise<void> {
-    const released = (async () => release())().catch((error: unknown) => (this.teardownFailure ??= thrownText(error)))
+    const released = (async () => release())().catch((error: unknown) => (this.teardownFailure ??= { error }))
     if (await settlesWithin(released, teardownMs.aborted)) return
     wakeBackground(run)
-    if (run.phase === 'finished' && this.teardownFailure === undefined && !(await settlesWithin(released, teardownMs.finished)))
-      this.teardownFailure = 'it did not finish'
+    this.hasTeardownHung ||= run.phase === 'finished' && !(await settlesWithin(released, teardownMs.finished))
   }
 
   /** Gives a pool virtual timers unless it belongs to a database client. Its first timer shows that, since the client is then on the stack. */

@@ -31,16 +31,14 @@ const sequenceLength = 10
 
 export class ScenarioGenerator {
   readonly #operations: readonly ResolvedOperation[]
-  readonly #hasFinalState: boolean
   readonly #profile: ObjectProfile
   readonly #random: Random
   readonly #pairs: readonly (readonly ResolvedOperation[])[]
   /** The first arguments of the current scenario's calls so far, as text, and the percentage of calls that repeat one. */
   #keys: { readonly used: string[]; readonly sharing: number } = { used: [], sharing: 100 }
 
-  constructor({ operations, observe, check, seed }: OperationsPlan, profile: ObjectProfile) {
+  constructor({ operations, seed }: OperationsPlan, profile: ObjectProfile) {
     this.#operations = operations
-    this.#hasFinalState = (observe ?? check) !== undefined
     this.#profile = profile
     this.#random = seeded(seed)
     this.#pairs = operations.flatMap((second, index) => operations.slice(0, index + 1).map((first) => [first, second]))
@@ -50,10 +48,33 @@ export class ScenarioGenerator {
   listBasic(): Scenario[] {
     const sequences = this.#pairs.map((pair) => createScenario({ prefix: [...pair, ...pair].map((operation) => createCall(operation)) }))
     const parallel = [...this.#operations.map((operation) => [operation]), ...this.#pairs].map((operations) => {
-      const suffix = [...this.#drawReaders(), this.#pick(operations)].map((operation) => createCall(operation))
+      const last = this.#pick(operations)
+      const { results, entersSection, waker } = this.#profile.of(last)
+      // A further call shows a leaked slot or a cached error, but a plain write would only repair the final state.
+      const isPlainWrite = this.#profile.hasFinalState && results.has('null') && !entersSection && waker === undefined
+      const suffix = [...this.#drawReaders(), ...(isPlainWrite ? [] : [last])].map((operation) => createCall(operation))
       return createScenario({ clients: operations.map((operation) => [createCall(operation)]), suffix })
     })
     return [...sequences, ...parallel]
+  }
+
+  /** Lists the scenarios in which clients compete as for a lock: one holds it, one waits, and a third may arrive during the handover. */
+  listContended(): Scenario[] {
+    return this.#operations.flatMap((operation) => {
+      const { waker, entersSection } = this.#profile.of(operation)
+      const call = createCall(operation)
+      const use = waker === undefined ? [call] : [call, createCall(waker)]
+      const layouts =
+        waker !== undefined && !entersSection
+          ? [
+              [use, use],
+              [use, [call], [call]],
+            ]
+          : entersSection
+            ? [[[call], [call], [call]]]
+            : []
+      return layouts.map((clients) => createScenario({ clients, suffix: [call] }))
+    })
   }
 
   /** Yields random scenarios without end. The pairs take turns, and get a prefix, other arguments and further calls. */
@@ -112,7 +133,7 @@ export class ScenarioGenerator {
     const clients = shape.map((length) => parallel.splice(0, length))
     const before = drawCalls(prefix)
     this.#keys = { ...this.#keys, sharing: Math.max(this.#keys.sharing, 80) }
-    return createScenario({ prefix: before, clients, suffix: this.#hasFinalState && this.#random(3) === 0 ? [] : drawCalls(suffix) })
+    return createScenario({ prefix: before, clients, suffix: this.#profile.hasFinalState && this.#random(3) === 0 ? [] : drawCalls(suffix) })
   }
 
   /** Draws operations whose results depend on the state. Those that leave it unchanged come first. */

@@ -6,11 +6,12 @@
  */
 import { sortBy } from '../../core/collections.ts'
 import { thrownText } from '../../core/errors.ts'
-import { isConflict } from '../oracle/refusal.ts'
+import { isLanguageError, isMarkedConflict } from '../oracle/refusal.ts'
+import type { RunCall } from '../scheduler/run.ts'
 import type { Execution } from './executor.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
-import type { CallRecord, TimerEvent } from './scenario-run.ts'
+import { type CallRecord, isRunningAt, type TimerEvent } from './scenario-run.ts'
 
 /** A call as the judge sees it. */
 export interface HistoryCall {
@@ -39,14 +40,21 @@ export function listHistoryCalls(
   ignored: ReadonlySet<CallRecord>,
 ): HistoryCall[] {
   return execution.calls.map((record) => {
-    const { outcome, invokedAt, returnedAt, quietAt, isParallel } = record
+    const { outcome, returnedAt, quietAt, isParallel } = record
     const excuse = ignored.has(record)
       ? { isResultUnknown: true, isOptional: outcome?.isError !== false }
       : findExcuse(record, execution, profile)
     // The work of a failed call, and that of the timers which a call has fired, may go on after the call.
-    const hasFiredTimers = record.advancesClock && execution.timers.some(({ at }) => invokedAt < at && at < returnedAt)
-    const deadline = excuse?.isOptional || hasFiredTimers ? quietAt : Math.min(returnedAt, quietAt)
-    const isRefused = isParallel && outcome !== undefined && isConflict(outcome.value, plan)
+    const hasTimer = execution.timers.some(({ at }) => isRunningAt(at, record))
+    const placedBy = excuse?.isOptional || (record.advancesClock && hasTimer) ? quietAt : Math.min(returnedAt, quietAt)
+    const others = execution.calls.filter((other) => isRunningAt(other.invokedAt, record) || isRunningAt(record.invokedAt, other))
+    // A lock or a queue need not be fair, unless its reference is.
+    const mayBeOvertaken = plan.createReference === undefined && returnedAt > quietAt
+    const overtakers = others.filter(
+      (other) => mayBeOvertaken && other.isParallel && other.call.operation === record.call.operation && other.returnedAt < returnedAt,
+    )
+    const deadline = Math.max(placedBy, ...overtakers.map((other) => other.returnedAt))
+    const isRefused = isParallel && (others.length > 0 || hasTimer) && outcome !== undefined && isMarkedConflict(outcome.value, plan)
     return { record, deadline, isResultUnknown: false, isOptional: isRefused, ...excuse }
   })
 }
@@ -75,24 +83,41 @@ function findExcuse(
   const { injectedFailures, parallel } = execution.steps
   if (outcome === undefined || invokedAt > parallel.to) return undefined
   const { isError, value, result } = outcome
-  if (isError && /^(Type|Reference)Error$/.test(Object(value).name)) return undefined
+  if (isError && isLanguageError(value)) return undefined
   const traits = profile.of(call.operation)
   const text = JSON.stringify(result)
-  const isUsual = !isError && traits.results.has(text)
+  const isUsual = hasUsualResult(record, profile)
   // A call that gives its usual acknowledgement must take effect, even if it has swallowed a failure.
-  const isAcknowledged = isUsual && traits.results.size === 1 && (result === null || result === true)
+  const isAcknowledged = isUsual && traits.results.size === 1 && (traits.mutates || result === null || result === true)
   for (const { at, owner } of injectedFailures) {
     if (at > returnedAt && owner !== context) continue
     // Calls that share a load also share the value that replaces it.
-    const first = execution.calls.find((other) => other.context === owner)
+    const first = findFailedCall(at, owner, execution, profile)
     const hasFallback =
       first?.call.operation === call.operation && invokedAt < first.returnedAt && JSON.stringify(first.outcome?.result) === text
     if (isError || (hasFallback && !isAcknowledged)) return { isResultUnknown: true, isOptional: true }
   }
+  if (isAcknowledged && result !== null) return undefined
   if (abortedAt > returnedAt && !(isError && hasTimedOut(record, execution, traits.sleeps === true))) return undefined
   // A waiter that gives up must not get the lock or the item for which it has waited.
-  const hasOnlyWaited = (traits.waits || traits.timesOut) && !record.hasSent
+  const hasOnlyWaited = (traits.waker !== undefined || traits.timesOut) && !record.hasSent
   return hasOnlyWaited && isUsual ? undefined : { isResultUnknown: !hasOnlyWaited, isOptional: true }
+}
+
+/**
+ * Returns the call for which a function has failed. A queue may start the task of one call in the context of another, so if the owner of
+ * that context has succeeded, it is the first running call that has not.
+ */
+function findFailedCall(at: number, owner: RunCall | undefined, { calls }: Execution, profile: ObjectProfile): CallRecord | undefined {
+  const own = calls.find(({ context }) => context === owner)
+  const unusual = calls.filter((record) => isRunningAt(at, record) && !hasUsualResult(record, profile))
+  const isOwn = own !== undefined && (unusual.includes(own) || (profile.of(own.call.operation).results.size > 1 && isRunningAt(at, own)))
+  return isOwn ? own : (sortBy(unusual, 'returnedAt')[0] ?? own)
+}
+
+/** Returns whether a call has succeeded with a result that it also has without faults. */
+function hasUsualResult({ call, outcome }: CallRecord, profile: ObjectProfile): boolean {
+  return outcome?.isError === false && profile.of(call.operation).results.has(JSON.stringify(outcome.result))
 }
 
 /**
@@ -104,7 +129,6 @@ function hasTimedOut(record: CallRecord, { timers, calls }: Execution, sleeps: b
   const error = record.outcome?.value
   const { name, code, constructor: type } = Object(error)
   const saysTimeout = timeoutText.test([name, code, type?.name, thrownText(error)].join())
-  const isRunningAt = (at: number, { invokedAt, returnedAt }: CallRecord): boolean => invokedAt < at && at < returnedAt
   return timers.some(
     ({ at, owner, reason }) =>
       isRunningAt(at, record) &&

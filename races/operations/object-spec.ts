@@ -12,10 +12,11 @@ import { sortBy } from '../../core/collections.ts'
 import { checkLinearizable } from '../../properties/linearizability/linearizable.ts'
 import { findPlainLinearization } from '../../properties/linearizability/plain-search.ts'
 import { defineSpec, type Operation, type Outcome, type Spec } from '../../properties/spec.ts'
+import { isLanguageError } from '../oracle/refusal.ts'
 import { type Execution, nameResult, type SequentialStep } from './executor.ts'
 import { type HistoryCall, listWaits } from './history.ts'
 import type { ObjectProfile } from './profile.ts'
-import type { CallRecord } from './scenario-run.ts'
+import { type CallRecord, isRunningAt } from './scenario-run.ts'
 import { finalToken, formatToken, type OrderNode, type OrderTrie, type SequentialRun } from './sequential-runs.ts'
 
 /** The point at which a sequential order departs from a run. */
@@ -149,6 +150,7 @@ class ObjectSpec {
     for (const token of first === undefined ? [finalToken] : element.steps.map(formatToken)) {
       const state = `${path} ${token}`
       const node = trie.get(state)
+      if (node !== undefined && hasUnwokenCall(node)) continue
       const mismatch = node && (this.#compareReturns(node, element) ?? (first === undefined ? this.#compareEnd(node) : undefined))
       if (mismatch !== undefined) this.#mismatches.set(mismatch.node, { ...mismatch, element })
       if (mismatch !== undefined || (node === undefined && !acceptsUntried)) continue
@@ -167,7 +169,13 @@ class ObjectSpec {
       if (isResultUnknown) continue
       // A blocked call cannot have returned before the call that wakes it began.
       if (culprit.returnedAt < element.from) return { node, culprit, expected: undefined }
-      if (culprit.outcome?.isError && expected.outcome?.isError && this.#source.ignoresMessages) continue
+      if (
+        culprit.outcome?.isError &&
+        expected.outcome?.isError &&
+        this.#source.ignoresMessages &&
+        (!isLanguageError(culprit.outcome.value) || isLanguageError(expected.outcome.value))
+      )
+        continue
       if (culprit.outcome === undefined || !node.run.hasResult(nameResult(culprit.call), this.#execution.outcome))
         return { node, culprit, expected }
     }
@@ -177,13 +185,25 @@ class ObjectSpec {
   /** Compares the calls that a complete order leaves blocked, and its final state. */
   #compareEnd(node: OrderNode): Mismatch | undefined {
     const ignored = new Set<string>()
-    for (const { call, outcome, isHeld } of node.run.execution.calls) {
+    for (const { call, outcome } of node.run.execution.calls) {
       const { record: culprit, isResultUnknown } = this.#calls.get(call.id) as HistoryCall
       if (isResultUnknown || (outcome?.isError && this.#source.ignoresMessages)) ignored.add(nameResult(call))
-      else if (outcome === undefined && (isHeld || culprit.outcome !== undefined)) return { node, culprit, expected: undefined }
+      else if (outcome === undefined && culprit.outcome !== undefined) return { node, culprit, expected: undefined }
     }
     return node.run.hasState(this.#execution.outcome, (name) => ignored.has(name))
       ? undefined
       : { node, culprit: undefined, expected: undefined }
   }
+}
+
+/**
+ * Returns whether an order holds a call that no later one wakes. If the call's own timer resumes it instead, it has overlapped the others,
+ * and the order could have the very race that it is meant to rule out.
+ */
+function hasUnwokenCall({ run: { order, execution }, length, returned }: OrderNode): boolean {
+  const hasOwnTimer = (record: CallRecord): boolean =>
+    execution.timers.some(({ at, owner }) => owner === record.context && isRunningAt(at, record))
+  return (length > order.length ? execution.calls : returned).some(
+    (record) => record.isHeld && (record.outcome === undefined || hasOwnTimer(record)),
+  )
 }

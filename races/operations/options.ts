@@ -116,10 +116,10 @@ const rules: OptionRules<GivenOperationsOptions> = {
  * @throws UserError `bad-option`
  */
 export function resolveOperationsOptions(given: GivenOperationsOptions, origins: readonly string[]): OperationsPlan {
-  if ('calls' in given) fail('calls and operations are alternatives; remove one')
-  const foreign = Object.keys(given).find((name) => name in raceOptionRules && !(name in rules))
+  if (Reflect.get(given, 'calls') !== undefined) fail('calls and operations are alternatives; remove one')
+  const foreign = Object.keys(given).find((name) => name in raceOptionRules && !(name in rules) && Reflect.get(given, name) !== undefined)
   if (foreign !== undefined) fail(`${foreign} applies to calls, and not to operations; remove it`)
-  validateOptions('checkRaces', given, rules)
+  validateOptions('checkRaces', given, { ...raceOptionRules, ...rules })
   const { operations, reference, seed = 1, ...options } = copyOptions(given, rules)
   validateOptions('checkRaces', options.results ?? {}, pick(resultRules, 'conflict'), badOption, 'results')
   requireLimit('timeMs', options.timeMs, { name: 'seconds', value: options.seconds, unit: 1000 }, fail)

@@ -3,11 +3,12 @@
  * the judge tells a wait from a hang and a timeout from a sleep. A replay learns the same.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
+import { isMarkedConflict } from '../oracle/refusal.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import type { Execution, ScenarioExecutor, SequentialStep } from './executor.ts'
 import type { ResolvedOperation } from './options.ts'
 import { createScenario, type ScenarioCall } from './scenario.ts'
-import type { CallRecord } from './scenario-run.ts'
+import { type CallRecord, isRunningAt } from './scenario-run.ts'
 
 /** The sequential behaviour of one operation. */
 export interface OperationTraits {
@@ -19,13 +20,14 @@ export interface OperationTraits {
   mutates?: boolean
   /** Whether it has steps, or waits, so that another call can overlap it. */
   takesTime?: boolean
+  entersSection?: boolean
   advancesClock?: boolean
   /** Whether it has succeeded after a timer. */
   sleeps?: boolean
-  /** Whether it has failed after a timer, or returned nothing. */
+  /** Whether it has failed, or been refused, after a timer. */
   timesOut?: boolean
-  /** Whether it has been blocked, and then succeeded because of a later call. */
-  waits?: boolean
+  /** An operation that has woken it when it was blocked. */
+  waker?: ResolvedOperation | undefined
 }
 
 /** The number of calls of one operation that may be needed to wake a call, and the number of its arguments that are tried. */
@@ -43,6 +45,12 @@ export class ObjectProfile {
     this.#executor = executor
   }
 
+  /** Whether anything is checked after the last call: by `observe`, by `check`, or in the stored data. */
+  get hasFinalState(): boolean {
+    const { plan, usesServers = false } = this.#executor
+    return (plan.observe ?? plan.check) !== undefined || usesServers
+  }
+
   of({ name }: ResolvedOperation): OperationTraits {
     return getOrMake(this.#traits, name, () => ({ results: new Set(), steps: 0 }))
   }
@@ -51,7 +59,11 @@ export class ObjectProfile {
     const formatResult = (record: CallRecord | undefined): string => JSON.stringify(record?.outcome?.result)
     for (const second of this.#operations) {
       await this.#measure(second)
-      const [alone] = (await this.#run([createCall(second, 2)])).calls
+      const {
+        steps,
+        calls: [alone],
+      } = await this.#run([createCall(second, 2)])
+      this.of(second).entersSection = steps.hasSection
       for (const first of this.#operations) {
         const { calls } = await this.#run([first, second, first, first, second].map((operation, index) => createCall(operation, index + 1)))
         this.of(first).mutates ||= formatResult(calls[1]) !== formatResult(alone)
@@ -65,7 +77,7 @@ export class ObjectProfile {
    */
   async mayWait(blocked: ScenarioCall, order: readonly SequentialStep[]): Promise<boolean> {
     const { operation } = blocked
-    if (this.of(operation).waits) return true
+    if (this.of(operation).waker !== undefined) return true
     if (!this.#mayWait.has(operation.name)) this.#mayWait.set(operation.name, await this.#tryWaking(operation, order))
     return this.#mayWait.get(operation.name) === true
   }
@@ -101,14 +113,15 @@ export class ObjectProfile {
   async #run(order: readonly ScenarioCall[]): Promise<Execution> {
     const execution = await this.#executor.runOrder(order.map((call) => ({ call, isHeld: false })))
     for (const record of execution.calls) {
-      const { call, outcome, invokedAt, returnedAt, quietAt, advancesClock = false } = record
+      const { call, outcome, returnedAt, quietAt, advancesClock = false } = record
       const traits = this.of(call.operation)
-      const hasTimer = returnedAt < quietAt && !advancesClock && execution.timers.some(({ at }) => invokedAt < at && at < returnedAt)
+      const hasTimer = returnedAt < quietAt && !advancesClock && execution.timers.some(({ at }) => isRunningAt(at, record))
       traits.results.add(JSON.stringify(outcome?.result))
       traits.advancesClock ||= advancesClock
       traits.sleeps ||= hasTimer && outcome?.isError === false
-      traits.timesOut ||= hasTimer && (outcome?.isError === true || !outcome?.value)
-      traits.waits ||= wasWoken(record)
+      traits.timesOut ||= hasTimer && (outcome?.isError === true || isMarkedConflict(outcome?.value, this.#executor.plan))
+      if (wasWoken(record))
+        traits.waker ??= execution.calls.findLast((other) => other.invokedAt < returnedAt && other.call.id > 0)?.call.operation
     }
     return execution
   }

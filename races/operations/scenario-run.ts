@@ -21,6 +21,7 @@ import { createOperationCall, describeStart } from '../scheduler/starts.ts'
 import type { RaceLogEntry, SchedulingStrategy } from '../scheduler/types.ts'
 import { adaptToDrivenRun, preferRunningCall } from '../search/strategies.ts'
 import { abortSignal, copyArgument } from './arguments.ts'
+import { isChained, requireComparable } from './results.ts'
 import { type CallbackFailure, formatScenarioCall, listArguments, maxClients, type Scenario, type ScenarioCall } from './scenario.ts'
 import type { LoopWatchdog } from './watchdog.ts'
 
@@ -104,6 +105,11 @@ const scenarioRuns = new WeakMap<Run, ScenarioRun>()
 export function findScenarioRun(): ScenarioRun | undefined {
   const run = currentCall()?.run
   return run && scenarioRuns.get(run)
+}
+
+/** Returns whether a call has started and not ended at a moment. */
+export function isRunningAt(at: number, { invokedAt, returnedAt }: CallRecord): boolean {
+  return invokedAt < at && at < returnedAt
 }
 
 export class ScenarioRun {
@@ -336,12 +342,10 @@ export class ScenarioRun {
   #recordReturn(record: CallRecord, entry: RaceLogEntry, isError: boolean, returned: unknown): void {
     const { object, locator, copyResult } = this.#settings
     const { call, context } = record
-    // A chainable method returns its object, whose internals are not its result.
-    const isInstance = typeof returned === 'object' && returned !== null && !/^(Object|Array|Map|Set)$/.test(returned.constructor?.name)
-    const isChained = isInstance && !isError && call.id > 0 && [object, ...Object.values(Object(object))].includes(returned)
-    const value = isChained ? undefined : returned
+    const value = !isError && isChained(returned, object, call) ? undefined : returned
     const text = locator === undefined ? '' : isError ? `throws ${thrownText(value)}` : formatValue(value)
     try {
+      if (!isError) requireComparable(value, call)
       record.outcome = { isError, value, text, result: copyResult(isError, value, call) }
     } catch (error) {
       this.#failure ??= error

@@ -26,15 +26,16 @@ import { type ShrinkCandidate, shrinkFailure } from './shrink.ts'
 import type { Symptom } from './symptoms.ts'
 
 /** The default budget of the scenarios that follow the basic ones, in steps. Confirming and shrinking a failure are free. */
-const defaultWork = { base: 16_000, perOperation: 2000 } as const
+const defaultWork = { base: 12_000, perOperation: 2000 } as const
 /**
  * The number of schedules of one scenario. A race late in a long call needs a late switch, so it grows with the steps that the clients take.
  * The abort of a lone call can be tried at most of its microtasks.
  */
 const runsPerScenario = {
-  basic: { least: 20, perStep: 2.5, most: 150 },
+  basic: { least: 60, perStep: 2.5, most: 150 },
+  basicWithFault: { least: 20, perStep: 1, most: 60 },
   larger: { least: 14, perStep: 0.5, most: 40 },
-  shrunk: { least: 40, perStep: 3, most: 150 },
+  shrunk: { least: 60, perStep: 3, most: 150 },
   loneAbort: { least: 80, perStep: 25, most: 250 },
 } as const
 type SearchDepth = keyof typeof runsPerScenario
@@ -98,14 +99,24 @@ class OperationsSearch {
     for (const finding of this.#findings.unaccepted) located.push(await this.#locate(finding))
     if (located.length === 0) return this.#coverage.conclude(this.#executor, this.#judge, this.#findings)
     const rest = this.#hasEnoughFindings() ? ['The search stopped at these findings, so there may be more.'] : []
-    return describeFindings(located, [...rest, ...this.#coverage.listGaps()])
+    return describeFindings(located, [
+      ...rest,
+      ...(this.#plan.seed === 1 ? [] : [`The seed was ${this.#plan.seed}; a replay needs it too.`]),
+      ...this.#coverage.listGaps(),
+    ])
   }
 
   async #searchAll(): Promise<void> {
     const { schedules, operations } = this.#plan
-    for (const scenario of this.#generator.listBasic()) await this.#searchWithFaults(scenario, 'basic')
-    const hasAllPairs = !this.#isOver()
+    let hasAllPairs = true
+    for (const scenario of this.#generator.listBasic()) {
+      hasAllPairs &&= !this.#isOver()
+      await this.#searchWithFaults(scenario, 'basic')
+    }
     if (schedules === undefined) this.#maxWork = this.#executor.work + defaultWork.base + defaultWork.perOperation * operations.length
+    const halfwayWork = (this.#executor.work + this.#maxWork) / 2
+    for (const scenario of this.#generator.listContended())
+      if (this.#executor.work < halfwayWork) await this.#searchWithFaults(scenario, 'basic')
     for (const scenario of this.#generator.generateLarger()) {
       if (this.#isOver()) break
       await this.#searchWithFaults(scenario, 'larger')
@@ -122,7 +133,7 @@ class OperationsSearch {
     for (const variant of this.#generator.addFaults(scenario, offers, variantsPerScenario[stage])) {
       const [first, second] = variant.clients.flat()
       const isLoneAbort = first?.isAborted && second === undefined && listFaults(variant).length === 1
-      await this.#searchScenario(variant, isLoneAbort ? 'loneAbort' : stage)
+      await this.#searchScenario(variant, isLoneAbort ? 'loneAbort' : stage === 'basic' ? 'basicWithFault' : stage)
     }
   }
 
@@ -180,11 +191,13 @@ class OperationsSearch {
     const isWanted = (other: Symptom): boolean => isSameSymptom(execution.scenario, symptom, scenario, other)
     const attempt = async (strategy: SchedulingStrategy): Promise<Failure | null> =>
       this.#judge.findFailure(await this.#executor.runScenario(scenario, strategy), isWanted)
-    if (this.#isLate()) return null
+    // A failure that is half shrunk has another name, which `accept` would not match.
+    const isOver = (): boolean => this.#plan.accept === undefined && this.#isLate()
+    if (isOver()) return null
     this.#announce(scenario)
     this.#reportProgress()
     const replayed = await attempt(new ReplayStrategy(execution.schedule))
-    return replayed ?? (needsSearch ? this.#searchSchedules(attempt, this.#countRuns(scenario, 'shrunk'), 0, () => this.#isLate()) : null)
+    return replayed ?? (needsSearch ? this.#searchSchedules(attempt, this.#countRuns(scenario, 'shrunk'), 0, isOver) : null)
   }
 
   async #replay(scenario: Scenario, schedule: string): Promise<void> {
@@ -220,8 +233,8 @@ class OperationsSearch {
   }
 
   #reportProgress(): void {
-    const [first] = this.#findings.unaccepted
-    this.#plan.onProgress?.(`${plural(this.#coverage.schedules, 'schedule')}${first === undefined ? '' : `; found ${first.name}`}`)
+    const latest = this.#findings.unaccepted.at(-1)
+    this.#plan.onProgress?.(`${plural(this.#coverage.schedules, 'schedule')}${latest === undefined ? '' : `; found ${latest.name}`}`)
   }
 
   #isOver(): boolean {

@@ -39,7 +39,7 @@ export function checkWithSpec(spec: Spec, execution: Execution, all: readonly Hi
 
   const blocking = new BlockingJudge(spec, {})
   for (const { call } of execution.calls)
-    blocking.waitsIfEmpty.set(call.operation.name, Boolean(profile.of(call.operation).waits || profile.of(call.operation).timesOut))
+    blocking.waitsIfEmpty.set(call.operation.name, Boolean(profile.of(call.operation).waker ?? profile.of(call.operation).timesOut))
   // A call may time out only if it may be blocked at that moment.
   for (const history of [...timedOut.map((call) => toHistory(spec, [...calls, call], call.record.returnedAt)), events]) {
     const stuck = blocking.findStuck(history)

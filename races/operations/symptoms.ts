@@ -111,12 +111,9 @@ function quote(text: string, execution: Execution): string {
 }
 
 /** Replaces the paths, numbers, tokens and arguments in a text with `*`. */
-function generalize(text: string, { calls }: Execution): string {
-  const words = new Set(
-    calls.flatMap(({ call }) =>
-      call.operation.domains.flatMap(({ values }) => values.flatMap((one) => one.text.match(/(?<=')\w+(?=')/g) ?? [])),
-    ),
-  )
+function generalize(text: string, { calls, plan }: Execution): string {
+  const values = plan.operations.flatMap(({ domains }) => domains.flatMap((domain) => domain.values))
+  const words = new Set(values.flatMap((value) => value.text.match(/(?<=')\w+(?=')/g) ?? []))
   if (calls.some(({ call }) => text !== '' && listArguments(call).includes(text))) return '*'
   return text
     .replace(/[^\s'"`]*[\\/][^\s'"`]*|-?[\w-]*\d[\w-]*(\.\d+)?|[\w-]{20,}/g, '*')

@@ -36,9 +36,13 @@ function listStatuses(value: unknown): number[] {
  * Whether a return value or an error means "busy, try again", by its status or by the user's mark.
  * @throws UserError `bad-option` if the mark is asynchronous
  */
-export function isConflict(value: unknown, { results }: Pick<AnyRaceOptions, 'results'>): boolean {
+export function isConflict(value: unknown, options: AnyRaceOptions): boolean {
   if (value instanceof InjectedFault) return false
-  if (conflictStatuses.includes(listStatuses(value)[0] ?? value)) return true
+  return conflictStatuses.includes(listStatuses(value)[0] ?? value) || isMarkedConflict(value, options)
+}
+
+/** Like `isConflict`, by the user's mark alone. */
+export function isMarkedConflict(value: unknown, { results }: Pick<AnyRaceOptions, 'results'>): boolean {
   const mark = results?.conflict
   if (mark === undefined) return false
   if (Object.is(mark, Error) || mark.prototype instanceof Error || /^class\b/.test(String(mark))) return value instanceof mark
@@ -56,7 +60,11 @@ export function isConflict(value: unknown, { results }: Pick<AnyRaceOptions, 're
 
 /** Whether a result is a 5xx response or an error of the language, which no application means as a refusal. */
 export function isDefect(value: unknown): boolean {
-  return hasStatus(value, 500) || value instanceof InjectedFault || /^(Type|Reference|Syntax)Error$/.test(String(Object(value).name))
+  return hasStatus(value, 500) || value instanceof InjectedFault || isLanguageError(value)
+}
+
+export function isLanguageError(value: unknown): boolean {
+  return /^(Type|Reference|Syntax)Error$/.test(String(Object(value).name))
 }
 
 /**

@@ -14,7 +14,7 @@ export interface FailureSearch<Failure> {
   readonly usesServers: boolean
   /** Returns whether the search must end early, as at a time limit. */
   readonly isOver?: () => boolean
-  /** Selects the random samples, for a check that searches many similar programs briefly. The samples then get most of the budget. */
+  /** Selects the random samples, for a check that searches many similar programs briefly. Each kind of sample then gets a larger share. */
   readonly seed?: number
 }
 
