@@ -11,19 +11,21 @@ import { replayOnTarget } from './walked-target.ts'
 const orders: Model = defineModel({
   name: 'orders',
   about: 'A shop sends an order to its warehouse',
-  constants: { repeats: false },
+  // Only `repeats` is a fix. The other flags change the message, disable an earlier step, or leave the message in the network.
+  constants: { repeats: false, isExpress: false, isOpen: true, ships: true },
   bugs: { twice: { about: 'The order is sent twice' } },
   state: () => ({ isSent: false, shipped: 0, net: network<string>({ nodes: 2, drops: 1 }) }),
   actions: (on, c, bug) => ({
     order: on.action({
-      when: (s) => !s.isSent,
+      when: (s) => c.isOpen && !s.isSent,
       then: (s) => {
+        const message = c.isExpress ? 'ship today' : 'ship'
         s.isSent = true
-        s.net.send(0, 1, 'ship')
-        if (bug('twice') || c.repeats) s.net.send(0, 1, 'ship')
+        s.net.send(0, 1, message)
+        if (bug('twice') || c.repeats) s.net.send(0, 1, message)
       },
     }),
-    receive: on.receive('net', { then: (s) => void s.shipped++ }),
+    receive: on.receive('net', { when: () => c.ships, then: (s) => void s.shipped++ }),
   }),
   properties: (on) => ({ once: on.always('it ships at most once', (s) => s.shipped <= 1) }),
 })

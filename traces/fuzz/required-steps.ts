@@ -13,7 +13,7 @@ import type { PlannedStep } from '../replay/scenario.ts'
 export function findRequiredSteps(model: Model, replayed: Replay): readonly Pick<PlannedStep, 'refusalMeaning'>[] {
   const { trace, program, transitions } = replayed
   const messageActions = program.actions.filter(({ receives, drops }) => (receives ?? drops) !== undefined).map(({ name }) => name)
-  const listAvoidable = memoize(() => (trace.kind === 'path' ? [] : findAvoidableSteps(model, trace)))
+  const listAvoidable = memoize(() => (trace.kind === 'path' ? [] : findAvoidableSteps(model, replayed)))
   return transitions.map(({ action, disabled, isRequired }: AdaptedTransition, i) => {
     if (messageActions.includes(action) && (isRequired ?? (disabled === undefined && !listAvoidable().includes(i))))
       return { refusalMeaning: 'the model sent this message, but the code did not send it' }

@@ -4,6 +4,7 @@
  * messages are matched by receiver, sender and kind.
  */
 import {
+  check,
   isUserError,
   type Json,
   type Model,
@@ -12,6 +13,7 @@ import {
   type State,
   simulation,
   type TraceStep,
+  type Transition,
 } from '../../checker/index.ts'
 import { initialStateOf } from '../../checker/internal.ts'
 import { sameJson } from '../../core/json.ts'
@@ -30,9 +32,9 @@ export function correctStates(model: Model, { trace, states, program: { registry
   registry.peer = correct.program.registry
   let independent = states[0] ?? []
   return steps.map((step, i) => {
-    const fromHere = take(correct, states[i] ?? [], step)
-    independent = take(correct, independent, step) ?? takeSimilar(correct, independent, step) ?? independent
-    return fromHere === null ? [independent] : [independent, fromHere]
+    const fromHere = findTransition(correct, states[i] ?? [], step)
+    independent = findTransition(correct, independent, step)?.after ?? takeSimilar(correct, independent, step) ?? independent
+    return fromHere === null ? [independent] : [independent, fromHere.after]
   })
 }
 
@@ -52,16 +54,31 @@ export function findCorrectDesigns(model: Model, replayed: Replay): readonly Des
   })
 }
 
-/** Returns the indexes of the steps that another design cannot take, such as the deliveries of messages that only a bug sends. */
-export function findAvoidableSteps(model: Model, trace: Replay['trace']): readonly number[] {
+/** The most states that are searched to show that a design is correct. */
+const maxDesignStates = 200_000
+
+/** Returns the indexes of the steps that a correct design cannot take, such as the deliveries of messages that only a bug sends. */
+export function findAvoidableSteps(model: Model, { trace, transitions }: Replay): readonly number[] {
   return mapDesigns(model, trace, (sim, initial) => {
     let state = initial
-    return trace.steps.flatMap((step, i) => {
-      const after = take(sim, state, step)
-      state = after ?? state
-      return after === null ? [i] : []
+    const taken = trace.steps.map((step) => {
+      const transition = findTransition(sim, state, step)
+      state = transition?.after ?? state
+      return transition
     })
+    if (trace.bugs.length > 0) return taken.flatMap((transition, i) => (transition === null ? [i] : []))
+    // A flag may merely disable a step or change a message. It explains a missing message only if its design has taken all earlier steps,
+    // as the code has, has sent something else on the way, and satisfies the property.
+    const first = taken.indexOf(null)
+    if (first === -1 || sameJson(listSent(taken.slice(0, first)), listSent(transitions.slice(0, first)))) return []
+    const options = { constants: sim.program.constants, properties: propertiesOf(trace), maxStates: maxDesignStates }
+    const { violations, limit } = check(model, options)
+    return violations.length === 0 && limit === null ? [first] : []
   })
+}
+
+function listSent(transitions: readonly (Transition | null)[]): Json[] {
+  return transitions.flatMap((one) => one?.effects ?? []).flatMap((effect) => (effect.kind === 'send' ? [effect.argument] : []))
 }
 
 /**
@@ -98,18 +115,18 @@ function runWithoutViolation(sim: Simulation, initial: State, trace: Replay['tra
   const states = [initial]
   for (const step of trace.steps) {
     const before = states.at(-1) as State
-    const after = take(sim, before, step)
-    if (after === null || findClaim(sim, { property: trace.property, part: null }, before, after) !== null) return null
+    const after = findTransition(sim, before, step)?.after
+    if (after === undefined || findClaim(sim, { property: trace.property, part: null }, before, after) !== null) return null
     states.push(after)
   }
   return { simulation: sim, states }
 }
 
-/** Returns the state after exactly this step, or null if the correct model lacks the action or refuses the step. */
-function take(correct: Simulation, before: State, step: TraceStep): State | null {
+/** Returns the transition of exactly this step, or null if the correct model lacks the action or refuses the step. */
+function findTransition(correct: Simulation, before: State, step: TraceStep): Transition | null {
   if (!correct.program.actions.some(({ name }) => name === step.action)) return null
   const taken = correct.take(before, step)
-  return 'refused' in taken ? null : taken.after
+  return 'refused' in taken ? null : taken
 }
 
 /** Takes the first transition of the same action with the same `deliveryKey`, ignoring message contents. Returns null if there is none. */
