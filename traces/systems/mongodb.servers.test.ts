@@ -26,7 +26,7 @@ describe.skipIf(mongodbSkipNote !== '')(`a MongoDB secondary that is cut off${mo
     await sandbox.close()
   })
 
-  const defineRows = ({ causalConsistency = true, w = 1, onCutOffRead = () => {} }) => {
+  const defineRows = ({ causalConsistency = true, w = 1, cutOffReadMs = 0, onCutOffRead = () => {} }) => {
     const rows = client.db().collection<{ _id: string; value: number }>('rows')
     const findSession = (user: object) => ((user as { session?: ClientSession }).session ??= client.startSession({ causalConsistency }))
     let isCut = false
@@ -42,6 +42,10 @@ describe.skipIf(mongodbSkipNote !== '')(`a MongoDB secondary that is cut off${mo
       read: async (_, node, _id, user) => {
         const session = findSession(user)
         if (isCut && node === 1 && session.operationTime !== undefined) onCutOffRead()
+        if (isCut && node === 1 && cutOffReadMs > 0) {
+          const data = { failCommands: ['find'], blockConnection: true, blockTimeMS: cutOffReadMs }
+          await administer(1, { configureFailPoint: 'failCommand', mode: { times: 1 }, data })
+        }
         return (await rows.findOne({ _id }, { readPreference: node === 0 ? 'primary' : 'secondary', session }))?.value
       },
       write: (_, __, _id, value, user) =>
@@ -64,6 +68,7 @@ describe.skipIf(mongodbSkipNote !== '')(`a MongoDB secondary that is cut off${mo
     ['holds', 'a causal read waits', {}],
     ['holds', 'a write waits', { w: 2 }],
     ['violated', 'nothing waits', { causalConsistency: false }],
+    ['violated', 'a read is slow, but does not wait', { causalConsistency: false, cutOffReadMs: 2500 }],
   ])('has the verdict %s if %s for it', async (expected, _, settings) => {
     const { verdict, warnings, text } = await defineRows(settings).check(options)
     expect({ verdict, warnings }, text).toEqual({ verdict: expected, warnings: [] })

@@ -163,7 +163,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
         perform: (message) => {
           const part = message === bytes ? request : { ...request, bytes: message, command: parseCommand(decodeMessage(message)) }
           return this.#transactions.sendWhenFree(operation, part, () =>
-            this.#track(wire, this.#replication.watch(operation, wire, this.#perform(scheduled, forward, part))),
+            this.#track(wire, this.#replication.watch(operation, part, this.#perform(scheduled, forward, part))),
           )
         },
         pause: (result, nextText) => {
