@@ -59,7 +59,20 @@ describe('compareWithTrace', () => {
   })
 
   it('claims nothing if it reaches a limit', { tags: 'slow' }, async () => {
-    expect(await locate([], { maxStates: 2 })).toMatchObject({ divergence: null })
+    expect(await locate([], { maxStates: 2 })).toMatchObject({ divergence: null, limit: 'states' })
+  })
+
+  it('gives a replay its reason if only the comparison reaches a limit', { tags: 'slow' }, async () => {
+    const controller = new AbortController()
+    const { result } = await withSession([], (session, guide) => {
+      Object.assign(session, { family: { ...session.family, createGuide: () => guide } })
+      return replayInSession(session, trace, { signal: controller.signal }, (model, options) => {
+        const searched = check(model, options)
+        controller.abort()
+        return searched
+      })
+    })
+    expect(result).toMatchObject({ verdict: 'not-reproduced', limit: 'interrupted', reason: expect.stringContaining('interrupted while') })
   })
 })
 

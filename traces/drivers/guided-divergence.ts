@@ -7,7 +7,16 @@
  * that matches: at a limit, no divergence is reported.
  */
 
-import { type CheckOptions, isUserError, type Json, type Program, program, simulation, type TraceStep } from '../../checker/index.ts'
+import {
+  type CheckOptions,
+  isUserError,
+  type Json,
+  type Limit,
+  type Program,
+  program,
+  simulation,
+  type TraceStep,
+} from '../../checker/index.ts'
 import type { SearchLimits } from '../../checker/internal.ts'
 import { limits, Machine, Space } from '../../checker/internal.ts'
 import { isOutOfMemory } from '../../core/budget.ts'
@@ -28,7 +37,7 @@ import type { ClusterEvent, Guide, GuideStage } from './guide.ts'
 import type { JsonObject } from './protocol.ts'
 import type { DriverSession } from './session.ts'
 
-/** How far real nodes follow a model's trace. */
+/** The result of comparing real nodes with a model's trace. */
 export interface GuidedComparison {
   /** The first difference. It is `null` if the nodes match every step, the states cannot be compared, or a limit is reached. */
   readonly divergence: StateDivergence | null
@@ -39,6 +48,8 @@ export interface GuidedComparison {
    * only a run that imitates the trace for as long as possible counts.
    */
   readonly isExercised: boolean
+  /** The limit that cut the comparison short, or `null`. */
+  readonly limit: Limit | null
 }
 
 type ComparisonOptions = Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>
@@ -62,11 +73,15 @@ export async function compareWithTrace(
     followGuide(nodes, trace, { ...one, stages: separateStages(one.stages) }, options, bounds)
   try {
     const comparison = await follow(guide)
-    let { isExercised } = comparison
-    for (let next = guide.fallback; next !== undefined && !isExercised; next = next.fallback) isExercised = (await follow(next)).isExercised
-    return { ...comparison, isExercised }
+    let { isExercised, limit } = comparison
+    for (let next = guide.fallback; next !== undefined && !isExercised; next = next.fallback) {
+      const wider = await follow(next)
+      isExercised = wider.isExercised
+      limit = wider.limit ?? limit
+    }
+    return { ...comparison, isExercised, limit }
   } catch (error) {
-    if (isOutOfMemory(error)) return { divergence: null, path: null, isExercised: false }
+    if (isOutOfMemory(error)) return { divergence: null, path: null, isExercised: false, limit: 'memory' }
     throw error
   }
 }
@@ -88,7 +103,7 @@ async function followGuide(
   /** The last value of `matching` before the decisive step. */
   let origins = matching
   const reachesDecisive = (): boolean => decisive === undefined || graph.canPerform(origins, decisive, finalRequired)
-  if (compare === undefined) return { divergence: null, path: null, isExercised: reachesDecisive() }
+  if (compare === undefined) return { divergence: null, path: null, isExercised: reachesDecisive(), limit: graph.limit }
   for (const [step, modelState] of (await listModelStates(trace)).entries()) {
     const expected = compare.model(modelState, trace)
     const lastStage = stages.findLastIndex((stage) => stage.step <= step)
@@ -103,12 +118,12 @@ async function followGuide(
       const path = graph.toTrace(closest ?? (matching[0] as RealPath), `follows a trace of ${trace.model} up to its step ${step}`)
       const correct = await listCorrectStates(trace, step)
       const isRefused = correct.some((state) => selectEqual(candidates, compare.model(state, trace)).length > 0)
-      return { divergence: { step, differences }, path, isExercised: isRefused || reachesDecisive() }
+      return { divergence: { step, differences }, path, isExercised: isRefused || reachesDecisive(), limit: graph.limit }
     }
     matching = equal
     if (step < (decisive?.step ?? 0)) origins = equal
   }
-  return { divergence: null, path: null, isExercised: reachesDecisive() }
+  return { divergence: null, path: null, isExercised: reachesDecisive(), limit: graph.limit }
 }
 
 /** Replays a trace on its bundled model. Returns `null` if the model no longer allows it. */
@@ -202,6 +217,8 @@ interface RealPath {
 /** The state graph of a guided cluster, expanded on demand. */
 class GuidedGraph {
   readonly initial: RealPath
+  /** The last limit that ended a search of the graph, or `null`. */
+  limit: Limit | null = null
   readonly #program: Program
   readonly #limits: SearchLimits
   readonly #project: (nodes: readonly JsonObject[]) => Json
@@ -211,6 +228,7 @@ class GuidedGraph {
   readonly #nodeSlots: readonly number[]
   /** Caches the results of `#project`, keyed by the value IDs of the nodes' states. */
   readonly #projections: Map<string, Json> = new Map()
+  #expansions = 0
 
   constructor(instance: Program, bounds: SearchLimits, project: (nodes: readonly JsonObject[]) => Json) {
     const { slots } = instance.shape
@@ -229,11 +247,10 @@ class GuidedGraph {
 
   /** Returns a path to every state that is reachable from `paths` without passing the stage `lastStage`, or `null` at a limit. */
   extend(paths: readonly RealPath[], lastStage: number): RealPath[] | null {
-    const space = this.#space
     const reached = [...paths]
     const seen = new Set(paths.map(({ id }) => id))
-    for (const [i, path] of reached.entries()) {
-      if (space.table.size > this.#limits.maxStates || (i % 256 === 0 && this.#limits.exceeded() !== null)) return null
+    for (const path of reached) {
+      if (this.#reachesLimit(this.#space.table.size)) return null
       for (const id of this.#listSuccessors(path)) {
         if (seen.has(id)) continue
         seen.add(id)
@@ -249,7 +266,7 @@ class GuidedGraph {
     const pending = [...paths]
     const seen = new Set(paths.map(({ id }) => id))
     for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
-      if (seen.size - paths.length > this.#limits.maxStates || this.#limits.exceeded() !== null) break
+      if (this.#reachesLimit(seen.size - paths.length)) break
       for (const id of this.#listSuccessors(path)) {
         const next = this.#append(path, id)
         if (next.stage > passed && wanted.match(toEvent(this.#findStep(path.id, id))) !== null) return true
@@ -264,6 +281,15 @@ class GuidedGraph {
     const steps: TraceStep[] = []
     for (let path = last; path.parent !== null; path = path.parent) steps.push(this.#findStep(path.parent.id, path.id))
     return pathDocument(this.#program, { strategy: 'bfs', seed: null, ...noProperty, message }, this.#initialState, steps.reverse())
+  }
+
+  #reachesLimit(states: number): boolean {
+    // Each search has its own count of states, but the other limits end all later searches too.
+    if (this.limit !== null && this.limit !== 'states') return true
+    const polled = this.#expansions++ % 256 === 0 ? this.#limits.exceeded() : null
+    const limit = polled ?? (states > this.#limits.maxStates ? 'states' : null)
+    this.limit = limit ?? this.limit
+    return limit !== null
   }
 
   #listSuccessors({ id }: RealPath): Iterable<number> {

@@ -42,7 +42,7 @@ export interface DriverReplay {
   readonly reason: string
   /** The property that the real nodes violate, or `null`. */
   readonly property: string | null
-  /** The same as `property` if the trace violates a different one. It is absent unless the replay has found another violation. */
+  /** The property that the real nodes violate, if it is not the trace's. Otherwise this member is absent. */
   readonly otherProperty?: string
   /** What led to the counterexample: the given trace, or the simulation that follows if a guide finds nothing. Absent without one. */
   readonly foundBy?: 'trace' | 'simulation'
@@ -173,8 +173,9 @@ async function searchNearTrace(
     const divergence = withMessage(found?.divergence ?? null, trace)
     const obstacle = findGuideObstacle(guide, searched, found) ?? explainUnchecked(session, trace, options)
     const untested = explainUntested(family, driver, (action) => Boolean(result.actions[action]?.taken))[trace.property]
+    const cutShort = found?.isExercised === false && { limit: limit ?? found.limit }
     return {
-      result: { ...common, ...concludeGuide(states, obstacle ?? untested ?? null), property: null, trace: null, divergence },
+      result: { ...common, ...cutShort, ...concludeGuide(states, obstacle ?? untested ?? null), property: null, trace: null, divergence },
       path: found?.path ?? null,
       isUntested: obstacle === null && untested !== undefined,
     }
@@ -206,9 +207,9 @@ function findGuideObstacle(guide: Guide, { model, result }: GuidedSearch, found:
   if (found?.divergence?.differences.length === 0) return `step ${found.divergence.step} could not be run`
   const isSilent = !actions['receive']?.taken && program(model, { constants }).roles[0]?.count !== 1
   if (isSilent) return 'no message was delivered; check "sent" in the replies, and the kinds of the messages'
-  return found?.isExercised
-    ? null
-    : "the guide did not lead the nodes to the trace's decisive step; search without a guide with check --driver"
+  if (found?.isExercised) return null
+  if (found?.limit) return `${describeLimit(found.limit)} while the nodes were compared with the trace`
+  return "the guide did not lead the nodes to the trace's decisive step; search without a guide with check --driver"
 }
 
 /** Returns why a replay cannot show the violation of a trace, or `null` if it can. */
