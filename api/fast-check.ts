@@ -195,6 +195,8 @@ export function consistent<S extends Value, C extends Commands>(
     )
   const tried = { programs: 0, whole: 0, interleavings: 0 }
   let [hasAnswered, hasScheduled] = [false, false]
+  /** The warnings that apply if the latest program was the last. */
+  let doubts: readonly string[] = []
   const sample: HistorySample = { passed: new Set(), review: noCaveats }
   /** Maps each command to the number of generated tests that invoked it without completing it, or to null once any has completed it. */
   const incomplete = new Map<string, number | null>()
@@ -223,6 +225,7 @@ export function consistent<S extends Value, C extends Commands>(
   }
 
   const property = fc.asyncProperty(programs(commands, pickOptions(options, shapeNames)), async (program) => {
+    doubts = []
     await tryRemovals(program)
     findStuckOnce.cache.clear?.()
     const invoked = new Set<string>()
@@ -259,8 +262,35 @@ export function consistent<S extends Value, C extends Commands>(
     for (const [f, count] of incomplete)
       if (count !== null && count >= maxProgramsWithoutResult)
         throw badOption(`${f} was not checked: it blocked or threw every time in ${count} programs; check that the system completes it`)
+    const unchecked = [...incomplete]
+      .filter(([, count]) => count !== null)
+      .map(([f]) => `No call of ${f} completed, so it was not checked.`)
+    doubts = [...toWarnings(sample.review.caveats), ...unchecked]
+  })
+  callAfterLastRun(property, () => {
+    for (const sentence of doubts) warnOnce(sentence)
   })
   return Object.assign(property, { tried })
+}
+
+/**
+ * Calls `listener` when fast-check stops running a property, which is too late to fail it. Only microtasks separate the hooks of two runs,
+ * so a run was the last if no other has begun by the next tick.
+ */
+function callAfterLastRun(property: Pick<ConcurrentProperty, 'runBeforeEach' | 'runAfterEach'>, listener: () => void): void {
+  const { runBeforeEach, runAfterEach } = property
+  // Early releases of fast-check 3 lack these methods.
+  if (runAfterEach === undefined) return
+  let isRunning = false
+  property.runBeforeEach = () => {
+    isRunning = true
+    return runBeforeEach.call(property)
+  }
+  property.runAfterEach = async () => {
+    await runAfterEach.call(property)
+    isRunning = false
+    process.nextTick(() => isRunning || listener())
+  }
 }
 
 /** The histories that a property has passed so far. */

@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { assertConsistency, assertInvariant, assertLinearizable, assertSerializable } from '../api/assert.ts'
@@ -399,17 +400,21 @@ describe('the deliberate exceptions', () => {
     expect(checkRecordedIsolation(stale, 'serializable').caveats).toMatchObject([{ kind: 'reordering' }])
   })
 
-  it('a fast-check property judges vacuity only from its 20th program, since it cannot know which is the last', async () => {
-    const check = (numRuns: number): Promise<void> => {
+  it('a fast-check property only warns of vacuity before its 20th program, since it learns too late which is the last', async () => {
+    const check = async (numRuns: number, refusedRuns = numRuns): Promise<void> => {
+      let runs = 0
       const property = linearizable(register, {
-        commands: { read: fc.constant(null), write: fc.constant(1) },
-        system: (schedule) => schedule({ read: async () => null, write: async () => refuse() }),
+        commands: { read: fc.constant(null), write: fc.constant(null) },
+        system: (schedule) => schedule({ read: async () => null, write: async () => (runs < refusedRuns ? refuse() : undefined) }),
         interleavings: 1,
         errors: () => 'fail',
       })
-      return fc.assert(property, { numRuns, seed: 1, endOnFailure: true })
+      property.beforeEach(() => setImmediate()).afterEach(() => setImmediate(void runs++))
+      await fc.assert(property, { numRuns, seed: 1, endOnFailure: true })
+      await setImmediate()
     }
-    expect(await runTest(() => check(19))).toMatchObject({ passes: true, printed: [] })
+    expect(await runTest(() => check(19))).toMatchObject({ passes: true, printed: [expect.stringContaining('no update succeeded')] })
+    expect(await runTest(() => check(19, 5))).toMatchObject({ passes: true, printed: [] })
     expect((await runTest(() => check(20))).message).toContain('no update succeeded')
   })
 
