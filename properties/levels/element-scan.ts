@@ -83,6 +83,9 @@ interface CheckedEntries {
 
 type Observation = Pick<Sighting, 'element' | 'isPresent' | 'origins'>
 
+/** The approximate size of a session's floor or sighting of one element. */
+const bytesPerEntry = 160
+
 const noFloor: readonly Requirement[] = []
 const noSightings: readonly Sighting[] = []
 
@@ -109,8 +112,15 @@ export class ElementScan {
 
   findConflict(): Conflict | undefined {
     const sessions = this.#createSessions()
+    let entries = 0
     for (const read of this.#history.steps.filter(isRead)) {
-      const session = sessions.get(read) as Session
+      const session = sessions.get(read)
+      if (session === undefined) {
+        const element = read.listed[0] as Element
+        this.#news.set(read, [{ read, element, isPresent: true, origins: element.additions, floor: noFloor, replaced: noSightings }])
+        continue
+      }
+      entries -= session.floors.size + session.sightings.size
       for (; session.learned < session.steps.length; session.learned++) {
         const step = session.steps[session.learned] as Read | Update
         if (!precedesInSession(step.operation, read.operation)) break
@@ -119,11 +129,13 @@ export class ElementScan {
       }
       const conflict = this.#scanRead(session, read)
       if (conflict !== undefined) return conflict
+      entries += session.floors.size + session.sightings.size
+      this.#history.problem.budget.requireBytes(entries * bytesPerEntry)
     }
     return undefined
   }
 
-  /** Returns the session of each read. */
+  /** Returns the session of each read. A read that meets every floor needs none, which saves collecting its dependencies. */
   #createSessions(): ReadonlyMap<Read, Session> {
     const sessions = new Map<Read, Session>()
     // Without dependencies, each part is a session of its own, so parallel reads of different parts need no chains.
@@ -132,10 +144,11 @@ export class ElementScan {
     for (const own of groupsOf(this.#history.steps, groupOf).values()) {
       const reads = own.filter(isRead).sort((a, b) => a.operation.call - b.operation.call)
       const steps = sortByEnd<Read | Update>(this.#level === 'read-your-writes' ? own.filter((step) => !isRead(step)) : reads)
-      const operations = reads.map(({ operation }) => operation)
+      const scanned = this.#hasDependencies ? reads.filter((read) => !meetsEveryFloor(read)) : reads
+      const operations = scanned.map(({ operation }) => operation)
       for (const chain of splitIntoChains(operations)) {
         const session = createSession(steps)
-        for (const i of chain) sessions.set(reads[i] as Read, session)
+        for (const i of chain) sessions.set(scanned[i] as Read, session)
       }
     }
     return sessions
@@ -358,6 +371,11 @@ export class ElementScan {
     }
     return undefined
   }
+}
+
+/** Returns whether a read is a `contains` that observed the only update of its element. */
+function meetsEveryFloor({ operation, listed: [element] }: Read): boolean {
+  return operation.f === 'contains' && element?.additions.length === 1 && element.removals.length === 0 && !element.isInitial
 }
 
 function createSession(steps: Session['steps']): Session {

@@ -65,3 +65,26 @@ it('a wide batch of reads does not hide reordered appends that only their sessio
   ]
   expect(verifyOperations(operations, log, { level: 'monotonic-writes' }).verdict).toBe('violated')
 })
+
+it.each([
+  [1, { verdict: 'violated' }],
+  [300, { verdict: 'unknown', limit: 'memory' }],
+])('a scan of parallel lookups, of which %i are stale, stays within its memory limit', (staleCount, decision) => {
+  const createBatch = (batch: number, describe: (i: number) => Partial<Operation>): Operation[] =>
+    Array.from({ length: 300 }, (_, i) => ({
+      ...base,
+      f: 'contains',
+      id: 300 * batch + i,
+      call: 600 * batch + i,
+      return: 600 * batch + 300 + i,
+      ...describe(i),
+    }))
+  const operations = [
+    ...createBatch(0, (i) => ({ f: 'add', input: i })),
+    ...createBatch(1, (i) => ({ f: 'add', input: 300 + i })),
+    ...createBatch(2, (i) => ({ input: 300 + i, output: true })),
+    ...createBatch(3, (i) => ({ input: 300 + i, output: i >= staleCount })),
+    ...createBatch(4, (i) => ({ input: i, output: i > 0 })),
+  ]
+  expect(verifyOperations(operations, set, { level: 'monotonic-writes', limits: { megabytes: 4 } }).decision).toMatchObject(decision)
+})

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { Budget } from '../../../core/budget.ts'
 import { effort } from '../../../core/testing/effort.ts'
 import { findCycleAnomalies } from '../cycles/cycle-anomalies.ts'
@@ -8,7 +8,7 @@ import type { Facts } from '../facts.ts'
 import { infer } from '../inference/infer.ts'
 import { decideStrong } from '../order-search/strong-levels.ts'
 import { TableBuilder } from '../table/table-builder.ts'
-import type { TransactionStatus } from '../table/transaction.ts'
+import type { Transaction, TransactionStatus } from '../table/transaction.ts'
 import { arbitraryFacts } from '../testing/arbitrary-facts.ts'
 import { decideWeak } from '../weak-levels/weak-levels.ts'
 import { successorsInTime } from './client-order.ts'
@@ -54,14 +54,32 @@ describe('real-time order', () => {
   })
 })
 
-it('session order has linear size if a client runs batches of parallel transactions', () => {
-  const width = 300
+/** Returns the facts of three batches of parallel transactions of one client. */
+function createBatches(width: number, listSteps: (t: number) => Transaction['steps']): Facts {
   const builder = new TableBuilder()
   for (let t = 0; t < 3 * width; t++) {
     const began = t + Math.floor(t / width) * width
     const span = { began, ended: began + width }
-    builder.add({ process: 0, status: 'committed', steps: [{ f: 'write', key: t, value: 1 }], ...span, sessionSpan: span })
+    builder.add({ process: 0, status: 'committed', steps: listSteps(t), ...span, sessionSpan: span })
   }
-  const { facts } = infer(builder.finish(), {}, new Budget())
+  return infer(builder.finish(), {}, new Budget()).facts
+}
+
+it('session order has linear size if a client runs batches of parallel transactions', () => {
+  const facts = createBatches(300, (key) => [{ f: 'write', key, value: 1 }])
   expect(dependencyGraph(facts, 'session').csr.to.length).toBeLessThanOrEqual(2 * facts.table.count)
+})
+
+it('causal consistency takes linear work if parallel transactions increment one key', () => {
+  const countSteps = (width: number): number => {
+    const facts = createBatches(width, (t) => [
+      { f: 'read', key: 0, value: t === 0 ? null : t },
+      { f: 'write', key: 0, value: t + 1 },
+    ])
+    const budget = new Budget()
+    const spend = vi.spyOn(budget, 'spend')
+    expect(decideWeak(facts, 'causal', 'session', budget).holds).toBe(true)
+    return spend.mock.calls.reduce((sum, [steps]) => sum + steps, 0)
+  }
+  expect(countSteps(200)).toBeLessThanOrEqual(2.1 * countSteps(100))
 })
