@@ -1,4 +1,4 @@
-/** Decides one consistency level for a list of operations. The verdict is formal: see review/ for what is added to it. */
+/** Decides one consistency level for a list of operations. The rules in review/ then qualify this formal verdict. */
 
 import { Budget, withinLimits } from '../core/budget.ts'
 import type { SharedCheckOptions } from '../core/check-options.ts'

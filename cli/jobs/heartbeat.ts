@@ -6,7 +6,7 @@ const intervalMs = 1000
 const maxMissedBeats = 20
 
 export interface HeartbeatMessage {
-  /** What the child is working on, such as `seed 1, run 7`. */
+  /** The child's current task, such as `seed 1, run 7`. */
   readonly activity: string
 }
 

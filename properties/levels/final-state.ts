@@ -6,7 +6,7 @@
  */
 import { memoize } from '../../core/collections.ts'
 import { groupsOf } from '../../core/groups.ts'
-import { isList, keyOf, showValue, type Value } from '../../core/value.ts'
+import { isList, keyOf, showValue } from '../../core/value.ts'
 import type { Decision, Unknown, Violated } from '../decision.ts'
 import { checkLinearizable } from '../linearizability/linearizable.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
@@ -191,8 +191,8 @@ function findTotalOutOfRange({ initial }: Problem, updates: readonly Operation[]
 
 /** Returns one read for each result that differs from that of the same query in `lastReads`. */
 function listOtherResults(reads: readonly Operation[], lastReads: readonly Operation[]): Operation[] {
-  const results = new Map(lastReads.map((read) => [queryOf(read), read.output]))
-  const others = reads.filter((read) => results.has(queryOf(read)) && !isSameValue(read.output, results.get(queryOf(read))))
+  const results = new Map(lastReads.map((read) => [queryOf(read), keyOf(read.output)]))
+  const others = reads.filter((read) => results.has(queryOf(read)) && keyOf(read.output) !== results.get(queryOf(read)))
   return keepLastReads(others, (read) => `${queryOf(read)} ${keyOf(read.output)}`)
 }
 
@@ -387,7 +387,7 @@ function countStale(acknowledged: readonly Operation[], reads: readonly Operatio
   const byReturn = [...acknowledged].sort((a, b) => a.return - b.return)
   const stale = new Set<string>()
   for (const read of reads) {
-    const elements = elementsOf(read)
+    const elements = new Set(isList(read.output) ? read.output.map((element) => keyOf(element)) : [])
     for (const { input, return: end } of byReturn) {
       if (end > read.call) break
       const name = keyOf(input)
@@ -397,14 +397,6 @@ function countStale(acknowledged: readonly Operation[], reads: readonly Operatio
   return stale.size
 }
 
-function elementsOf({ output }: Operation): ReadonlySet<string> {
-  return new Set(isList(output) ? output.map((element) => keyOf(element)) : [])
-}
-
 function createViolation(failing: Operation, core: readonly Operation[], sentence: string): Violated {
   return { verdict: 'violated', algorithm: eventualAlgorithm, sentence, failing, core }
-}
-
-function isSameValue(a: Value | undefined, b: Value | undefined): boolean {
-  return a !== undefined && b !== undefined && keyOf(a) === keyOf(b)
 }

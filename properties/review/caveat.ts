@@ -21,7 +21,7 @@ export type CaveatKind =
 /** A statement that qualifies a verdict. Public results have only its text, as a warning. */
 export interface Caveat {
   readonly kind: CaveatKind
-  /** What distinguishes caveats of one kind, such as the name of an operation. Their texts may also differ in counts and examples. */
+  /** The key that distinguishes caveats of one kind, such as the name of an operation. Their texts may also differ in counts and examples. */
   readonly subject?: string
   readonly text: string
 }

@@ -6,7 +6,7 @@ import type { LevelName } from '../levels/names.ts'
 import type { Operation, Spec } from '../spec.ts'
 import type { HistorySurvey } from './history-survey.ts'
 
-/** What the rules know about the check of a history of objects, whether it is in memory or streamed. */
+/** The input of the rules for a history of objects, whether it is in memory or streamed. */
 export interface ObjectContext {
   readonly survey: HistorySurvey
   /** The specification that was checked, as `HistorySurvey.resolveStart` has chosen it. */

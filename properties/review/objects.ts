@@ -7,11 +7,12 @@ import { reviewObjectActivity } from './object-activity.ts'
 import type { ObjectContext } from './object-context.ts'
 import { explainReturnedRefusals } from './returned-refusals.ts'
 import { applyRules, type Review, type ReviewRule, type Revision, warn } from './rule.ts'
-import { reviewInitialValue } from './unknown-start.ts'
+import { reconsiderInitialValue } from './unknown-start.ts'
 
 /** The rules that may change the verdict come first, so that the caveats describe the final one. */
 const rules: readonly ReviewRule<ConsistencyResult, ObjectContext>[] = [
-  reviewInitialValue,
+  (result, { isStartKnown, operations, spec, options, listEvents }) =>
+    isStartKnown ? undefined : { result: reconsiderInitialValue(result, operations, spec, options, listEvents()) },
   (result, { survey, spec, recheck }) => survey.conflictStatuses.review(result, spec, recheck),
   (result, { survey, spec, options: { initial = spec.initial }, recheck }) => survey.updateResults.review(result, spec, initial, recheck),
   explainMissingSessions,

@@ -10,7 +10,7 @@ export interface Review<Result> extends CaveatSet {
   readonly result: Result
 }
 
-/** What a rule changes: it may replace the result, and add to the caveats. It is undefined if the rule does not apply. */
+/** The output of a rule, which may replace the result and add caveats. It is undefined if the rule does not apply. */
 export type Revision<Result = never> = Partial<Review<Result>> | undefined
 
 export type ReviewRule<Result, Context> = (result: Result, context: Context) => Revision<Result>

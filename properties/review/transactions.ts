@@ -11,7 +11,7 @@ import { reviewTransactionActivity } from './transaction-activity.ts'
 
 type VersionOrder = Pick<InferOptions, 'versions'>
 
-/** What the rules know about the check of a history of transactions. */
+/** The input of the rules for a history of transactions. */
 export interface TransactionContext {
   /** The transactions as they were recorded. */
   readonly table: TransactionTable

@@ -17,8 +17,6 @@ import { type History, operations as pairs } from '../history.ts'
 import type { LevelName } from '../levels/names.ts'
 import { groupByKey, keyName } from '../levels/problem.ts'
 import type { Operation, Spec } from '../spec.ts'
-import type { ObjectContext } from './object-context.ts'
-import type { Revision } from './rule.ts'
 
 /** The levels that are not local: a history can hold for each key and still be violated as a whole. */
 const nonLocalLevels: readonly LevelName[] = [
@@ -34,11 +32,6 @@ interface InitialValueOfKey {
   readonly key: Value | undefined
   readonly name: string
   readonly value: Value
-}
-
-export function reviewInitialValue(result: ConsistencyResult, context: ObjectContext): Revision<ConsistencyResult> {
-  const { isStartKnown, operations, spec, options, listEvents } = context
-  return isStartKnown ? undefined : { result: reconsiderInitialValue(result, operations, spec, options, listEvents()) }
 }
 
 /**

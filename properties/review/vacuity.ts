@@ -2,7 +2,7 @@ import type { Caveat, CaveatKind } from './caveat.ts'
 import type { Revision } from './rule.ts'
 
 /**
- * How the reads, or the updates, of a history have fared. An update has succeeded if it was acknowledged, or if a read saw its effect.
+ * The outcome of a history's reads, or of its updates. An update has succeeded if it was acknowledged, or if a read saw its effect.
  * `failure` is a clause that says what happened instead.
  */
 export type Activity = 'succeeded' | 'not-tried' | { readonly failure: string }

@@ -6,7 +6,7 @@ import { toWarnings } from './caveat.ts'
 import { applyRules, type ReviewRule, type Revision } from './rule.ts'
 import { decideVacuity, describeFailedCalls } from './vacuity.ts'
 
-/** What the rules know about the check of a workload. */
+/** The input of the rules for a workload. */
 export interface WorkloadContext {
   /** The updates, including failed ones. Workloads that pass only if a read saw an update need not list them. */
   readonly updates?: readonly Operation[]
@@ -35,7 +35,7 @@ const warningsByCount: Readonly<Record<string, (count: number) => string>> = {
   'null-read': (count) => `${formatCount(count, 'read')} returned nil and could not be checked.`,
 }
 
-/** Words the observations that a user should notice although they are not violations. */
+/** Warns of the observations that a user should notice although they are not violations. */
 function warnOfToleratedAnomalies({ counts, warnings = [] }: WorkloadDecision): Revision {
   const texts = [...warnings, ...[...counts].flatMap(([name, count]) => warningsByCount[name]?.(count) ?? [])]
   return { caveats: texts.map((text) => ({ kind: 'tolerated-anomaly', subject: text, text })) }
