@@ -1,6 +1,7 @@
 /** Builds the client history of a quorum register and checks its consistency. */
 
 import { type HistoryEvent, type LevelName, register, type Value } from '../../../properties/index.ts'
+import { writeOrderLevels } from '../../../properties/levels/names.ts'
 import { findReplicaViolation } from '../../../properties/replica-guarantees.ts'
 import { reviewHistory } from '../../../properties/verify.ts'
 import { guaranteeOfProperty, listAccesses, selectLevels, sessionProperties } from '../guarantees.ts'
@@ -63,7 +64,7 @@ export function checkQuorum(history: readonly HistoryEvent<Value>[], property: s
   }
   const level = levels[property] ?? 'linearizable'
   // Timestamps order the writes of a quorum store, and they need not follow real time.
-  const review = reviewHistory(history, register, { level, versions: 'sequential' })
+  const review = reviewHistory(history, register, { level, ...(writeOrderLevels.includes(level) && { versions: 'sequential' }) })
   const { verdict } = review.result
   const reads = history.filter(({ type, f }) => type === 'ok' && f === 'read').map(({ process, value }) => `${process} read ${value}`)
   const acknowledged = history.filter(({ type, f }) => type === 'ok' && f === 'write').map(({ value }) => value ?? 'a deletion')
