@@ -9,6 +9,7 @@ export interface CorpusCase {
   readonly subject: string
   readonly entryPoint:
     | 'checkRaces'
+    | 'operations'
     | 'fast-check'
     | 'defineSystem'
     | 'checkCluster'
@@ -26,8 +27,8 @@ export interface CorpusCase {
    * in steps of a model. A system runs its whole catalogue. Rejects if the check fails for another reason.
    */
   findBug(servers: ProgramServers): Promise<number | null>
-  /** Checks the fix, and rejects unless it passes. */
-  passFix(servers: ProgramServers): Promise<unknown>
+  /** Checks the fix, and rejects unless it passes. It is absent if only another variation checks the fix. */
+  passFix?(servers: ProgramServers): Promise<unknown>
 }
 
 export const unvaried = 'as written'
@@ -38,15 +39,17 @@ export function nameOf({ subject, entryPoint, variation }: CorpusCase): string {
   return `${subject} / ${entryPoint} / ${variation}`
 }
 
+/** Returns a function that calls the original after one `await`. */
+export function delayCall<Args extends unknown[]>(original: (...args: Args) => unknown): (...args: Args) => Promise<unknown> {
+  return async (...args) => {
+    await null
+    return original(...args)
+  }
+}
+
 /** Returns a copy of an object in which the named functions begin with one more `await`. */
 export function addAwait<T extends object>(functions: T, names: readonly string[]): T {
-  const delay =
-    (original: (...args: unknown[]) => unknown) =>
-    async (...args: unknown[]): Promise<unknown> => {
-      await null
-      return original(...args)
-    }
-  return Object.fromEntries(Object.entries(functions).map(([name, value]) => [name, names.includes(name) ? delay(value) : value])) as T
+  return Object.fromEntries(Object.entries(functions).map(([name, value]) => [name, names.includes(name) ? delayCall(value) : value])) as T
 }
 
 /** Returns a copy of an object with its members in the opposite order. */

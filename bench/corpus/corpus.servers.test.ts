@@ -5,6 +5,8 @@ import { corpus } from './corpus.ts'
 import { readRecord } from './record.ts'
 
 const record = readRecord()
+/** A known miss that does not check its fix has nothing to test. */
+const testable = corpus.filter((one) => record[nameOf(one)] !== null || one.passFix !== undefined)
 const servers = new ProgramServers()
 afterAll(() => servers.stop())
 
@@ -13,7 +15,7 @@ it('records every case of the corpus once, and no other', { tags: 'smoke' }, () 
 })
 
 // The gate runs the tests that are tagged `smoke`: every quick bug as written, and some variations and fixes of `checkRaces`, which cost least.
-for (const one of corpus)
+for (const one of testable)
   describe.skipIf(one.skipNote)(`${nameOf(one)}${one.skipNote ?? ''}`, () => {
     const [isUnvaried, isCheap] = [one.variation === unvaried, one.entryPoint === 'checkRaces']
     if (record[nameOf(one)] !== null)
@@ -21,7 +23,8 @@ for (const one of corpus)
         expect(await one.findBug(servers)).toBeGreaterThan(0)
       })
 
-    it('passes the fix', { tags: one.isQuick && isUnvaried && isCheap ? ['smoke'] : [] }, async () => {
-      await expect(one.passFix(servers).then(() => 'passed')).resolves.toBe('passed')
-    })
+    if (one.passFix)
+      it('passes the fix', { tags: one.isQuick && isUnvaried && isCheap ? ['smoke'] : [] }, async () => {
+        await expect(one.passFix?.(servers).then(() => 'passed')).resolves.toBe('passed')
+      })
   })

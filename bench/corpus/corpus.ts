@@ -4,11 +4,13 @@ import { racePrograms } from '../../races/programs/testing/programs.ts'
 import { deepModelNames } from '../deep/names.ts'
 import type { CorpusCase } from './case.ts'
 import { listLockCases, listObjectCases } from './object-cases.ts'
+import { listOperationsCases } from './operations-cases.ts'
 import { createModelCase, listClusterCases } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
+import { packages } from './subjects/packages.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
 import { systems } from './subjects/systems.ts'
 import { workloads } from './subjects/workloads.ts'
@@ -19,6 +21,7 @@ export const corpus: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
   ...[...racePrograms, ...handlers, ...reportedPrograms].flatMap(listRaceCases),
+  ...packages.flatMap(listOperationsCases),
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
   ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),

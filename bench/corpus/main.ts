@@ -53,7 +53,7 @@ async function runCases(): Promise<CorpusRecord> {
       if (one.skipNote) throw new Error(one.skipNote)
       const work = await one.findBug(servers)
       if (work === null && typeof record[name] === 'number') throw new Error('a recorded find is lost')
-      if (!values['skip-fixes']) await one.passFix(servers)
+      if (!values['skip-fixes']) await one.passFix?.(servers)
       measured[name] = work
       if (values.write) writeRecord({ ...readRecord(), [name]: work })
       console.error(`${name}: ${work ?? 'missed'}`)

@@ -1,10 +1,11 @@
 /** Gives an object with asynchronous operations to every entry point that can run it. */
 import { type Commands, type ConcurrentProperty, linearizable } from 'counterpoint/fast-check'
 import { mutex, type Spec, type Value } from 'counterpoint/properties'
-import { controlled } from 'counterpoint/races'
+import { controlled, criticalSection } from 'counterpoint/races'
 import fc from 'fast-check'
 import { defineOptions, type ProgramOptions, type RaceProgram } from '../../races/programs/testing/program.ts'
 import { addAwait, type CorpusCase, reverseMembers, seeds, unvaried } from './case.ts'
+import { createOperationsCase } from './operations-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { listSystemCases } from './system-cases.ts'
 
@@ -34,7 +35,8 @@ export interface LockSubject {
 
 export function listObjectCases(subject: ObjectSubject): CorpusCase[] {
   const { name, commands, calls, create } = subject
-  if (calls === undefined) return listPropertyCases(subject)
+  const generated = [...listPropertyCases(subject), createObjectOperationsCase(subject)]
+  if (calls === undefined) return generated
   const toCall = (operations: (typeof calls)[string]) => async (object: Operations) => {
     const results: unknown[] = []
     for (const [operation, input] of operations) results.push(await object[operation]?.(input as never))
@@ -47,7 +49,7 @@ export function listObjectCases(subject: ObjectSubject): CorpusCase[] {
       ...('read' in commands && { observe: toCall([['read']]) }),
     }),
   )
-  return [...listRaceCases(program), ...listPropertyCases(subject)]
+  return [...listRaceCases(program), ...generated]
 }
 
 export function listLockCases({ name, create }: LockSubject): CorpusCase[] {
@@ -80,8 +82,39 @@ export function listLockCases({ name, create }: LockSubject): CorpusCase[] {
   return [
     ...listRaceCases(program),
     ...listPropertyCases({ name, spec: mutex as unknown as Spec, commands, create }),
+    createLockOperationsCase({ name, create }),
     ...listSystemCases({ name, bugs: [name], operations: Object.keys(commands), connect }, true),
   ]
+}
+
+/** Lists the commands as operations. The object is its own specification. */
+function createObjectOperationsCase({ name, commands, create }: ObjectSubject): CorpusCase {
+  const operations = Object.fromEntries(
+    Object.entries(commands).map(([command, inputs]) => [
+      command,
+      [inputs, (object: Operations, input: unknown) => object[command]?.(input as never)] as const,
+    ]),
+  )
+  return createOperationsCase({
+    name,
+    symptom: /returns|differs at the end/,
+    isQuick: true,
+    open: async ({ isFixed }) => ({ setup: () => create(isFixed, controlled), operations }),
+  })
+}
+
+/** Lists one operation, which is a whole use of the lock. */
+function createLockOperationsCase({ name, create }: LockSubject): CorpusCase {
+  const task = criticalSection()
+  return createOperationsCase({
+    name,
+    symptom: /task exceeds its limit|never finishes/,
+    open: async ({ isFixed }) => ({
+      setup: () => create(isFixed, controlled),
+      operations: { use: async (lock) => ((await lock.acquire()) === false ? 'taken' : task().finally(lock.release)) },
+      results: { conflict: (result) => result === 'taken' },
+    }),
+  })
 }
 
 function defineProgram(name: string, createOptions: (isFixed: boolean) => ProgramOptions): RaceProgram {

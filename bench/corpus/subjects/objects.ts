@@ -1,18 +1,11 @@
 /** Counters, caches and loaders, whose bugs need a start within a tick, an early timer, a late reply or reordered file operations. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { counter, defineSpec, register, type Spec } from 'counterpoint/properties'
 import fc from 'fast-check'
-import once from 'lodash/once.js'
 import type { MarkIo, ObjectSubject } from '../object-cases.ts'
-
-const createFolder = once(() => {
-  const folder = mkdtempSync(join(tmpdir(), 'corpus-'))
-  process.on('exit', () => rmSync(folder, { recursive: true }))
-  return folder
-})
+import { resetFolder } from './folder.ts'
 
 /** A counter that reads its value and writes it back. The fix runs one operation at a time. */
 function createCounter(name: string, open: (io: MarkIo) => { get(): Promise<number>; set(value: number): unknown }): ObjectSubject {
@@ -50,7 +43,7 @@ export const objects: readonly ObjectSubject[] = [
   createCounter('counter in memory', () => openCell(makeAsync, 0)),
   createCounter('counter in a store', (io) => openCell(io, 0)),
   createCounter('counter in a file', () => {
-    const path = join(createFolder(), 'count.txt')
+    const path = join(resetFolder(), 'count.txt')
     writeFileSync(path, '0')
     return { get: async () => Number(await readFile(path, 'utf8')), set: (value) => writeFile(path, String(value)) }
   }),
