@@ -123,7 +123,8 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
   const { output } = await build.generate({
     format,
     minify: false,
-    comments: { jsdoc: false },
+    // Annotations serve bundlers, which take the ES modules.
+    comments: { jsdoc: false, annotation: format === 'esm' },
     // Jest supports `import()` only with an experimental flag.
     dynamicImportInCjs: false,
     minifyInternalExports: false,

@@ -98,7 +98,7 @@ export function copyArgument(value: unknown, copies: Map<unknown, unknown>): unk
 
 /** Returns whether a value is an array or an object literal, even from another realm, as under Jest. */
 export function isPlainContainer(value: unknown): value is object {
-  return typeof value === 'object' && value !== null && (Array.isArray(value) || value.constructor?.name === 'Object')
+  return typeof value === 'object' && value !== null && (Array.isArray(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null)
 }
 
 function createValue(value: unknown, shrink: ArgumentValue['shrink'] = () => []): ArgumentValue {

@@ -11,7 +11,7 @@ import { createScenario, encodeReplay, listCalls, type Scenario } from './scenar
 import type { CallRecord } from './scenario-run.ts'
 import { OrderTrie, SequentialRun } from './sequential-runs.ts'
 import { checkWithSpec } from './spec-verdict.ts'
-import { describeCall, describeMismatch, listDirectSymptoms, type Symptom } from './symptoms.ts'
+import { describeHang, describeMismatch, listDirectSymptoms, type Symptom } from './symptoms.ts'
 
 /** A run with one of its symptoms. */
 export interface Failure {
@@ -121,7 +121,7 @@ export class ScenarioJudge {
         if (record.outcome === undefined && !isResultUnknown && !(await this.#profile.mayWait(record.call, verdict.witness.order)))
           return [
             {
-              ...describeCall(record, undefined, execution),
+              ...describeHang(record),
               explanation: 'It also blocks without concurrency, and no operation wakes it.',
             },
           ]

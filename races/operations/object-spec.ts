@@ -26,6 +26,8 @@ export interface Mismatch {
   readonly culprit: CallRecord | undefined
   /** The same call in the order. It is absent if the call is still blocked there when it returns in the run. */
   readonly expected: CallRecord | undefined
+  /** Whether the call stays blocked in the run, at least until a later sequential call. */
+  readonly isStuck?: boolean
 }
 
 export type OrderVerdict =
@@ -169,6 +171,9 @@ class ObjectSpec {
       if (isResultUnknown) continue
       // A blocked call cannot have returned before the call that wakes it began.
       if (culprit.returnedAt < element.from) return { node, culprit, expected: undefined }
+      // A call that outlasts all work has lost its wake-up, even if a later call happens to repeat that.
+      if (element.steps.length > 0 && this.#execution.calls.some(({ quietAt }) => element.to <= quietAt && quietAt < culprit.returnedAt))
+        return { node, culprit, expected, isStuck: true }
       if (
         culprit.outcome?.isError &&
         expected.outcome?.isError &&

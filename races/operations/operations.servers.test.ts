@@ -21,7 +21,7 @@ describe.skipIf(postgresSkipNote)(`operations on PostgreSQL${postgresSkipNote}`,
       const ensure = async (_: unknown, name: string) =>
         void ((await find(_, name)) ?? (await query(`insert into ${table} (name) values ('${name}') on conflict do nothing`)))
       const setup = () => query(`delete from ${table}`)
-      return listFindings({ setup, operations: { ensure: [['a', 'b'], ensure], find: [['a', 'b'], find] }, schedules: 100 })
+      return listFindings({ setup, operations: { ensure: [['a', 'b'], ensure], find: [['a', 'b'], find] }, schedules: 140 })
     }
     expect(await check('tags')).toContain('ensure | ensure: table tags differs at the end')
     expect(await check('unique_tags')).toEqual([])
@@ -36,10 +36,8 @@ describe.skipIf(redisSkipNote)(`operations on Redis${redisSkipNote}`, () => {
     const remaining = new Set<unknown>()
     const expire = () => advanceClock(61_000).then(async () => void remaining.add(await redis.get('old')))
     const setup = () => redis.del('n').then(() => redis.set('old', 1, 'EX', 60))
-    const check = (hit: () => unknown) => listFindings({ setup, operations: { hit, expire }, schedules: 150 })
-    expect(await check(async () => redis.set('n', Number(await redis.get('n')) + 1, 'EX', 60))).toContain(
-      'hit | hit: key n differs at the end',
-    )
+    const check = (hit: () => unknown) => listFindings({ setup, operations: { hit, expire }, schedules: 200 })
+    expect(await check(async () => redis.set('n', Number(await redis.get('n')) + 1, 'EX', 60))).toEqual(['hit | hit: key n.value differs at the end'])
     expect(await check(() => redis.multi().incr('n').expire('n', 60).exec())).toEqual([])
     expect([...remaining]).toEqual([null])
   })

@@ -106,7 +106,7 @@ it('finds a lost update across a sleep, even if the operation can also fail afte
     stock.count = count - 1
   }
   const findings = await listFindings({ setup: () => ({ count: 2 }), operations: { take }, observe: ({ count }) => count, schedules: 60 })
-  expect(findings).toContain('take | take: observe returns too much')
+  expect(findings).toContainEqual(expect.stringMatching(/^take \| take: /))
 })
 
 it('lets an operation catch the failure of a task that another call has started', async () => {

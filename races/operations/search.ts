@@ -173,7 +173,8 @@ class OperationsSearch {
   #countRuns({ clients }: Scenario, depth: SearchDepth): number {
     const { least, perStep, most } = runsPerScenario[depth]
     const steps = clients.flat().reduce((sum, { operation }) => sum + this.#profile.of(operation).steps, 0)
-    return clamp(Math.ceil(perStep * steps), least, most)
+    // Most runs of a short scenario start a call between two microtasks, which rarely matters before a request to a server.
+    return clamp(Math.ceil(perStep * steps), this.#executor.usesServers ? Math.min(least, 25) : least, most)
   }
 
   async #searchSchedules(

@@ -10,9 +10,9 @@ import { BlockingJudge } from '../concurrent/blocking.ts'
 import type { Execution } from './executor.ts'
 import type { HistoryCall } from './history.ts'
 import type { ObjectProfile } from './profile.ts'
-import type { CallRecord } from './scenario-run.ts'
+import { type CallRecord, isRunningAt } from './scenario-run.ts'
 import { toSpecCall } from './spec-calls.ts'
-import { describeCall, type Symptom } from './symptoms.ts'
+import { describeCall, describeHang, type Symptom } from './symptoms.ts'
 
 /** Returns the first symptom, or else the caveats of the pass. */
 export function checkWithSpec(spec: Spec, execution: Execution, all: readonly HistoryCall[], profile: ObjectProfile): Symptom | CaveatSet {
@@ -27,23 +27,23 @@ export function checkWithSpec(spec: Spec, execution: Execution, all: readonly Hi
     return { ...describeCall(thrower, undefined, execution), explanation: `The specification ${spec.name} has no errors.` }
 
   const events = toHistory(spec, calls)
-  const describe = (operation: Operation | null, history: readonly HistoryEvent[], explanation: string): Symptom => {
-    const culprit = execution.calls.find(({ invokedAt }) => invokedAt === history[operation?.call ?? 0]?.time) as CallRecord
-    return { ...describeCall(culprit, undefined, execution), explanation }
-  }
+  const findRecord = (operation: Operation | null, history: readonly HistoryEvent[]): CallRecord =>
+    execution.calls.find(({ invokedAt }) => invokedAt === history[operation?.call ?? 0]?.time) as CallRecord
   const review = reviewHistory(events, spec)
   const { decision } = review.result
-  if (decision.verdict === 'violated') return describe(decision.failing, events, `The history is not linearizable: ${decision.sentence}`)
+  if (decision.verdict === 'violated') return { ...describeCall(findRecord(decision.failing, events), undefined, execution), explanation: `The history is not linearizable: ${decision.sentence}` }
   if (!isUnopposed(review.result) && decision.verdict === 'unknown')
     throw new Error(`checkRaces: a history is undecided: ${decision.reached}`)
 
   const blocking = new BlockingJudge(spec, {})
   for (const { call } of execution.calls)
     blocking.waitsIfEmpty.set(call.operation.name, Boolean(profile.of(call.operation).waker ?? profile.of(call.operation).timesOut))
-  // A call may time out only if it may be blocked at that moment.
-  for (const history of [...timedOut.map((call) => toHistory(spec, [...calls, call], call.record.returnedAt)), events]) {
+  // A call may time out, or outlast all other work, only if it may be blocked at that moment.
+  const pauses = new Set(execution.calls.map(({ quietAt }) => quietAt).filter((at) => calls.some(({ record }) => isRunningAt(at, record))))
+  const atTimeouts = timedOut.map((call) => toHistory(spec, [...calls, call], call.record.returnedAt))
+  for (const history of [...[...pauses].map((at) => toHistory(spec, calls, at + 1)), ...atTimeouts]) {
     const stuck = blocking.findStuck(history)
-    if (stuck !== null) return describe(stuck, history, `The specification ${spec.name} allows it to finish.`)
+    if (stuck !== null) return { ...describeHang(findRecord(stuck, history)), explanation: `The specification ${spec.name} allows it to finish.` }
   }
   return review
 }

@@ -57,6 +57,7 @@ export function describeMismatch(mismatch: Mismatch, execution: Execution): Symp
     return (texts.length > 0 ? texts : ['generated values are shared or swapped']).map((text) => createSymptom(text, { mismatch }))
   }
   const { name } = culprit.call.operation
+  if (mismatch.isStuck) return [{ ...describeHang(culprit), mismatch }]
   if (expected === undefined && culprit.outcome?.isError === false)
     return [createSymptom(`${name} returns although it must wait`, { culprit, mismatch })]
   const root = nameResult(culprit.call)
@@ -77,12 +78,16 @@ export function describeMismatch(mismatch: Mismatch, execution: Execution): Symp
 export function describeCall(culprit: CallRecord, expected: Json | undefined, execution: Execution): Symptom {
   const { call, outcome } = culprit
   const { name } = call.operation
-  if (outcome === undefined) return createSymptom(`${name} never finishes`, { culprit })
+  if (outcome === undefined) return describeHang(culprit)
   if (outcome.isError)
     return createSymptom(`${name} throws ${quote(thrownText(outcome.value), execution)}`, { culprit, cause: outcome.value })
   const text =
     errorOf(expected) === undefined ? `returns ${describeResult(culprit, expected, execution)}` : 'returns although it must throw'
   return createSymptom(`${name} ${text}`, { culprit, subject: `${name} returns` })
+}
+
+export function describeHang(culprit: CallRecord): Symptom {
+  return createSymptom(`${culprit.call.operation.name} never finishes`, { culprit })
 }
 
 function describeResult({ call, outcome }: CallRecord, expected: Json | undefined, execution: Execution): string {
