@@ -127,7 +127,8 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     comments: { jsdoc: false, annotation: format === 'esm' },
     // Jest supports `import()` only with an experimental flag.
     dynamicImportInCjs: false,
-    minifyInternalExports: false,
+    // CommonJS repeats the name of an export at each use. Functions keep their own names in stack traces.
+    minifyInternalExports: format === 'cjs',
     codeSplitting: {
       includeDependenciesRecursively: false,
       groups: [{ debugName: 'planned', name: (id) => (isOwn(id) ? chunkOf.get(id) : id.includes(zodFolder) ? 'zod' : null) }],
@@ -205,7 +206,7 @@ function planChunks(context: PluginContext): Map<string, string> {
     getOrMake(
       names,
       `${areaOf(id)} ${countCrossings(id)} ${isForStartup(id) ? listDependencies(id) : loaders.get(id)}`,
-      () => `shared-${names.size}`,
+      () => `c${names.size}`,
     )
   return new Map(ids.filter((id) => !roots.includes(id)).map((id) => [id, nameChunk(id)]))
 }

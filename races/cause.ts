@@ -76,6 +76,7 @@ const unchangedResults: Readonly<Record<StepAccess['kind'], RegExp>> = {
  * Returns the cause of a race, or `undefined` if the schedule does not show one.
  * @param differing the lowercase names of the tables, keys and files that differ from the serial orders
  * @param differingCalls the calls that may contribute to the difference in ways that their steps do not show, such as their results
+ * @internal
  */
 export function findCause(
   log: readonly RaceLogEntry[],

@@ -14,6 +14,7 @@ import type { RaceProblem, SerialOutcome } from './oracle/serial-oracle.ts'
 import type { RaceFaultKind } from './scheduler/faults.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
 
+/** @internal */
 export interface RaceReport {
   readonly problem: RaceProblem
   readonly fault: RaceFaultKind | undefined
@@ -26,7 +27,11 @@ export interface RaceReport {
 }
 
 /** A failing run, as the HTML report shows it. */
-export type RaceTimeline = RaceSummary & Pick<RaceReport, 'log' | 'replay' | 'schedules'>
+export interface RaceTimeline extends RaceSummary {
+  readonly log: readonly RaceLogEntry[]
+  readonly replay: string
+  readonly schedules: number
+}
 
 /** The outcome of a search that fails. */
 export interface RaceFailure {
@@ -58,6 +63,7 @@ export class RaceError extends Error {
   }
 }
 
+/** @internal */
 export function describeRace(report: RaceReport): RaceFailure {
   const { problem, log, replay, schedules } = report
   const summary = summarizeRace(report)
