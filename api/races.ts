@@ -14,15 +14,15 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { searchForRaces } from '../races/check-races.ts'
+import type { RaceOperationsOptions, RaceOperationsResult } from '../races/operations/options.ts'
 import type { GivenRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
-import type { OperationsOptions, OperationsResult } from '../races/operations/options.ts'
 import type { RaceTimeline } from '../races/report.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 
 export { controlled } from '../races/adapters/controlled.ts'
 export { type ArgumentSource, abortSignal, type SuppliedArgument, uniqueNumber } from '../races/operations/arguments.ts'
 export { advanceClock, criticalSection, fallible } from '../races/operations/helpers.ts'
-export type { OperationsOptions, OperationsResult, RaceOperations } from '../races/operations/options.ts'
+export type { RaceOperations, RaceOperationsOptions, RaceOperationsResult } from '../races/operations/options.ts'
 export type { RaceCalls, RaceOptions, RaceResults, RaceSearchResult } from '../races/options.ts'
 export { RaceError } from '../races/report.ts'
 
@@ -36,7 +36,7 @@ export { RaceError } from '../races/report.ts'
  *   operations: { get: [['a', 'b'], (cache, key) => cache.get(key)], clear: (cache) => cache.clear() },
  * })
  */
-export function checkRaces<App, const Entries>(options: OperationsOptions<App, Entries>): Promise<OperationsResult>
+export function checkRaces<App, const Entries>(options: RaceOperationsOptions<App, Entries>): Promise<RaceOperationsResult>
 /**
  * Runs the calls concurrently under many schedules of their queries, commands, requests and timers. Resolves if none shows a race.
  * @throws RaceError with the failing schedule and its `replay` string

@@ -1,5 +1,5 @@
 /** Varies a test that lists the `operations` of an object. */
-import { checkRaces, type OperationsOptions, RaceError } from 'counterpoint/races'
+import { checkRaces, RaceError, type RaceOperationsOptions } from 'counterpoint/races'
 import type { ProgramOptions, ProgramServer, ProgramUrls, ProgramVariant, RaceProgram } from '../../races/programs/testing/program.ts'
 import { formatSkipNote, type ProgramServers } from '../../races/programs/testing/servers.ts'
 import { type CorpusCase, delayCall, reverseMembers, seeds, unvaried } from './case.ts'
@@ -8,7 +8,7 @@ import { formatInstallNote, importRelease, type Untyped } from './releases.ts'
 type Operation = (app: Untyped, ...args: Untyped[]) => unknown
 
 /** The options of `checkRaces`, without the types of the object and the arguments. */
-interface Options extends Omit<OperationsOptions<Untyped, unknown>, 'operations'> {
+interface Options extends Omit<RaceOperationsOptions<Untyped, unknown>, 'operations'> {
   readonly operations: Readonly<Record<string, Operation | readonly [...sources: unknown[], Operation]>>
 }
 
@@ -90,7 +90,7 @@ function toProgram(subject: OperationsSubject): RaceProgram {
 }
 
 function search(options: Options): Promise<unknown> {
-  return checkRaces(options as OperationsOptions<unknown, unknown>)
+  return checkRaces(options as RaceOperationsOptions<unknown, unknown>)
 }
 
 /** Searches until the name of a finding matches, and resolves to the number of schedules so far, or to `null` if none does. */

@@ -1,6 +1,5 @@
 /** The sources from which the arguments of an operation are drawn: arrays, fast-check arbitraries, and values that the search supplies. */
 import { createRequire } from 'node:module'
-import type FastCheck from 'fast-check'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { badOption, thrownText } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -44,6 +43,18 @@ export interface ArgumentValue {
   readonly shrink: () => readonly ArgumentValue[]
 }
 
+/** The parts of fast-check that are used. The package is optional, so its types cannot be imported. */
+interface FastCheck {
+  sample(arbitrary: DrawableArbitrary, parameters: object): unknown
+}
+
+interface DrawableArbitrary {
+  generate(random: unknown, bias: unknown): DrawnValue
+  shrink(value: unknown, context: unknown): Iterable<DrawnValue>
+}
+
+type DrawnValue = Readonly<Record<'value' | 'context', unknown>>
+
 /** The number of values that are drawn from an arbitrary, and the number of simpler values that are tried for each. */
 const arbitraryLimits = { draws: 40, shrinks: 32 } as const
 
@@ -62,7 +73,7 @@ export class ArgumentDomain {
     const { supplies, generate } = Object(source)
     this.supplies = supplies
     if (supplies !== undefined) this.values = [createValue(source)]
-    else if (typeof generate === 'function') this.values = drawValues(source as FastCheck.Arbitrary<unknown>, seed, origins)
+    else if (typeof generate === 'function') this.values = drawValues(source as DrawableArbitrary, seed, origins)
     else if (Array.isArray(source) && source.length > 0) this.values = source.map((value) => createValue(value))
     else
       throw badOption(
@@ -98,7 +109,11 @@ export function copyArgument(value: unknown, copies: Map<unknown, unknown>): unk
 
 /** Returns whether a value is an array or an object literal, even from another realm, as under Jest. */
 export function isPlainContainer(value: unknown): value is object {
-  return typeof value === 'object' && value !== null && (Array.isArray(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null)
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    (Array.isArray(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null)
+  )
 }
 
 function createValue(value: unknown, shrink: ArgumentValue['shrink'] = () => []): ArgumentValue {
@@ -106,8 +121,8 @@ function createValue(value: unknown, shrink: ArgumentValue['shrink'] = () => [])
 }
 
 /** Draws distinct values from an arbitrary, the shortest first. Equal arbitraries give equal values, so that operations share their keys. */
-function drawValues(arbitrary: FastCheck.Arbitrary<unknown>, seed: number, origins: readonly string[]): ArgumentValue[] {
-  const wrap = ({ value, context }: FastCheck.Value<unknown>): ArgumentValue =>
+function drawValues(arbitrary: DrawableArbitrary, seed: number, origins: readonly string[]): ArgumentValue[] {
+  const wrap = ({ value, context }: DrawnValue): ArgumentValue =>
     createValue(value, () => {
       const simpler: ArgumentValue[] = []
       for (const shrunk of arbitrary.shrink(value, context)) if (simpler.push(wrap(shrunk)) === arbitraryLimits.shrinks) break
@@ -129,7 +144,7 @@ function drawValues(arbitrary: FastCheck.Arbitrary<unknown>, seed: number, origi
 }
 
 /** Loads the project's fast-check, which is an optional dependency. */
-function loadFastCheck(origins: readonly string[]): typeof FastCheck {
+function loadFastCheck(origins: readonly string[]): FastCheck {
   let failure: unknown
   for (const origin of [...origins, import.meta.url])
     try {

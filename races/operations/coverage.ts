@@ -8,7 +8,7 @@ import { RunCaveats } from '../coverage.ts'
 import type { ScenarioExecution, ScenarioExecutor } from './executor.ts'
 import type { FindingSet } from './findings.ts'
 import type { ScenarioJudge } from './judge.ts'
-import type { OperationsPlan, OperationsResult } from './options.ts'
+import type { OperationsPlan, RaceOperationsResult } from './options.ts'
 
 export class OperationsCoverage extends RunCaveats {
   scenarios = 0
@@ -50,7 +50,7 @@ export class OperationsCoverage extends RunCaveats {
    * @throws UserError if an operation or the whole object was not checked
    * @throws Error if `failOnWarning` is not met
    */
-  conclude(executor: ScenarioExecutor, judge: ScenarioJudge, findings: FindingSet): OperationsResult {
+  conclude(executor: ScenarioExecutor, judge: ScenarioJudge, findings: FindingSet): RaceOperationsResult {
     const { scenarios, schedules } = this
     const isReplay = this.#plan.replay !== undefined
     if (!isReplay) this.#requireChecked(judge)

@@ -22,7 +22,7 @@ import { wakeBackground } from '../scheduler/timers.ts'
 import type { RaceLogEntry, SchedulingStrategy, TimerOwnership } from '../scheduler/types.ts'
 import { recordChoices, unmarkedFeature } from '../search/replay-string.ts'
 import type { OperationsPlan } from './options.ts'
-import type { Scenario, ScenarioCall } from './scenario.ts'
+import type { ObjectScenario, ScenarioCall } from './scenario.ts'
 import { type CallRecord, findScenarioRun, type Patience, ScenarioRun, type TimerEvent } from './scenario-run.ts'
 import { meetsPrecondition } from './spec-calls.ts'
 import { LoopWatchdog } from './watchdog.ts'
@@ -44,7 +44,7 @@ export interface Execution {
 
 /** A completed run of a scenario. */
 export interface ScenarioExecution extends Execution {
-  readonly scenario: Scenario
+  readonly scenario: ObjectScenario
   readonly schedule: string
 }
 
@@ -159,7 +159,7 @@ export class ScenarioExecutor {
   }
 
   /** @throws whatever `setup` throws, and the signal's reason */
-  async runScenario(scenario: Scenario, strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<ScenarioExecution> {
+  async runScenario(scenario: ObjectScenario, strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<ScenarioExecution> {
     const tokens: string[] = []
     const execution = await this.#execute('scenario', settings, async (steps) => {
       for (const call of scenario.prefix) await steps.runAlone(call, 'before')

@@ -6,11 +6,11 @@
  * same symptom. If it has further operations, they may distort a wrong result, so it only needs to concern the same result.
  */
 import { joinWithAnd } from '../../core/text/quantities.ts'
-import type { Failure } from './judge.ts'
-import { listCalls, type Scenario, type ScenarioCall } from './scenario.ts'
+import type { ScenarioFailure } from './judge.ts'
+import { listCalls, type ObjectScenario, type ScenarioCall } from './scenario.ts'
 import type { Symptom } from './symptoms.ts'
 
-export interface Finding extends Failure {
+export interface RaceFinding extends ScenarioFailure {
   readonly name: string
   readonly trigger: string
   readonly isAccepted: boolean
@@ -20,16 +20,16 @@ export interface Finding extends Failure {
 
 /** The findings of one search. */
 export class FindingSet {
-  readonly all: Finding[] = []
+  readonly all: RaceFinding[] = []
   /** The shrunk failures, of which several may have one name. */
-  readonly #known: Failure[] = []
+  readonly #known: ScenarioFailure[] = []
   readonly #accept: readonly (string | RegExp)[]
 
   constructor(accept: readonly (string | RegExp)[] = []) {
     this.#accept = accept
   }
 
-  get unaccepted(): Finding[] {
+  get unaccepted(): RaceFinding[] {
     return this.all.filter(({ isAccepted }) => !isAccepted)
   }
 
@@ -39,7 +39,7 @@ export class FindingSet {
   }
 
   /** Records a shrunk failure, which is a new finding if its name is new. */
-  add(failure: Failure, schedules: number): void {
+  add(failure: ScenarioFailure, schedules: number): void {
     this.#known.push(failure)
     const trigger = describeTrigger(failure.execution.scenario)
     const name = `${trigger}: ${failure.symptom.text}`
@@ -48,7 +48,7 @@ export class FindingSet {
   }
 
   /** Returns whether a known failure accounts for a symptom in a scenario, or, if none is given, could account for one. */
-  explains(scenario: Scenario, symptom?: Symptom): boolean {
+  explains(scenario: ObjectScenario, symptom?: Symptom): boolean {
     return this.#known.some(
       (known) =>
         containsTrigger(scenario, known.execution.scenario) &&
@@ -58,12 +58,12 @@ export class FindingSet {
 }
 
 /** Returns whether the symptom of a scenario is that of a smaller one. */
-export function isSameSymptom(larger: Scenario, symptom: Symptom, smaller: Scenario, other: Symptom): boolean {
-  const countOperations = (scenario: Scenario): number => new Set(listNames(listTriggeringCalls(scenario))).size
+export function isSameSymptom(larger: ObjectScenario, symptom: Symptom, smaller: ObjectScenario, other: Symptom): boolean {
+  const countOperations = (scenario: ObjectScenario): number => new Set(listNames(listTriggeringCalls(scenario))).size
   return symptom.text === other.text || (symptom.subject === other.subject && countOperations(larger) > countOperations(smaller))
 }
 
-function describeTrigger(scenario: Scenario): string {
+function describeTrigger(scenario: ObjectScenario): string {
   const names = [...new Set(listNames(listTriggeringCalls(scenario)))].sort()
   if (scenario.clients.length === 0) return names.length === 0 ? 'setup' : `${joinWithAnd(names)} in sequence`
   const faults = [...new Set(listFaults(scenario))].sort()
@@ -71,12 +71,12 @@ function describeTrigger(scenario: Scenario): string {
   return operations.join(' | ') + (faults.length === 0 ? '' : `, when ${joinWithAnd(faults)}`)
 }
 
-function listTriggeringCalls(scenario: Scenario): readonly ScenarioCall[] {
+function listTriggeringCalls(scenario: ObjectScenario): readonly ScenarioCall[] {
   return scenario.clients.length > 0 ? scenario.clients.flat() : listCalls(scenario)
 }
 
 /** Describes each fault of a scenario as a clause. */
-export function listFaults({ clients, failures, hasEarlyTimers }: Scenario): string[] {
+export function listFaults({ clients, failures, hasEarlyTimers }: ObjectScenario): string[] {
   return [
     ...failures.map(({ name }) => `${name} fails`),
     ...listNames(clients.flat().filter(({ isAborted }) => isAborted)).map((name) => `${name} is aborted`),
@@ -84,7 +84,7 @@ export function listFaults({ clients, failures, hasEarlyTimers }: Scenario): str
   ]
 }
 
-function containsTrigger(scenario: Scenario, known: Scenario): boolean {
+function containsTrigger(scenario: ObjectScenario, known: ObjectScenario): boolean {
   const calls = known.clients.length > 0 ? scenario.clients.flat() : listCalls(scenario)
   return containsAll(listNames(calls), listNames(listTriggeringCalls(known))) && containsAll(listFaults(scenario), listFaults(known))
 }

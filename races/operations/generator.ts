@@ -3,7 +3,7 @@ import { sortBy, uniqBy } from '../../core/collections.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { OperationsPlan, ResolvedOperation } from './options.ts'
 import { createCall, type ObjectProfile, type OperationTraits } from './profile.ts'
-import { type CallbackFailure, createScenario, mapCalls, type Scenario, type ScenarioCall } from './scenario.ts'
+import { type CallbackFailure, createScenario, mapCalls, type ObjectScenario, type ScenarioCall } from './scenario.ts'
 
 /** The faults that the runs of a scenario have offered. */
 export interface FaultOffers {
@@ -45,7 +45,7 @@ export class ScenarioGenerator {
   }
 
   /** Lists the scenarios that every search runs: each pair of operations in sequence, each operation alone, and each pair in parallel. */
-  listBasic(): Scenario[] {
+  listBasic(): ObjectScenario[] {
     const sequences = this.#pairs.map((pair) => createScenario({ prefix: [...pair, ...pair].map((operation) => createCall(operation)) }))
     const parallel = [...this.#operations.map((operation) => [operation]), ...this.#pairs].map((operations) => {
       const last = this.#pick(operations)
@@ -59,7 +59,7 @@ export class ScenarioGenerator {
   }
 
   /** Lists the scenarios in which clients compete as for a lock: one holds it, one waits, and a third may arrive during the handover. */
-  listContended(): Scenario[] {
+  listContended(): ObjectScenario[] {
     return this.#operations.flatMap((operation) => {
       const { waker, entersSection } = this.#profile.of(operation)
       const call = createCall(operation)
@@ -78,7 +78,7 @@ export class ScenarioGenerator {
   }
 
   /** Yields random scenarios without end. The pairs take turns, and get a prefix, other arguments and further calls. */
-  *generateLarger(): Generator<Scenario> {
+  *generateLarger(): Generator<ObjectScenario> {
     // Calls that take no time cannot overlap, unless they await something that is no step.
     const slowPairs = this.#pairs.filter((pair) => pair.some((operation) => this.#profile.of(operation).takesTime))
     for (let round = 0, count = 0; ; round++)
@@ -90,8 +90,8 @@ export class ScenarioGenerator {
   }
 
   /** Returns up to `count` variants of a scenario, each with a fault. The kinds of fault take turns, and the last variant may have two. */
-  addFaults(scenario: Scenario, { failures, hasTimer }: FaultOffers, count: number): Scenario[] {
-    type Fault = (base: Scenario) => Scenario
+  addFaults(scenario: ObjectScenario, { failures, hasTimer }: FaultOffers, count: number): ObjectScenario[] {
+    type Fault = (base: ObjectScenario) => ObjectScenario
     const abortable = scenario.clients
       .flat()
       .filter(({ operation }) => operation.domains.some(({ supplies }) => supplies === 'abortSignal'))
@@ -115,7 +115,7 @@ export class ScenarioGenerator {
     return isDoubled ? [...variants, second(first(scenario))] : variants
   }
 
-  #drawScenario(pair: readonly ResolvedOperation[], shape: readonly number[]): Scenario {
+  #drawScenario(pair: readonly ResolvedOperation[], shape: readonly number[]): ObjectScenario {
     this.#keys = { used: [], sharing: this.#pick([100, 100, 60, 0]) }
     const drawCalls = (operations: readonly ResolvedOperation[]): ScenarioCall[] => operations.map((operation) => this.#drawCall(operation))
     const drawAny = (preferred: readonly ResolvedOperation[]): ResolvedOperation =>
@@ -133,7 +133,11 @@ export class ScenarioGenerator {
     const clients = shape.map((length) => parallel.splice(0, length))
     const before = drawCalls(prefix)
     this.#keys = { ...this.#keys, sharing: Math.max(this.#keys.sharing, 80) }
-    return createScenario({ prefix: before, clients, suffix: this.#profile.hasFinalState && this.#random(3) === 0 ? [] : drawCalls(suffix) })
+    return createScenario({
+      prefix: before,
+      clients,
+      suffix: this.#profile.hasFinalState && this.#random(3) === 0 ? [] : drawCalls(suffix),
+    })
   }
 
   /** Draws operations whose results depend on the state. Those that leave it unchanged come first. */

@@ -7,21 +7,21 @@ import { type HistoryCall, listHistoryCalls } from './history.ts'
 import { findOrder } from './object-spec.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
-import { createScenario, encodeReplay, listCalls, type Scenario } from './scenario.ts'
+import { createScenario, encodeReplay, listCalls, type ObjectScenario } from './scenario.ts'
 import type { CallRecord } from './scenario-run.ts'
 import { OrderTrie, SequentialRun } from './sequential-runs.ts'
 import { checkWithSpec } from './spec-verdict.ts'
 import { describeHang, describeMismatch, listDirectSymptoms, type Symptom } from './symptoms.ts'
 
 /** A run with one of its symptoms. */
-export interface Failure {
+export interface ScenarioFailure {
   readonly execution: ScenarioExecution
   readonly symptom: Symptom
 }
 
 export class ScenarioJudge {
   /** The scenarios with a run that has too many orders to decide. */
-  readonly undecided: Set<Scenario> = new Set()
+  readonly undecided: Set<ObjectScenario> = new Set()
   /** The names of the fields that differ between runs of one order, and so are not compared. */
   readonly varyingFields: Set<string> = new Set()
   /** The symptoms that have not recurred. */
@@ -32,7 +32,7 @@ export class ScenarioJudge {
   readonly #executor: ScenarioExecutor
   readonly #profile: ObjectProfile
   /** The latest scenario, the key of its calls, and their sequential runs. Its variants with faults share them. */
-  #cache: { readonly scenario: Scenario; readonly key: string; readonly trie: OrderTrie } | undefined
+  #cache: { readonly scenario: ObjectScenario; readonly key: string; readonly trie: OrderTrie } | undefined
   #hasGeneratedValues = false
   #isConfirming = false
 
@@ -43,7 +43,7 @@ export class ScenarioJudge {
   }
 
   /** Returns the first symptom of a run that `isWanted` accepts. A wrong call does not hide the next, because it is then ignored. */
-  async findFailure(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<Failure | null> {
+  async findFailure(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<ScenarioFailure | null> {
     let symptom = listDirectSymptoms(execution).find(isWanted)
     for (const ignored = new Set<CallRecord>(); symptom === undefined; ) {
       const symptoms = await this.#compare(execution, listHistoryCalls(execution, this.#plan, this.#profile, ignored))
@@ -59,7 +59,7 @@ export class ScenarioJudge {
    * Returns whether a failure persists if the sequential runs are repeated to find generated values, blocked calls get more time, and its
    * schedule is replayed. Later runs keep the precaution that has dismissed a failure.
    */
-  async confirm({ execution, symptom }: Failure): Promise<boolean> {
+  async confirm({ execution, symptom }: ScenarioFailure): Promise<boolean> {
     const executor = this.#executor
     const persists = async (run: ScenarioExecution): Promise<boolean> =>
       (await this.findFailure(run, ({ text }) => text === symptom.text)) !== null
@@ -128,7 +128,7 @@ export class ScenarioJudge {
     return []
   }
 
-  #findTrie(scenario: Scenario): OrderTrie {
+  #findTrie(scenario: ObjectScenario): OrderTrie {
     if (this.#cache?.scenario === scenario) return this.#cache.trie
     const key = encodeReplay(createScenario({ prefix: listCalls(scenario) }))
     this.#cache = { scenario, key, trie: this.#cache?.key === key ? this.#cache.trie : new OrderTrie() }

@@ -37,7 +37,9 @@ describe.skipIf(redisSkipNote)(`operations on Redis${redisSkipNote}`, () => {
     const expire = () => advanceClock(61_000).then(async () => void remaining.add(await redis.get('old')))
     const setup = () => redis.del('n').then(() => redis.set('old', 1, 'EX', 60))
     const check = (hit: () => unknown) => listFindings({ setup, operations: { hit, expire }, schedules: 200 })
-    expect(await check(async () => redis.set('n', Number(await redis.get('n')) + 1, 'EX', 60))).toEqual(['hit | hit: key n.value differs at the end'])
+    expect(await check(async () => redis.set('n', Number(await redis.get('n')) + 1, 'EX', 60))).toEqual([
+      'hit | hit: key n.value differs at the end',
+    ])
     expect(await check(() => redis.multi().incr('n').expire('n', 60).exec())).toEqual([])
     expect([...remaining]).toEqual([null])
   })

@@ -41,7 +41,7 @@ const sharedNames = [
 ] as const
 
 /** The options of `checkRaces` for an object whose operations are listed. */
-export interface OperationsOptions<App, Entries> extends Pick<RaceOptions<App, never>, (typeof sharedNames)[number]> {
+export interface RaceOperationsOptions<App, Entries> extends Pick<RaceOptions<App, never>, (typeof sharedNames)[number]> {
   /** The operations from which scenarios are generated; at most 30. */
   readonly operations: RaceOperations<App, Entries>
   /**
@@ -66,14 +66,14 @@ export interface OperationsOptions<App, Entries> extends Pick<RaceOptions<App, n
 }
 
 /** The coverage of a search of `operations` that has only accepted findings. It is a sample, so `exhausted` is false. */
-export interface OperationsResult extends RaceSearchResult {
+export interface RaceOperationsResult extends RaceSearchResult {
   /** The number of generated scenarios. */
   readonly scenarios: number
   /** The names of the findings that `accept` matches. */
   readonly accepted: readonly string[]
 }
 
-export type GivenOperationsOptions = OperationsOptions<unknown, unknown>
+export type GivenOperationsOptions = RaceOperationsOptions<unknown, unknown>
 
 /** An operation with the values of its arguments. */
 export interface ResolvedOperation {

@@ -8,13 +8,13 @@ import { formatSchedule } from '../format-schedule.ts'
 import { formatDifference } from '../oracle/format-outcome.ts'
 import type { RaceFailure, RaceTimeline } from '../report.ts'
 import type { Execution, ScenarioExecution } from './executor.ts'
-import { type Finding, listFaults } from './findings.ts'
-import { encodeReplay, formatScenarioCall, type Scenario } from './scenario.ts'
+import { listFaults, type RaceFinding } from './findings.ts'
+import { encodeReplay, formatScenarioCall, type ObjectScenario } from './scenario.ts'
 import type { CallRecord } from './scenario-run.ts'
 import { formatOrder } from './sequential-runs.ts'
 
 /** A finding whose run has been repeated with source locations. */
-export interface LocatedFinding extends Finding {
+export interface LocatedFinding extends RaceFinding {
   /** The same for its closest sequential order. */
   readonly closest: Execution | undefined
   readonly hasRecurred: boolean
@@ -52,7 +52,7 @@ export function describeFindings(findings: readonly LocatedFinding[], notes: rea
 }
 
 /** Returns one line for each part of a scenario, and for each finding, without results. */
-export function outlineSearch(scenario: Scenario, findings: readonly Finding[]): string[] {
+export function outlineSearch(scenario: ObjectScenario, findings: readonly RaceFinding[]): string[] {
   const clients = scenario.clients.map((calls, index) => [`client ${index + 1}`, calls] as const)
   const parts = [['before', scenario.prefix] as const, ...clients, ['after', scenario.suffix] as const].filter(
     ([, calls]) => calls.length > 0,
@@ -70,7 +70,7 @@ function toTimeline(finding: LocatedFinding, notes: readonly string[]): RaceTime
   return { headline: name, cause: undefined, outcomes, notes, log: execution.log, replay: encodeFinding(finding), schedules }
 }
 
-function encodeFinding({ execution: { scenario, schedule } }: Finding): string {
+function encodeFinding({ execution: { scenario, schedule } }: RaceFinding): string {
   return encodeReplay(scenario, schedule)
 }
 

@@ -22,7 +22,7 @@ import type { RaceLogEntry, SchedulingStrategy } from '../scheduler/types.ts'
 import { adaptToDrivenRun, preferRunningCall } from '../search/strategies.ts'
 import { abortSignal, copyArgument } from './arguments.ts'
 import { isChained, requireComparable } from './results.ts'
-import { type CallbackFailure, formatScenarioCall, listArguments, maxClients, type Scenario, type ScenarioCall } from './scenario.ts'
+import { type CallbackFailure, formatScenarioCall, listArguments, maxClients, type ObjectScenario, type ScenarioCall } from './scenario.ts'
 import type { LoopWatchdog } from './watchdog.ts'
 
 /** A call that has started. */
@@ -141,7 +141,7 @@ export class ScenarioRun {
   #moment = 0
   #idleSteps = 0
   /** The scenario whose clients are running. */
-  #scenario: Scenario | undefined
+  #scenario: ObjectScenario | undefined
   /** The unfinished calls of `advanceClock`, the time that they lead to, and the timers that have fired for them. */
   readonly #advance: { readonly steps: Set<PendingStep>; targetMs: number; timers: number } = { steps: new Set(), targetMs: 0, timers: 0 }
   /** The error with which a result could not be copied. */
@@ -184,7 +184,7 @@ export class ScenarioRun {
   }
 
   /** Runs the clients until all have finished or are blocked. */
-  async runClients(scenario: Scenario, given: SchedulingStrategy): Promise<void> {
+  async runClients(scenario: ObjectScenario, given: SchedulingStrategy): Promise<void> {
     const { run } = this
     const strategy = adaptToDrivenRun(given, run)
     this.#scenario = scenario

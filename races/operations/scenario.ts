@@ -27,7 +27,7 @@ export interface CallbackFailure {
   readonly isImmediate: boolean
 }
 
-export interface Scenario {
+export interface ObjectScenario {
   readonly prefix: readonly ScenarioCall[]
   readonly clients: readonly (readonly ScenarioCall[])[]
   readonly suffix: readonly ScenarioCall[]
@@ -39,7 +39,7 @@ export interface Scenario {
 export const maxClients = 3
 
 /** Completes a scenario, drops its idle clients and numbers its calls. */
-export function createScenario(parts: Partial<Scenario>): Scenario {
+export function createScenario(parts: Partial<ObjectScenario>): ObjectScenario {
   const { prefix = [], clients = [], suffix = [], failures = [], hasEarlyTimers = false } = parts
   const busy = clients.filter((calls) => calls.length > 0)
   let id = 0
@@ -53,12 +53,12 @@ export function createScenario(parts: Partial<Scenario>): Scenario {
   }
 }
 
-export function listCalls({ prefix, clients, suffix }: Scenario): ScenarioCall[] {
+export function listCalls({ prefix, clients, suffix }: ObjectScenario): ScenarioCall[] {
   return [...prefix, ...clients.flat(), ...suffix]
 }
 
 /** Returns a scenario in which each call is replaced, or removed if `replace` returns no call for it. */
-export function mapCalls(scenario: Scenario, replace: (call: ScenarioCall) => ScenarioCall | readonly never[]): Scenario {
+export function mapCalls(scenario: ObjectScenario, replace: (call: ScenarioCall) => ScenarioCall | readonly never[]): ObjectScenario {
   const { prefix, clients, suffix } = scenario
   const replaceAll = (calls: readonly ScenarioCall[]): ScenarioCall[] => calls.flatMap(replace)
   return createScenario({ ...scenario, prefix: replaceAll(prefix), clients: clients.map(replaceAll), suffix: replaceAll(suffix) })
@@ -79,7 +79,7 @@ export function formatScenarioCall({ operation, args, id }: ScenarioCall): strin
 }
 
 /** Returns the replay string. Without a schedule, it identifies the scenario. */
-export function encodeReplay({ prefix, clients, suffix, failures, hasEarlyTimers }: Scenario, schedule = ''): string {
+export function encodeReplay({ prefix, clients, suffix, failures, hasEarlyTimers }: ObjectScenario, schedule = ''): string {
   const encodeCall = ({ operation, args, isAborted }: ScenarioCall): string =>
     `${escapeName(operation.name)}(${args.map((path) => path.join('-'))})${isAborted ? '!' : ''}`
   const parts = [prefix, ...clients, suffix].map((calls) => calls.map(encodeCall).join(''))
@@ -88,7 +88,7 @@ export function encodeReplay({ prefix, clients, suffix, failures, hasEarlyTimers
 }
 
 /** @throws UserError `bad-option` if the string is malformed, or names an operation or a value that the test lacks */
-export function decodeReplay(replay: string, operations: readonly ResolvedOperation[]): { scenario: Scenario; schedule: string } {
+export function decodeReplay(replay: string, operations: readonly ResolvedOperation[]): { scenario: ObjectScenario; schedule: string } {
   const text = String(replay).trim()
   const [, parts = '', faults = '', schedule = ''] = text.split(';')
   const decodeCall = ([, name = '', list = '', mark]: RegExpMatchArray): ScenarioCall => {

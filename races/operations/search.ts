@@ -15,13 +15,13 @@ import { ReplayStrategy } from '../search/replay-string.ts'
 import { runExclusively } from '../search-queue.ts'
 import { OperationsCoverage } from './coverage.ts'
 import { ScenarioExecutor } from './executor.ts'
-import { type Finding, FindingSet, isSameSymptom, listFaults } from './findings.ts'
+import { FindingSet, isSameSymptom, listFaults, type RaceFinding } from './findings.ts'
 import { type FaultOffers, ScenarioGenerator } from './generator.ts'
-import { type Failure, ScenarioJudge } from './judge.ts'
-import { type GivenOperationsOptions, type OperationsPlan, type OperationsResult, resolveOperationsOptions } from './options.ts'
+import { type ScenarioFailure, ScenarioJudge } from './judge.ts'
+import { type GivenOperationsOptions, type OperationsPlan, type RaceOperationsResult, resolveOperationsOptions } from './options.ts'
 import { createCall, ObjectProfile } from './profile.ts'
 import { describeFindings, type LocatedFinding, outlineSearch } from './report.ts'
-import { createScenario, decodeReplay, encodeReplay, type Scenario } from './scenario.ts'
+import { createScenario, decodeReplay, encodeReplay, type ObjectScenario } from './scenario.ts'
 import { type ShrinkCandidate, shrinkFailure } from './shrink.ts'
 import type { Symptom } from './symptoms.ts'
 
@@ -47,7 +47,7 @@ const maxReported = { triggers: 6, findings: 20 } as const
 const maxFailuresPerScenario = 12
 
 /** @param origins the files from which the project's packages are resolved */
-export function searchOperations(given: GivenOperationsOptions, origins: readonly string[]): Promise<OperationsResult | RaceFailure> {
+export function searchOperations(given: GivenOperationsOptions, origins: readonly string[]): Promise<RaceOperationsResult | RaceFailure> {
   const plan = withPrintedProgress('checkRaces', resolveOperationsOptions(given, origins))
   const replay = plan.replay === undefined ? undefined : decodeReplay(plan.replay, plan.operations)
   return runExclusively(async () => {
@@ -87,7 +87,9 @@ class OperationsSearch {
     this.#deadlineMs = elapsedMs() + (plan.timeMs ?? 1000 * (plan.seconds ?? Number.POSITIVE_INFINITY))
   }
 
-  async run(replay: { readonly scenario: Scenario; readonly schedule: string } | undefined): Promise<OperationsResult | RaceFailure> {
+  async run(
+    replay: { readonly scenario: ObjectScenario; readonly schedule: string } | undefined,
+  ): Promise<RaceOperationsResult | RaceFailure> {
     this.#executor.watchdog.describe(['The operations were running one at a time.'])
     // The first run opens connections, loads modules, and shows which I/O the object has.
     const prefix = this.#plan.operations.map((operation) => createCall(operation))
@@ -127,7 +129,7 @@ class OperationsSearch {
       this.#coverage.assumptions.add('The search stopped early; raise timeMs.')
   }
 
-  async #searchWithFaults(scenario: Scenario, stage: 'basic' | 'larger'): Promise<void> {
+  async #searchWithFaults(scenario: ObjectScenario, stage: 'basic' | 'larger'): Promise<void> {
     this.#executor.resetDate()
     const offers = await this.#searchScenario(scenario, stage)
     for (const variant of this.#generator.addFaults(scenario, offers, variantsPerScenario[stage])) {
@@ -138,7 +140,7 @@ class OperationsSearch {
   }
 
   /** Searches a scenario until it shows no new failure, and returns the faults that it could have. */
-  async #searchScenario(scenario: Scenario, depth: SearchDepth): Promise<FaultOffers> {
+  async #searchScenario(scenario: ObjectScenario, depth: SearchDepth): Promise<FaultOffers> {
     const offers: FaultOffers = { failures: [], hasTimer: false }
     if (this.#isOver()) return offers
     this.#announce(scenario)
@@ -147,7 +149,7 @@ class OperationsSearch {
     const repetition = (this.#repetitions.get(key) ?? 0) + 1
     this.#repetitions.set(key, repetition)
     const examined = new Set<string>()
-    const attempt = async (strategy: SchedulingStrategy): Promise<Failure | null> => {
+    const attempt = async (strategy: SchedulingStrategy): Promise<ScenarioFailure | null> => {
       const execution = await this.#executor.runScenario(scenario, strategy)
       this.#coverage.addExecution(execution)
       this.#reportProgress()
@@ -170,7 +172,7 @@ class OperationsSearch {
     return offers
   }
 
-  #countRuns({ clients }: Scenario, depth: SearchDepth): number {
+  #countRuns({ clients }: ObjectScenario, depth: SearchDepth): number {
     const { least, perStep, most } = runsPerScenario[depth]
     const steps = clients.flat().reduce((sum, { operation }) => sum + this.#profile.of(operation).steps, 0)
     // Most runs of a short scenario start a call between two microtasks, which rarely matters before a request to a server.
@@ -178,19 +180,19 @@ class OperationsSearch {
   }
 
   async #searchSchedules(
-    attempt: (strategy: SchedulingStrategy) => Promise<Failure | null>,
+    attempt: (strategy: SchedulingStrategy) => Promise<ScenarioFailure | null>,
     maxRuns: number,
     seed: number,
     isOver: () => boolean,
-  ): Promise<Failure | null> {
+  ): Promise<ScenarioFailure | null> {
     const usesServers = this.#executor.usesServers === true
     const { found } = await findFailure({ attempt, maxRuns, usesServers, isOver, seed: 1000 * this.#plan.seed + seed })
     return found?.failure ?? null
   }
 
-  async #reproduce({ scenario, needsSearch }: ShrinkCandidate, { execution, symptom }: Failure): Promise<Failure | null> {
+  async #reproduce({ scenario, needsSearch }: ShrinkCandidate, { execution, symptom }: ScenarioFailure): Promise<ScenarioFailure | null> {
     const isWanted = (other: Symptom): boolean => isSameSymptom(execution.scenario, symptom, scenario, other)
-    const attempt = async (strategy: SchedulingStrategy): Promise<Failure | null> =>
+    const attempt = async (strategy: SchedulingStrategy): Promise<ScenarioFailure | null> =>
       this.#judge.findFailure(await this.#executor.runScenario(scenario, strategy), isWanted)
     // A failure that is half shrunk has another name, which `accept` would not match.
     const isOver = (): boolean => this.#plan.accept === undefined && this.#isLate()
@@ -201,7 +203,7 @@ class OperationsSearch {
     return replayed ?? (needsSearch ? this.#searchSchedules(attempt, this.#countRuns(scenario, 'shrunk'), 0, isOver) : null)
   }
 
-  async #replay(scenario: Scenario, schedule: string): Promise<void> {
+  async #replay(scenario: ObjectScenario, schedule: string): Promise<void> {
     this.#announce(scenario)
     this.#coverage.scenarios++
     for (let failures = 0; failures < maxFailuresPerScenario; failures++) {
@@ -216,7 +218,7 @@ class OperationsSearch {
   }
 
   /** Repeats the run of a finding and its closest order, to record their source locations and results. */
-  async #locate(finding: Finding): Promise<LocatedFinding> {
+  async #locate(finding: RaceFinding): Promise<LocatedFinding> {
     const { scenario, schedule } = finding.execution
     const execution = await this.#executor.runScenario(scenario, new ReplayStrategy(schedule), { locates: true })
     const again = await this.#judge.findFailure(execution, ({ text }) => text === finding.symptom.text)
@@ -229,7 +231,7 @@ class OperationsSearch {
     }
   }
 
-  #announce(scenario: Scenario): void {
+  #announce(scenario: ObjectScenario): void {
     this.#executor.watchdog.describe(outlineSearch(scenario, this.#findings.unaccepted))
   }
 

@@ -1,11 +1,11 @@
 /** Reduces a failing scenario to fewer faults, fewer calls, less concurrency and simpler arguments. */
 import { shrinkProgram } from '../concurrent/program.ts'
-import type { Failure } from './judge.ts'
-import { createScenario, encodeReplay, listCalls, mapCalls, type Scenario, type ScenarioCall } from './scenario.ts'
+import type { ScenarioFailure } from './judge.ts'
+import { createScenario, encodeReplay, listCalls, mapCalls, type ObjectScenario, type ScenarioCall } from './scenario.ts'
 
 /** A scenario that is one step simpler. */
 export interface ShrinkCandidate {
-  readonly scenario: Scenario
+  readonly scenario: ObjectScenario
   /** Whether the clients have other steps, so that the failing schedule may no longer fit. */
   readonly needsSearch: boolean
 }
@@ -15,12 +15,12 @@ export interface ShrinkCandidate {
  * @param reproduce looks for the symptom of `current` in a candidate
  */
 export async function shrinkFailure(
-  failure: Failure,
-  reproduce: (candidate: ShrinkCandidate, current: Failure) => Promise<Failure | null>,
-): Promise<Failure> {
+  failure: ScenarioFailure,
+  reproduce: (candidate: ShrinkCandidate, current: ScenarioFailure) => Promise<ScenarioFailure | null>,
+): Promise<ScenarioFailure> {
   const tried = new Set([encodeReplay(failure.execution.scenario)])
   for (let current = failure; ; ) {
-    let simpler: Failure | null = null
+    let simpler: ScenarioFailure | null = null
     for (const candidate of listCandidates(current.execution.scenario)) {
       const key = encodeReplay(candidate.scenario)
       if (tried.has(key)) continue
@@ -34,8 +34,8 @@ export async function shrinkFailure(
 }
 
 /** Yields the candidates that take a single run first. */
-function* listCandidates(scenario: Scenario): Generator<ShrinkCandidate> {
-  const remove = (removed: ScenarioCall): Scenario => mapCalls(scenario, (call) => (call === removed ? [] : call))
+function* listCandidates(scenario: ObjectScenario): Generator<ShrinkCandidate> {
+  const remove = (removed: ScenarioCall): ObjectScenario => mapCalls(scenario, (call) => (call === removed ? [] : call))
   for (const call of scenario.suffix.toReversed()) yield { scenario: remove(call), needsSearch: false }
   for (const call of scenario.prefix) yield { scenario: remove(call), needsSearch: true }
   for (const simpler of removeFaults(scenario)) yield { scenario: simpler, needsSearch: true }
@@ -48,7 +48,7 @@ function* listCandidates(scenario: Scenario): Generator<ShrinkCandidate> {
   for (const simpler of simplifyArguments(scenario)) yield { scenario: simpler, needsSearch: false }
 }
 
-function* removeFaults(scenario: Scenario): Generator<Scenario> {
+function* removeFaults(scenario: ObjectScenario): Generator<ObjectScenario> {
   const { failures, clients } = scenario
   yield { ...scenario, hasEarlyTimers: false }
   for (const [index, failure] of failures.entries()) {
@@ -58,7 +58,7 @@ function* removeFaults(scenario: Scenario): Generator<Scenario> {
   for (const aborted of clients.flat()) yield mapCalls(scenario, (call) => (call === aborted ? { ...call, isAborted: false } : call))
 }
 
-function* reduceClients(scenario: Scenario): Generator<Scenario> {
+function* reduceClients(scenario: ObjectScenario): Generator<ObjectScenario> {
   const { prefix, clients, suffix } = scenario
   const count = clients.flat().length
   // Moving calls between clients would cost a search each, and leave the failure as large.
@@ -71,7 +71,7 @@ function* reduceClients(scenario: Scenario): Generator<Scenario> {
 }
 
 /** Simplifies each argument: first together with the equal arguments of other calls, since they may be one key, and then alone. */
-function* simplifyArguments(scenario: Scenario): Generator<Scenario> {
+function* simplifyArguments(scenario: ObjectScenario): Generator<ObjectScenario> {
   for (const owner of listCalls(scenario))
     for (const [position, domain] of owner.operation.domains.entries()) {
       const path = owner.args[position] ?? []

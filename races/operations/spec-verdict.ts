@@ -31,7 +31,11 @@ export function checkWithSpec(spec: Spec, execution: Execution, all: readonly Hi
     execution.calls.find(({ invokedAt }) => invokedAt === history[operation?.call ?? 0]?.time) as CallRecord
   const review = reviewHistory(events, spec)
   const { decision } = review.result
-  if (decision.verdict === 'violated') return { ...describeCall(findRecord(decision.failing, events), undefined, execution), explanation: `The history is not linearizable: ${decision.sentence}` }
+  if (decision.verdict === 'violated')
+    return {
+      ...describeCall(findRecord(decision.failing, events), undefined, execution),
+      explanation: `The history is not linearizable: ${decision.sentence}`,
+    }
   if (!isUnopposed(review.result) && decision.verdict === 'unknown')
     throw new Error(`checkRaces: a history is undecided: ${decision.reached}`)
 
@@ -43,7 +47,8 @@ export function checkWithSpec(spec: Spec, execution: Execution, all: readonly Hi
   const atTimeouts = timedOut.map((call) => toHistory(spec, [...calls, call], call.record.returnedAt))
   for (const history of [...[...pauses].map((at) => toHistory(spec, calls, at + 1)), ...atTimeouts]) {
     const stuck = blocking.findStuck(history)
-    if (stuck !== null) return { ...describeHang(findRecord(stuck, history)), explanation: `The specification ${spec.name} allows it to finish.` }
+    if (stuck !== null)
+      return { ...describeHang(findRecord(stuck, history)), explanation: `The specification ${spec.name} allows it to finish.` }
   }
   return review
 }

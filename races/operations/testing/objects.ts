@@ -1,15 +1,15 @@
 /** Small objects with planted bugs, and a short search for the tests of `operations`. */
-import { checkRaces, type OperationsOptions, RaceError } from '../../../api/races.ts'
+import { checkRaces, RaceError, type RaceOperationsOptions } from '../../../api/races.ts'
 
 /** Returns the error of a search that must find a race. */
-export async function expectRace<App, const Entries>(options: OperationsOptions<App, Entries>): Promise<RaceError> {
+export async function expectRace<App, const Entries>(options: RaceOperationsOptions<App, Entries>): Promise<RaceError> {
   const error = await checkRaces({ schedules: 300, ...options }).catch((thrown: unknown) => thrown)
   if (error instanceof RaceError) return error
   throw error instanceof Error ? error : new Error('no race was found')
 }
 
 /** Returns the sorted names of the findings. A warning rejects, so an empty list is a clean pass. */
-export async function listFindings<App, const Entries>(options: OperationsOptions<App, Entries>): Promise<string[]> {
+export async function listFindings<App, const Entries>(options: RaceOperationsOptions<App, Entries>): Promise<string[]> {
   try {
     await checkRaces({ schedules: 300, failOnWarning: true, ...options })
     return []
