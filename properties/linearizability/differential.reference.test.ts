@@ -25,6 +25,7 @@ describe.each(named)('the linearizability searches on a %s', (_, object) => {
 
   it('agree with brute force, and return valid witnesses and minimal cores', () => {
     const verdicts = { holds: 0, violated: 0, unknown: 0 }
+    let undecidedCores = 0
     fc.assert(
       fc.property(small, (operations) => {
         const found = isLinearizable(operations, spec, initial) ? 'holds' : 'violated'
@@ -39,7 +40,8 @@ describe.each(named)('the linearizability searches on a %s', (_, object) => {
             expectFirst(operations, first as Operation, object, initial)
           }
           if (decision.verdict === 'violated' && algorithm === 'general') {
-            expectMinimal(operations, decision.core, decision.failing as Operation, object, initial)
+            if (decision.isMinimal) expectMinimal(operations, decision.core, decision.failing as Operation, object, initial)
+            else undecidedCores++
           }
         }
         expect(streamed(operations, object, initial)).toBe(expected)
@@ -49,6 +51,7 @@ describe.each(named)('the linearizability searches on a %s', (_, object) => {
     )
     expect(verdicts.holds).toBeGreaterThan(numRuns / 20)
     expect(verdicts.violated).toBeGreaterThan(0)
+    expect(undecidedCores).toBeLessThanOrEqual(numRuns / 100)
   })
 })
 

@@ -226,7 +226,7 @@ function notesOf({ operations }: FileVerdict, { decision }: ConsistencyResult, {
       `This page shows ${count(shown)} of ${count(total)} operations${decision.verdict === 'violated' ? ', around the failing one' : ''}${keys < keysTotal ? `; ${count(keysTotal - keys)} of ${count(keysTotal)} keys are omitted` : ''}.`,
     )
   if (decision.verdict === 'violated' && decision.isMinimal === false)
-    notes.push('Finding the smallest conflict took too long: bold outlines mark the operations concurrent with the failing one.')
+    notes.push('Finding the smallest conflict took too long: some operations with bold outlines may not be part of it.')
   if (decision.verdict === 'violated' && decision.since !== undefined)
     notes.push(
       `The conflict starts after event ${decision.since.event}, when the possible states were ${decision.since.states.join(', ')}.`,

@@ -72,10 +72,10 @@ function findShortestViolation(
     ...(longest && { longest: longest.map(original) }),
   } as const
   if (best !== null) return { ...common, sentence: best.sentence, failing: original(best.failing), core: best.core.map(original) }
-  const { core, isMinimal } = findMinimalCore(spec, operations, last, initial, budget)
+  const { core, isShrunk, isMinimal } = findMinimalCore(spec, operations, last, initial, budget)
   return {
     ...common,
-    sentence: isMinimal ? explainCore(spec, core, last, initial, []) : explainWithoutCore(last, []),
+    sentence: isShrunk ? explainCore(spec, core, last, initial, []) : explainWithoutCore(last, []),
     failing: last,
     core,
     isMinimal,
