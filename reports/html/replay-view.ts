@@ -1,7 +1,8 @@
 /** Builds the report view for a replay on a real system. */
 import { formatCount } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
-import { describeVerdict, type RecordedRun } from '../../traces/document/recorded-run.ts'
+import type { RecordedRun } from '../../traces/document/recorded-run.ts'
+import { describeVerdict } from '../../traces/replay/show-run.ts'
 import type { ReplayView, ReportHeader, ReportSummary } from './document.ts'
 
 export function replayView({ target, verdict, reason, rows }: RecordedRun): ReplayView {
