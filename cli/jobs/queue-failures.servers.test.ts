@@ -290,7 +290,8 @@ suite(`submitters that end early${needs}`, () => {
     sweep.kill(signal)
     expect(await sweep.status).toBe(status)
     await worker.printed('cancelled a job because its submitter disconnected')
-    expect(await keysWithoutExpiry()).toEqual([])
+    // The worker prints this before it removes the job, which recreates the event stream until its next command.
+    await expect.poll(keysWithoutExpiry, { timeout: 30_000 }).toEqual([])
     expect(await launch(check).verdicts()).toEqual(['holds'])
     expect(existsSync(join(folder, 'began-4'))).toBe(false)
   })
