@@ -22,6 +22,8 @@ interface CompanionSettings {
   readonly seed: number
   readonly count: number
   readonly maxDepth: number
+  /** The work of the search and its walks at which both end with the limit `walks`; see `workPerSecond`. */
+  readonly maxWork?: number | undefined
 }
 
 /** The factor by which the states grow between two turns. */
@@ -80,7 +82,7 @@ export class SwarmCompanion implements Companion {
     // Only a walk on ordinary objects can check liveness cheaply.
     const canFindAny =
       given.done !== null || [...given.properties.values()].some((property) => !needsMachine(given) || !isLiveness(property))
-    this.dueAt = canFindAny ? engine.companionFrom.states : Number.POSITIVE_INFINITY
+    this.dueAt = canFindAny || settings.maxWork !== undefined ? engine.companionFrom.states : Number.POSITIVE_INFINITY
   }
 
   get seemsFinite(): boolean {
@@ -101,6 +103,8 @@ export class SwarmCompanion implements Companion {
       if (simulator.hasEnough) walks.copyFindings(findings, (kind) => kind !== 'sometimes' || findings.witness !== null)
       if (simulator.hasEnough || simulator.limit !== null) return { limit: simulator.limit, lassos: simulator.lassos }
     }
+    const { maxWork = Number.POSITIVE_INFINITY } = this.#settings
+    if (!position.isLast && estimateWork(position) + (walks?.swarm.work ?? 0) >= maxWork) return { limit: 'walks', lassos: [] }
     if (!position.isLast) this.#order(position)
     return { limit: null, lassos: [] }
   }

@@ -25,9 +25,18 @@ import { type LiveWalk, LiveWalker } from './live-walker.ts'
 import type { Member } from './members.ts'
 import type { Fractions } from './policy.ts'
 
-export function* swarm(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
+/** The work that a typical model does in a second of CPU time. Work is computed from counts alone, so it is the same on every machine. */
+export const workPerSecond = 50_000
+
+/** @param maxWork the work at which the walks end with the limit `walks` */
+export function* swarm(
+  search: Search,
+  options: WalkSearchOptions,
+  maxWork: number = Number.POSITIVE_INFINITY,
+): Generator<Progress, WalkExploration, void> {
   const walks = new Swarm(search, options)
-  yield* walks.run()
+  yield* walks.run(() => walks.work < maxWork)
+  if (walks.work >= maxWork && !walks.simulator.hasEnough) walks.simulator.limit ??= 'walks'
   return walks.simulator.close()
 }
 
