@@ -70,6 +70,38 @@ describe('a tier', () => {
   })
 })
 
+describe('a tier of a model with plain fields', () => {
+  /** Returns the number of lookups after which the cache is left, if the first `n` have `countMisses(n)` misses. */
+  function countCachedLookups(countMisses: (lookups: number) => number): number {
+    const host = { settings: defaultSettings, memo: { runs: 1e6 }, successors: { hasDirectGroup: true }, plainEvaluator: {} }
+    const tier = new Tier(new Tiers(true, host), 'actions')
+    const ignore = (): void => {}
+    let [lookups, misses] = [0, 0]
+    const lookUp = (): void => {
+      if (countMisses(++lookups) <= misses) return
+      misses++
+      tier.countMiss()
+    }
+    while (lookups < 100_000 && !tier.isDirect)
+      if (tier.isSampleDue()) tier.sample(lookUp, ignore, ignore)
+      else lookUp()
+    return lookups
+  }
+
+  it('keeps a cache whose miss rate is high but falls quickly', () => {
+    expect(countCachedLookups((n) => 3 * n ** 0.6)).toBe(100_000)
+  })
+
+  it('leaves a cache whose miss rate is steady or falls too slowly', () => {
+    expect(countCachedLookups((n) => n / 4)).toBeLessThan(1500)
+    expect(countCachedLookups((n) => n ** 0.9)).toBeLessThan(1500)
+  })
+
+  it('leaves a cache that always misses at its first review', () => {
+    expect(countCachedLookups((n) => n)).toBeLessThan(60)
+  })
+})
+
 describe('the cross-check', () => {
   const counters = (holds: (counts: readonly number[]) => boolean): Model =>
     defineModel({

@@ -3,7 +3,8 @@
  * of a search makes the same choices.
  *
  * A sample of the lookups is also evaluated directly and compared, which checks the cache. After every few samples, a tier reviews its miss
- * rate, and leaves the cache if that is too high. It tries the cache again at intervals that bound the work lost in such trials.
+ * rate, and leaves the cache if that is too high and, with plain fields, not falling fast enough. It tries the cache again at intervals that
+ * bound the work lost in such trials.
  *
  * A tier makes this choice for one model function, or for one group of actions or properties.
  */
@@ -50,7 +51,7 @@ interface TierCosts {
  */
 const modelCosts: TierCosts = { missCost: 12, missRateMax: 0.35, investmentRateMax: 0.6, investedRuns: 10_000 }
 const frontEndCosts: TierCosts = { missCost: 40, missRateMax: 0.03, investmentRateMax: 0.15, investedRuns: 10_000 }
-const plainCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.03, investedRuns: 1000 }
+const plainCosts: TierCosts = { missCost: 30, missRateMax: 0.03, investmentRateMax: 0.15, investedRuns: 1000 }
 /** The cost of adding an entry to a cache, without running the model. */
 const entryCost = 3
 /** The fraction of a cache hit that a hit counts for if it finds no enabled step. Such a hit saves only guards, and no effects. */
@@ -70,6 +71,33 @@ const wastefulMissRate = 0.75
 const backoffMax = 64
 /** The work in direct evaluation before a trial of the cache, as a multiple of the expected cost of the trial. */
 const [patienceMin, patienceMax] = [16, 64]
+
+/** The factor by which the number of lookups is assumed to grow when a miss rate is extrapolated. */
+const trendHorizon = 256
+
+/**
+ * Decides whether a cache is warming up. Its misses grow roughly as a power of its lookups (Heaps' law), whose exponent is the ratio of the
+ * current miss rate to the average one. That predicts the miss rate later in the search.
+ */
+class MissTrend {
+  #misses = 0
+  #lookups = 0
+  #wasPromising = true
+
+  /**
+   * Records the period between two reviews, and returns whether this period or the previous one predicts a miss rate of at most `target`.
+   * One period proves little: the first has no trend, and misses come in bursts as a search reaches new values.
+   */
+  recordPeriod(misses: number, lookups: number, target: number): boolean {
+    const missRate = misses / lookups
+    const exponent = this.#misses === 0 ? 1 : Math.min(1, (missRate * this.#lookups) / this.#misses)
+    const wasPromising = this.#wasPromising
+    this.#wasPromising = missRate * trendHorizon ** (exponent - 1) <= target
+    this.#misses += misses
+    this.#lookups += lookups
+    return missRate <= wastefulMissRate && (wasPromising || this.#wasPromising)
+  }
+}
 
 /** A cache that a tier may empty. */
 export interface ReleasableCache {
@@ -140,6 +168,7 @@ export class Tier {
   readonly #subject: TierSubject
   readonly #lookupWeight: number
   readonly #countLookups: () => number
+  readonly #trend: MissTrend = new MissTrend()
   #caches: ReleasableCache[] = []
   #trie: Trie | null = null
   #directRuns = 0
@@ -244,10 +273,11 @@ export class Tier {
     const lookups = Math.max(calls, this.#countLookups() - this.#lookupsBefore)
     const missRate = this.#misses / (lookups - (1 - emptyHitShare) * this.#emptyHits)
     const trialCost = (missCost * this.#misses * samplesPerReview) / this.#samples
+    const isWarmingUp = this.#tiers.costs === plainCosts && this.#trend.recordPeriod(this.#misses, lookups, missRateMax)
     this.#backoff = missRate * missCost < 1 ? Math.min(4 * this.#backoff, backoffMax) : 1
     this.#untilSample = this.#interval * this.#backoff
     this.#startPeriod()
-    if (this.#settings.tier === 'cached' || missRate <= missRateMax || this.#isInvestment(missRate)) {
+    if (this.#settings.tier === 'cached' || missRate <= missRateMax || isWarmingUp || this.#isInvestment(missRate)) {
       this.#patience = patienceMin
       return
     }
