@@ -3,6 +3,7 @@ import { memoryUsage } from 'node:process'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { cacheUsage } from '../../core/cache-usage.ts'
+import { findHeapCapacity } from '../../core/heap-limit.ts'
 
 export class MemoryGauge {
   /** The largest resident size measured so far, in bytes. */
@@ -41,15 +42,17 @@ export class MemoryGauge {
   }
 
   #measure(pendingBytes: number): number {
-    const heap = getHeapStatistics()
-    // Leave a fixed minimum, because a small heap can fill up between two checks.
-    const spare = Math.max(0.1 * heap.heap_size_limit, 128 * 2 ** 20)
     const freeInProcess = this.#limitBytes - this.residentBytes() - pendingBytes
-    const freeInHeap = heap.heap_size_limit - spare - heap.used_heap_size
+    // Young objects count too, because one collection can move them all to the old generation.
+    const freeInHeap = heapCapacity - spareHeapBytes - getHeapStatistics().used_heap_size
     if (Math.min(freeInProcess, freeInHeap) < 0) this.wasHeapFull = freeInProcess >= 0
     return Math.min(freeInProcess, freeInHeap)
   }
 }
+
+const heapCapacity = findHeapCapacity()
+/** The part of the heap that stays free. A small heap keeps a larger share, because it can fill up between two checks. */
+const spareHeapBytes = Math.max(0.1 * heapCapacity, Math.min(80 * 2 ** 20, heapCapacity / 2))
 
 /** The share of the limit that must remain free to avoid a collection. */
 const collectBelow = 0.1
