@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
-import { freeCores, usableCores } from './cores.ts'
+import { freeCores, readCpuQuota, usableCores } from './cores.ts'
 
 const all = availableParallelism()
 
@@ -29,12 +29,16 @@ it.each([
       mkdirSync(dirname(join(folder, name)), { recursive: true })
       writeFileSync(join(folder, name), text)
     }
-    expect(usableCores(folder, join(folder, 'self'))).toBe(cores)
+    expect(usableCores(readCpuQuota(folder, join(folder, 'self')))).toBe(cores)
   } finally {
     rmSync(folder, { recursive: true })
   }
 })
 
-it('a container keeps its cores as long as a busy host has that many idle', () => {
-  expect([freeCores(100 + all, 100), freeCores(100, 120)]).toEqual([usableCores(), 1])
+it('a container keeps its cores on a busy host, whether it has a quota or a set of cores', () => {
+  expect([freeCores(all, 500, all), freeCores(100 + all, 500, Number.POSITIVE_INFINITY)]).toEqual([all, all])
+})
+
+it('the load reduces the cores of a process that may use the whole machine', () => {
+  expect([0, all - 1, 500].map((load) => freeCores(all, load, Number.POSITIVE_INFINITY))).toEqual([all, 1, 1])
 })

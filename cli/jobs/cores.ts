@@ -7,12 +7,17 @@ import type { Io } from '../io.ts'
 import { formatBytes } from '../quantities.ts'
 import { addressSpaceLimit } from './address-space.ts'
 
+/** The number of cores, reduced to the CPU quota of the process. Node 20 ignores quotas and counts all cores of the host. */
+export function usableCores(quota: number = readCpuQuota()): number {
+  return Math.max(1, Math.floor(Math.min(availableParallelism(), quota)))
+}
+
 /**
- * The number of cores, reduced to the CPU quota of the process. Node 20 ignores quotas and counts all cores of the host.
+ * Returns the CPU quota of the process in cores, or infinity if it has none.
  * @param mount the mount point of the cgroup file system
  * @param membership the file that lists the cgroups of this process
  */
-export function usableCores(mount = '/sys/fs/cgroup', membership = '/proc/self/cgroup'): number {
+export function readCpuQuota(mount = '/sys/fs/cgroup', membership = '/proc/self/cgroup'): number {
   const groups = readText(membership)
   // cgroup v2 has one hierarchy and one file. v1 has a hierarchy per controller, and two files.
   const quotas = [
@@ -23,7 +28,7 @@ export function usableCores(mount = '/sys/fs/cgroup', membership = '/proc/self/c
   ]
   // An unlimited group has the quota `max` (v2) or -1 (v1).
   const limits = quotas.map(([quota, period]) => Number(quota) / Number(period)).filter((cores) => cores > 0)
-  return Math.max(1, Math.floor(Math.min(availableParallelism(), ...limits)))
+  return Math.min(...limits)
 }
 
 /**
@@ -44,10 +49,17 @@ function readText(file: string): string {
   }
 }
 
-/** Returns the number of usable cores that are idle according to the load average. At least 1. */
-export function freeCores(hostCores: number = cpus().length || availableParallelism(), load: number = loadavg()[0] as number): number {
-  // The load is that of the host, even in a container, so it is compared with all cores of the host.
-  return clamp(Math.round(hostCores - load), 1, usableCores())
+/**
+ * Returns the number of usable cores that are idle according to the load average, and at least 1. The load is that of the whole host, so it
+ * is ignored if the process has a quota or only some of the cores, as in a container.
+ */
+export function freeCores(
+  hostCores: number = cpus().length,
+  load: number = loadavg()[0] as number,
+  quota: number = readCpuQuota(),
+): number {
+  const cores = usableCores(quota)
+  return Number.isFinite(quota) || cores < hostCores ? cores : Math.max(1, Math.round(cores - load))
 }
 
 /**
