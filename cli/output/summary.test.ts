@@ -87,12 +87,23 @@ describe('the summary of a check', () => {
     )
   })
 
-  it('does not call the counts partial when only lassos were found', () => {
+  it('does not call the counts partial if a complete search found only lassos', () => {
     const trace = { ...stepless, loop: 0 }
     const violations = [{ property: 'stops', depth: 1, message: '', part: null, trace }]
-    expect(summary({ violations })).not.toContain('partial counts')
+    expect(summary({ violations, graphBytes: 64 })).not.toContain('partial counts')
     const { loop: _, ...path } = trace
     expect(summary({ violations: [{ ...violations[0], trace: path } as never] })).toContain('partial counts')
+  })
+
+  it.each(['bfs', 'swarm'] as const)('calls the counts partial if a lasso found by %s stopped the search', (strategy) => {
+    const violations = [{ property: 'stops', depth: 1, message: '', part: null, trace: { ...stepless, strategy, loop: 0 } }]
+    const actions = { crash: { taken: 0, enabled: 0 }, idle: { taken: 1, enabled: 1 } }
+    const walks = strategy === 'swarm' && { swarm: { walks: 2, steps: 9, longest: 5 } }
+    const text = summary({ violations, actions, ineffective: ['idle'], ...walks }, true)
+    expect(text).toContain('partial counts')
+    expect(text).not.toContain('never')
+    expect(text.includes('2 swarm walks took 9 steps, up to 5 each, and found the violation')).toBe(strategy === 'swarm')
+    expect(text.includes('not enabled so far')).toBe(strategy === 'bfs')
   })
 
   it('distinguishes "never enabled" from "not enabled so far"', () => {

@@ -10,6 +10,7 @@ import {
   formatConstants,
   isPlaceholder,
   isSearchSlot,
+  isWalkStrategy,
   livenessKinds,
   reportedFindings,
   statesSeen,
@@ -79,6 +80,15 @@ export interface SummaryOptions {
   readonly verbose?: boolean
 }
 
+/** Returns whether a search stopped before it had explored every state. */
+export function isPartial(result: CheckResult, maxViolations = 1): boolean {
+  const found = reportedFindings(result)
+  const paths = found.filter(({ trace }) => trace.loop === undefined)
+  // Only a complete search builds the liveness graph. Any other lasso comes from a walk or from the states explored so far.
+  const hasEarlyLasso = paths.length < found.length && result.graphBytes === 0
+  return result.limit !== null || isWalkStrategy(result.strategy) || paths.length >= maxViolations || hasEarlyLasso
+}
+
 /** Formats the verdict of each property, one line of statistics, and everything that qualifies the overall verdict. */
 export function summaryText(
   result: CheckResult,
@@ -87,9 +97,7 @@ export function summaryText(
   { maxViolations = 1, verbose = false }: SummaryOptions = {},
 ): string {
   const { width, colour } = printing
-  // Lassos are found after the exploration is complete, so they do not stop it early.
-  const early = reportedFindings(result).filter(({ trace }) => trace.loop === undefined)
-  const stopped = result.limit !== null || early.length >= maxViolations
+  const stopped = isPartial(result, maxViolations)
   const stoppedAtFinding = stopped && result.limit === null
   const render = (lines: readonly StyledText[], indent: number): string => {
     const wrapped = lines.flatMap((line) => wrap(line, { width, indent }))
@@ -97,9 +105,8 @@ export function summaryText(
   }
   const properties = propertyRows(result, width, stoppedAtFinding)
   // A search that stops at its first finding usually leaves actions unused, and the finding does not depend on them.
-  // The counts of an unfinished search omit the actions that only its walks have taken.
   // A bundled protocol has actions for all its designs, so some are always unused.
-  const isExpected = stoppedAtFinding || (stopped && result.swarm !== undefined) || program.model.spec.questions !== undefined
+  const isExpected = stoppedAtFinding || program.model.spec.questions !== undefined
   const unused = isExpected ? [] : unusedActionLines(result, stopped)
   // The probability of finding a bug qualifies only a search that found none.
   const guarantee = verbose || result.verdict !== 'violated' ? result.guarantee : null
@@ -231,6 +238,7 @@ function statisticsText(result: CheckResult): string {
 function qualifierLines(result: CheckResult, program: Program, stopped: boolean): StyledText[] {
   const { strategy, levels, terminal, outside, limit } = result
   const lines: string[] = []
+  const finding = result.witness === null ? 'violation' : 'witness'
   // Otherwise, the overall verdict names the limit.
   if (limit !== null && (result.verdict !== 'inconclusive' || result.reason !== null)) lines.push(limitReasons[limit](result))
   if (result.alikeBy !== null) lines.push(`states are deduplicated by ${result.alikeBy}; only the first with each value is explored`)
@@ -239,7 +247,8 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
   if (result.swarm !== undefined && stopped) {
     const { walks, steps, longest } = result.swarm
     const extent = `${plural(walks, 'swarm walk')} took ${plural(steps, 'step')}, up to ${formatCount(longest)} each`
-    lines.push(limit === null ? extent : `${extent}, and found no violation`)
+    const isFinder = reportedFindings(result).some(({ trace }) => trace.strategy === 'swarm')
+    lines.push(isFinder ? `${extent}, and found the ${finding}` : limit === null ? extent : `${extent}, and found no ${finding}`)
   }
   if (result.fewerWorkers !== undefined) lines.push(`${plural(result.workers, 'worker')} used: ${result.fewerWorkers}`)
   if (result.reduce?.status === 'applied') lines.push('steps that only remove a message were skipped (--reduce)')
@@ -256,8 +265,7 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
     lines.push(`still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${suggestBound(program)}`)
   if (limit === 'memory' && (strategy === 'random' || strategy === 'pct'))
     lines.push('these walks store every state; --strategy swarm stores none, and is faster on large models')
-  if (limit === null && stopped)
-    lines.push(`partial counts: the search stopped at the ${result.witness === null ? 'violation' : 'witness'}`)
+  if (limit === null && stopped) lines.push(`partial counts: the search stopped at the ${finding}`)
   return lines.map((line) => [span(line)])
 }
 
@@ -282,9 +290,17 @@ function levelsText(levels: readonly number[]): string {
 }
 
 /** Returns a remark if an action was never enabled or never changed the state, or else an empty string. */
-function remarkOnAction({ strategy, actions, ineffective }: CheckResult, name: string, stopped: boolean): string {
+function remarkOnAction({ strategy, actions, ineffective, swarm }: CheckResult, name: string, stopped: boolean): string {
+  // The counts of an unfinished search omit the steps that only its walks have taken.
+  if (stopped && swarm !== undefined) return ''
+  const idle = stopped ? 'without effect so far' : 'never changed the state'
   // PlusCal's `Terminating` stutters by design.
-  if (actions[name]?.enabled !== 0) return ineffective.includes(name) && name !== 'Terminating' ? 'never changed the state' : ''
+  if (actions[name]?.enabled !== 0) return ineffective.includes(name) && name !== 'Terminating' ? idle : ''
+  return describeUnusedAction(strategy, stopped)
+}
+
+/** Returns what a search shows about an action that it found enabled in no state. */
+export function describeUnusedAction(strategy: CheckResult['strategy'], stopped: boolean): string {
   // A simulation does not evaluate every guard in every state.
   return !storesStates(strategy) ? 'not taken so far' : stopped ? 'not enabled so far' : 'never enabled'
 }

@@ -72,8 +72,8 @@ describe('a lasso', () => {
     )
   })
 
-  it('is unchanged by minimization', () => {
-    expect(minimize(peterson, politeness)).toBe(politeness)
+  it('is unchanged by minimization if it is already minimal', () => {
+    expect(minimize(peterson, politeness)).toEqual({ ...politeness, part: null })
     const result = check(peterson, { bugs: ['after-you'], strategy: 'dfs', properties: ['process0GetsIn'] })
     const { value } = [...drain(minimizingResult(peterson, result))].at(-1) as { value: typeof result }
     expect(value.violations).toEqual(result.violations.map((violation) => ({ ...violation, trace: { ...violation.trace, part: null } })))

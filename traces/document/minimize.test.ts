@@ -1,12 +1,13 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { check, type Model, type ProgramOptions, type Violation } from '../../checker/index.ts'
+import { cell, check, defineModel, type Model, network, type ProgramOptions, type Violation } from '../../checker/index.ts'
+import { finish } from '../../core/generators.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { counters, election } from '../testing/models.ts'
-import { pathOf, walkTo } from '../testing/paths.ts'
+import { type NamedStep, pathOf, walkTo } from '../testing/paths.ts'
 import { randomModel } from '../testing/random-model.ts'
 import type { TraceDocument } from './format.ts'
-import { minimize, minimizing, minimizingResult } from './minimize.ts'
+import { minimize, minimizeFindings, minimizing, minimizingResult } from './minimize.ts'
 import { replay } from './replay.ts'
 
 /** Tests by plain replay whether a trace runs and establishes its claim. */
@@ -115,6 +116,99 @@ describe('a minimized counterexample', () => {
 })
 
 describe('minimization', () => {
+  it.each([
+    ['unordered', 1],
+    ['fifo', 1],
+    ['unordered', Number.POSITIVE_INFINITY],
+  ] as const)('follows renumbered messages through a network that is %s with %d duplicates', (order, duplicates) => {
+    const model = defineModel({
+      name: 'versions',
+      about: '',
+      state: () => ({
+        version: cell(0),
+        writes: cell(0),
+        seen: cell<number[]>([]),
+        net: network<number>({ nodes: 2, order, duplicates, drops: 1 }),
+      }),
+      actions: (on) => ({
+        skip: on.action({ then: (s) => void s.version++ }),
+        write: on.action({
+          then: (s) => {
+            s.writes++
+            s.net.send(0, 1, ++s.version)
+          },
+        }),
+        receive: on.receive('net', { then: (s, _to, version) => void s.seen.push(version) }),
+      }),
+      properties: (on) => ({
+        once: on.always(
+          '',
+          (s) =>
+            s.seen.length < 2 ||
+            s.seen.some((version) => version !== s.version) ||
+            s.writes < 2 ||
+            s.net.pending(1).some(({ message }) => message < s.version),
+        ),
+      }),
+    })
+    const buildTrace = (skips: number): TraceDocument => {
+      const handle = (action: string, nth: number): NamedStep => [action, order === 'fifo' ? [1, 0] : 1, { from: 0, message: skips + nth }]
+      return pathOf(model, { property: 'once' }, [
+        ...Array.from({ length: skips }, (): NamedStep => ['skip']),
+        ['write'],
+        ['write'],
+        handle('drop', 1),
+        ...(duplicates === 1 ? [handle('duplicate', 2)] : []),
+        handle('receive', 2),
+        handle('receive', 2),
+      ])
+    }
+    expect(minimize(model, buildTrace(1)).steps).toEqual(buildTrace(0).steps)
+  })
+
+  it('follows a renumbered message that is kept in a cell', () => {
+    const model = defineModel({
+      name: 'mail',
+      about: '',
+      state: () => ({ version: cell(0), mail: cell<{ version: number }[]>([]), isRead: cell<boolean>(false) }),
+      actions: (on) => ({
+        write: on.action({ then: (s) => void s.mail.push({ version: ++s.version }) }),
+        read: on.action({ over: (s) => s.mail, then: (s) => void Object.assign(s, { isRead: true }) }),
+      }),
+      properties: (on) => ({ unread: on.always('', (s) => !s.isRead) }),
+    })
+    const trace = pathOf(model, { property: 'unread' }, [['write'], ['write'], ['write'], ['read', { version: 3 }]])
+    expect(minimize(model, trace).steps.map(({ args }) => args)).toEqual([[], [{ version: 1 }]])
+  })
+
+  it('rejects a candidate in which the model throws', () => {
+    const model = defineModel({
+      name: 'fragile',
+      about: '',
+      state: () => ({ opened: cell(0), used: cell(0) }),
+      actions: (on) => ({
+        open: on.action({ then: (s) => void s.opened++ }),
+        use: on.action({
+          then: (s) => {
+            if (s.opened === 0) throw new Error('not open')
+            s.used++
+          },
+        }),
+      }),
+      properties: (on) => ({ unused: on.always('', (s) => s.used === 0) }),
+    })
+    const trace = pathOf(model, { property: 'unused' }, [['open'], ['open'], ['use']])
+    expect(minimize(model, trace).steps).toEqual(trace.steps.slice(1))
+  })
+
+  it('returns a valid counterexample that is not called minimal if the budget runs out', () => {
+    const found = check(election, { constants: { duplicates: 20 }, bugs: ['votes-twice'], strategy: 'random' })
+    const { result, isMinimal } = finish(minimizeFindings(election, found, 5))
+    expect(isMinimal).toBe(false)
+    expect(establishesClaim(election, (result.violations[0] as Violation).trace)).toBe(true)
+    expect(finish(minimizeFindings(election, found)).isMinimal).toBe(true)
+  })
+
   it('throws if the trace does not violate its property', () => {
     const trace = pathOf(election, { property: 'oneLeader' }, [['timeout', 0]])
     expect(() => minimize(election, trace)).toThrow(
