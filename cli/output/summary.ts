@@ -172,7 +172,7 @@ const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
   depth: ({ depth }) => `paths were truncated at the depth limit (${formatSteps(depth)})`,
   time: () => 'time limit reached',
   memory: () => 'memory limit reached',
-  walks: ({ walks }) => `${plural(walks ?? 0, 'random walk')} cannot prove a property`,
+  walks: ({ walks }) => (walks === null ? "the sample's budget was spent" : `${plural(walks, 'random walk')} cannot prove a property`),
   interrupted: () => 'interrupted',
 }
 
