@@ -11,7 +11,7 @@ import {
 } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { minimizingResult } from '../../traces/document/minimize.ts'
+import { minimizationLimits, minimizeFindings, needsMinimization } from '../../traces/document/minimize.ts'
 import type { DriverSession, SimulationRunner } from '../../traces/drivers/session.ts'
 import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
@@ -36,9 +36,6 @@ interface SearchRequest extends CheckRequest {
 
 /** The number of generated states up to which start-up takes longer than the search. */
 const smallSearchMax = 200
-
-/** The time limit for minimization, which is quadratic in the length of a trace. */
-const minimizeTimeoutMs = 10_000
 
 /**
  * Runs a check and, if requested or by the strategy's default, minimizes its traces.
@@ -83,18 +80,16 @@ export async function search(
       progress.report(counts)
     })
     const found = reportedFindings(result)
-    const { minimize = found.some(({ trace }) => trace.strategy !== 'bfs') } = request
+    const { minimize = needsMinimization(result) } = request
     if (!minimize || found.length === 0 || interruption.signal.aborted) return { result, minimal: null }
-    let stopped = false
     const now = clock(io)
     const started = now()
-    const end = started + minimizeTimeoutMs
-    const minimized = await runInSlices(minimizingResult(model, result), (left) => {
+    const end = started + minimizationLimits.timeMs
+    const { result: minimized, isMinimal } = await runInSlices(minimizeFindings(model, result), (left) => {
       progress.show(`minimizing the counterexample: ${plural(left, 'step')} left`)
-      stopped = interruption.signal.aborted || now() > end
-      return stopped ? 'stop' : undefined
+      return interruption.signal.aborted || now() > end ? 'stop' : undefined
     })
-    return { result: { ...minimized, seconds: result.seconds + (now() - started) / 1000 }, minimal: !stopped }
+    return { result: { ...minimized, seconds: result.seconds + (now() - started) / 1000 }, minimal: isMinimal }
   } finally {
     progress.clear()
     interruption.end()

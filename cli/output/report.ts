@@ -44,8 +44,7 @@ export function reportText(result: CheckResult, instance: Program, context: Repo
   const parts = [[verdictText(result, printing), ...urgentText].join(''), ...(anomalies === undefined ? [] : [anomalies])]
   for (const [i, { trace, part }] of found.entries()) {
     const number = found.length > 1 ? `counterexample ${i + 1} of ${found.length}\n\n` : ''
-    // Lassos are not minimized.
-    const note = `${trace.loop === undefined ? minimalNote(minimal) : ''}${describeOrigin(result, trace)}`
+    const note = `${minimalNote(minimal)}${describeOrigin(result, trace)}`
     parts.push(`${number}${drawTrace(instance.model, { ...trace, part }, context)}${note}`)
   }
   parts.push(summaryText({ ...result, warnings }, instance, printing, { maxViolations: request.maxViolations, verbose }))
