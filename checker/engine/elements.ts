@@ -45,6 +45,15 @@ export interface ExpandedShape extends StateShape {
   readonly modelSlotCount: number
   /** Extends a symmetry over the model's slots to the element slots. */
   readonly withElements: (symmetry: Symmetry) => Symmetry
+  /** The layout of each split field, indexed by its own slot. It is absent unless `splitFields` has been applied. */
+  readonly splits?: readonly (SplitField | undefined)[]
+}
+
+/** A plain field whose members have consecutive slots of their own, in the order of `keys`. */
+export interface SplitField {
+  readonly isArray: boolean
+  readonly keys: readonly string[]
+  readonly firstSlot: number
 }
 
 /** Adds a boolean slot for each declared element of each set. The model's functions still see whole sets. */

@@ -31,16 +31,18 @@ import { inferNetworkSymmetry } from './network-symmetry.ts'
 import { ObsoleteMessages } from './obsolete-messages.ts'
 import { PlainEvaluator } from './plain-evaluator.ts'
 import { SlotValues } from './slot-values.ts'
-import { splitArrays } from './split-arrays.ts'
+import { splitFields } from './split-fields.ts'
 import { Successors } from './successors.ts'
 
 export interface MachineOptions {
   readonly checkPurity: boolean
   readonly memoize: boolean
   readonly settings?: EngineSettings
-  /** Enables `splitArrays`. The caller must then read states through `record`, not slot by slot. */
+  /** Enables `splitFields`. The caller must then read states through `record`, not slot by slot. */
   readonly splitsArrays?: boolean
-  /** Whether the caller uses neither the model's symmetry nor its view, which would rule out `splitArrays`. */
+  /** Whether `splitsArrays` applies to records too. The checkpoints of versions up to 0.4.0 hold them whole. */
+  readonly splitsRecords?: boolean | undefined
+  /** Whether the caller uses neither the model's symmetry nor its view, which would rule out `splitFields`. */
   readonly ignoresSymmetry?: boolean
   /** Enables `IdleSteps`. The caller must discard its results if the model reads the messages of an unordered network. */
   readonly skipsIdleSteps?: boolean
@@ -73,6 +75,8 @@ export class Machine {
   readonly memoizes: boolean
   /** Whether the caller uses neither the model's symmetry nor its view; see `MachineOptions`. */
   readonly ignoresSymmetry: boolean
+  /** Whether records are split if arrays are; see `MachineOptions`. */
+  readonly splitsRecords: boolean
   readonly #lookups: Lookup[] = []
   readonly #shape: ExpandedShape
   /** The state object of the predicate that is running on a working copy. */
@@ -84,15 +88,17 @@ export class Machine {
       memoize,
       settings = defaultSettings,
       splitsArrays = false,
+      splitsRecords = false,
       ignoresSymmetry = false,
       skipsIdleSteps = false,
     } = options
     this.given = given
     this.settings = settings
     this.ignoresSymmetry = ignoresSymmetry
+    this.splitsRecords = splitsRecords
     // Symmetries and views are defined on the model's own slots.
     const usesModelSlots = !ignoresSymmetry && (given.symmetry !== null || given.alikeBy !== null)
-    const shape = splitsArrays && !usesModelSlots ? splitArrays(expandSets(given.shape)) : expandSets(given.shape)
+    const shape = splitsArrays && !usesModelSlots ? splitFields(expandSets(given.shape), splitsRecords) : expandSets(given.shape)
     this.#shape = options.adaptShape?.(shape) ?? shape
     const { symmetry } = given
     const program = {

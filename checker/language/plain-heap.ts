@@ -17,7 +17,7 @@ import { shareUnchangedObjects } from '../values/unchanged-objects.ts'
 import { calls, fail, rethrow, verifyAfterCall } from './call.ts'
 import type { SlotAccess, TermAccess } from './collections.ts'
 import { type BoundaryRules, SlotBoundary } from './slot-boundary.ts'
-import { watchArray } from './watched-array.ts'
+import { watchField } from './watched-field.ts'
 
 /** The value of a field that shares no object with others. Guards and properties use it in turn for as long as the field keeps its term. */
 interface SharedCopy {
@@ -99,7 +99,7 @@ interface LoadedField extends FieldValue {
   readonly slot: number
   readonly term: number
   value: unknown
-  /** The result of `watchArray` that the function gets in place of the value. */
+  /** The result of `watchField` that the function gets in place of the value. */
   watched: object | null
 }
 
@@ -141,8 +141,8 @@ export class PlainHeap implements FieldOwner {
     if (this.workingCopy !== null) return this.workingCopy[this.fields.names[slot] as string]
     const loaded = this.#loaded[slot]
     if (loaded !== undefined) return loaded.watched ?? loaded.value
-    const array = this.step === null && calls.current?.isNative === false ? (this.#access.openArray?.(slot) ?? noTerm) : noTerm
-    const term = array === noTerm ? this.#access.get(slot) : array
+    const split = this.step === null && calls.current?.isNative === false ? (this.#access.openSplit?.(slot) ?? noTerm) : noTerm
+    const term = split === noTerm ? this.#access.get(slot) : split
     if (term < 0) return this.forms.terms.primitives[~term]
     try {
       if (this.slots.isInEffect) this.#load(slot, term)
@@ -152,7 +152,7 @@ export class PlainHeap implements FieldOwner {
       rethrow(error)
     }
     const field = this.#loaded[slot] as LoadedField
-    if (array !== noTerm) field.watched = watchArray(field.value as unknown[], slot, this.#access)
+    if (split !== noTerm) field.watched = watchField(field.value as object, slot, this.#access)
     return field.watched ?? field.value
   }
 
@@ -174,6 +174,7 @@ export class PlainHeap implements FieldOwner {
 
   /** Whether an effect got an object from a plain field or, after `commit`, stored it in one. */
   holds(value: object): boolean {
+    if (this.#loaded.some((field) => field?.watched === value)) return true
     return this.#decoder?.objects.includes(value) === true || this.fields.registry.constants.has(value)
   }
 

@@ -6,7 +6,7 @@
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Json } from '../../../core/json.ts'
 import type { ExpandedShape } from '../../engine/elements.ts'
-import { adaptTerms } from '../../engine/split-arrays.ts'
+import { adaptTerms } from '../../engine/split-fields.ts'
 import type { TermAccess } from '../../language/collections.ts'
 import { type FieldJoiner, joinedTag } from '../../language/joined-fields.ts'
 import type { PlainFields } from '../../language/plain-heap.ts'
