@@ -44,7 +44,7 @@ export type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts
 export type HistoryOrRecorder = History | { readonly history: History }
 
 /**
- * Asserts that every property of the model holds.
+ * Asserts that every property of the model holds. With `requireExhaustive: false`, an accepted sample passes too.
  *
  * @example
  * assertHolds(raft, { constants: { servers: 2 } })

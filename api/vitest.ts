@@ -39,7 +39,8 @@ export type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts
 declare module 'vitest' {
   interface CounterpointMatchers {
     /**
-     * Asserts that every property of the model holds. Fails if a limit stops the search.
+     * Asserts that every property of the model holds. Fails if a limit stops the search. With `requireExhaustive: false`, an accepted
+     * sample passes too.
      *
      * @example
      * expect(raft).toHold({ constants: { servers: 2 } })

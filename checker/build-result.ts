@@ -8,12 +8,14 @@ import type { Liveness } from './liveness/decide.ts'
 import { confirmLasso, lassoTrace } from './liveness/lasso-trace.ts'
 import { findMisspeltFields } from './misspelt.ts'
 import { findRedundantFields } from './redundancy.ts'
+import { budgetLimit } from './sample.ts'
 import { countDistinctValues } from './search/distinct-values.ts'
 import type { SearchFinding } from './search/findings.ts'
 import type { Limit, PropertyResult, Verdict, Violation } from './search/result.ts'
 import type { Exploration, Search } from './search/search.ts'
 import { firstBoundaryExit, type SearchProvenance, stepOf, traceOf } from './search/traces.ts'
 import { growingSlots } from './strategies/growth.ts'
+import { isTriggerName } from './triggers.ts'
 
 export function buildResult(
   instance: Program,
@@ -103,7 +105,7 @@ function safetyResults(
   const { space, findings } = search
   const instance = space.machine.program
   const named = [...instance.properties].flatMap(([name, property]) =>
-    isLiveness(property) ? [] : [{ name, kind: property.kind, sentence: property.sentence }],
+    isLiveness(property) || isTriggerName(name) ? [] : [{ name, kind: property.kind, sentence: property.sentence }],
   )
   const notFound: VerdictWithMessage = { verdict: complete ? 'holds' : 'inconclusive', message: null }
   const deadlock = { name: deadlockProperty, kind: 'deadlock' as const, sentence: deadlockSentence }
@@ -204,6 +206,7 @@ function explainNoFairExecution(staying: boolean): string {
 
 function explainUndecided({ reduction }: Search, strategy: Strategy, limit: Limit | null): string {
   if (isWalkStrategy(strategy)) return 'undecided: the walks found no counterexample; use bfs or dfs to decide liveness'
+  if (limit === budgetLimit) return 'undecided: the sample has no counterexample'
   if (limit === 'interrupted') return 'undecided: liveness needs the full state space, and the search was interrupted'
   if (limit !== null) return `undecided: liveness needs the full state space, and the search reached its limit on ${limit}`
   if (reduction !== undefined) return 'undecided: symmetry cannot decide liveness; check without symmetry'

@@ -46,7 +46,7 @@ describe('planSearch', () => {
   it.each<[ProgramName, string, CheckOptions, summary: string, downgrades: Downgrade['option'][]]>([
     ['safety', 'no options', {}, 'bfs none memory 1', []],
     ['safety', 'workers', { workers: 4 }, 'bfs none memory 4', []],
-    ['safety', 'walk options', { seed: 1, walks: 2, bugDepth: 3 }, 'bfs none memory 1', ['seed', 'walks', 'bugDepth']],
+    ['safety', 'walk options', { seed: 1, walks: 2, bugDepth: 3 }, 'bfs none memory 1', ['walks', 'bugDepth']],
     ['safety', 'a witness and maxViolations', { witness: 'safe', maxViolations: 2 }, 'bfs none memory 1', ['maxViolations']],
     ['safety', 'dfs and workers', { strategy: 'dfs', workers: 4 }, 'dfs none memory 1', ['workers']],
     ['safety', 'symmetry and workers', { symmetry: true, workers: 4 }, 'bfs symmetry memory 4', []],

@@ -16,6 +16,7 @@ import type { Strategy } from './language/trace.ts'
 import type { ReducePlan } from './search/network-watch.ts'
 import { settingsOf } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
+import { workPerSecond } from './swarm/swarm.ts'
 
 export interface SearchPlan {
   readonly strategy: Strategy
@@ -23,6 +24,8 @@ export interface SearchPlan {
   readonly walks: WalkSettings | null
   /** The swarm walks that accompany a long breadth-first search, or `null` if there are none. */
   readonly companion: WalkSettings | null
+  /** The work after which the search and its companion end as a sample, or `null` if the search must be exhaustive. */
+  readonly sampleWork: number | null
   readonly reduction: ReductionPlan
   /** Whether the search skips idle steps. This combines with symmetry. */
   readonly reduce: ReducePlan
@@ -124,11 +127,18 @@ export function planSearch(program: Program, options: PlanOptions, context: Plan
   const { reduce, reduceDropped } = planReduce(program, strategy, options, context)
   const workers = requireWhole('workers', options.workers ?? 1, 1)
   const singleThreaded = explainSingleThread(program, strategy, reduction, options, context)
-  const downgrades = listDowngrades(program, options, { strategy, bestStorage, symmetryDropped, reduceDropped, singleThreaded }, context)
+  const companion = planCompanion(program, options)
+  const downgrades = listDowngrades(
+    program,
+    options,
+    { strategy, companion, bestStorage, symmetryDropped, reduceDropped, singleThreaded },
+    context,
+  )
   return {
     strategy,
     walks,
-    companion: planCompanion(program, options),
+    companion,
+    sampleWork: planSample(options, companion),
     reduction,
     reduce,
     storage,
@@ -140,6 +150,7 @@ export function planSearch(program: Program, options: PlanOptions, context: Plan
 /** The decisions of `planSearch` that the option rules depend on. Each string is a reason. */
 interface Decisions {
   readonly strategy: Strategy
+  readonly companion: WalkSettings | null
   /** The storage that the search would use if its journal could be read back. */
   readonly bestStorage: StoragePlan
   readonly symmetryDropped: string | false
@@ -156,14 +167,14 @@ type OptionRule = readonly [option: Downgrade['option'], label: Downgrade['label
 /** Applies the option rules. Their order is the order of the warnings. */
 function listDowngrades(program: Program, options: PlanOptions, decisions: Decisions, context: PlanContext): Downgrade[] {
   const { seed, walks, bugDepth, maxViolations = 1, witness, fairness, minimize, workers = 1 } = options
-  const { strategy, bestStorage, symmetryDropped, reduceDropped, singleThreaded } = decisions
+  const { strategy, companion, bestStorage, symmetryDropped, reduceDropped, singleThreaded } = decisions
   const { workerShortage = false, declaresFairness = () => true } = context
   const view = program.alikeBy
   const requires = (...strategies: readonly Strategy[]): string | false =>
     !strategies.includes(strategy) &&
     `it applies only to the ${strategies.length > 1 ? 'strategies' : 'strategy'} ${strategies.join(', ').replace(/, (?=\w+$)/, ' and ')}, not to ${strategy}`
   const rules: readonly OptionRule[] = [
-    ['seed', '--seed', seed !== undefined && requires('random', 'pct', 'simulate', 'swarm')],
+    ['seed', '--seed', seed !== undefined && companion === null && requires('random', 'pct', 'simulate', 'swarm')],
     ['walks', '--walks', walks !== undefined && requires('random', 'pct', 'simulate', 'swarm')],
     ['bugDepth', '--bug-depth (bugDepth)', bugDepth !== undefined && requires('pct')],
     [
@@ -229,10 +240,39 @@ export function planWalks({ strategy = 'bfs', ...options }: CheckOptions): WalkS
   }
 }
 
-function planCompanion({ model, constants }: Program, { strategy, maxViolations = 1, maxDepth }: CheckOptions): WalkSettings | null {
+function planCompanion({ model, constants }: Program, options: CheckOptions): WalkSettings | null {
+  const { strategy, seed = swarmDefaults.seed, maxViolations = 1, maxDepth } = options
   // A list of several violations is ordered by depth, and a specification with hooks observes the search itself.
   if (strategy !== undefined || maxViolations > 1 || model.spec.searchHooks?.(constants) !== undefined) return null
-  return { ...swarmDefaults, count: unlimitedWalks, maxDepth: Math.min(maxDepth ?? Number.POSITIVE_INFINITY, swarmDefaults.maxDepth) }
+  return {
+    ...swarmDefaults,
+    seed: requireWhole('seed', seed, Number.MIN_SAFE_INTEGER),
+    count: unlimitedWalks,
+    maxDepth: Math.min(maxDepth ?? Number.POSITIVE_INFINITY, swarmDefaults.maxDepth),
+  }
+}
+
+const sampleLabel = '--no-require-exhaustive (requireExhaustive: false)'
+
+/**
+ * Rejects the options with which no model can be sampled. Only the default search has a budget, and a checkpoint does not record its walks.
+ * @throws UserError `bad-option`
+ */
+export function rejectSampleConflicts({ requireExhaustive, strategy, maxViolations = 1, journal }: CheckOptions): void {
+  if (requireExhaustive !== false) return
+  if (strategy !== undefined) throw badOption(`${sampleLabel} requires the default search; remove the strategy ${strategy}`)
+  if (maxViolations > 1) throw badOption(`${sampleLabel} stops at the first violation; remove --max-violations (maxViolations)`)
+  if (journal !== undefined) throw badOption(`${sampleLabel} cannot be combined with checkpoints; remove one of them`)
+}
+
+function planSample(options: CheckOptions, companion: WalkSettings | null): number | null {
+  if (options.requireExhaustive !== false) return null
+  rejectSampleConflicts(options)
+  if (companion === null)
+    throw badOption(
+      `${sampleLabel} cannot sample a specification that observes its search, as with TLCGet or a POSTCONDITION; remove the option`,
+    )
+  return settingsOf(options).sampleSeconds * workPerSecond
 }
 
 function planReduction(

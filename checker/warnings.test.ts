@@ -40,7 +40,7 @@ const warningsOf = (options: CheckOptions): readonly string[] => check(model, { 
 
 describe('options', () => {
   it.each<[CheckOptions, RegExp]>([
-    [{ seed: 7 }, /^--seed has no effect: .* not to bfs\.$/],
+    [{ strategy: 'bfs', seed: 7 }, /^--seed has no effect: .* not to bfs\.$/],
     [{ strategy: 'dfs', seed: 7 }, /^--seed has no effect: .* not to dfs\.$/],
     [{ walks: 3 }, /^--walks has no effect/],
     [{ bugDepth: 2 }, /^--bug-depth \(bugDepth\) has no effect/],

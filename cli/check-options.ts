@@ -51,6 +51,10 @@ export const searchOptions: OptionTable<SearchFlags> = {
     'bfs and dfs are exhaustive, and bfs finds shortest traces; swarm, random, pct and simulate take random walks, and swarm finds deep bugs best (default: bfs, joined by swarm if it takes long)',
     oneOf('bfs', 'dfs', 'random', 'pct', 'simulate', 'swarm'),
   ),
+  requireExhaustive: search(
+    '--no-require-exhaustive',
+    'end the default search after a counted budget of about 30 s, and exit with status 0 if this sample has no violation and witnesses every `sometimes` property',
+  ),
   seed: search('--seed <n>', `seed for random walks (default: ${walkDefaults.seed})`, integer(Number.MIN_SAFE_INTEGER)),
   walks: search(
     '--walks <n>',

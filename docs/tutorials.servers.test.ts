@@ -10,7 +10,7 @@ import { applyDiffs, type CodeBlock, readCodeBlocks, replaceInFile, saveFiles } 
 /** A reader's project, which starts with the files that the tutorial's code fences name. */
 class TutorialProject {
   readonly blocks: readonly CodeBlock[]
-  readonly #folder: string = createProject(['@electric-sql/pglite', 'fast-check'])
+  readonly #folder: string = createProject(['@electric-sql/pglite', 'fast-check', 'tsx'])
 
   constructor(page: string) {
     this.blocks = readCodeBlocks(`tutorial/${page}`)
@@ -58,8 +58,8 @@ class TutorialProject {
   }
 
   /** Returns the output without the indentation that the reporter adds. */
-  runTests(status: number): string {
-    return trimLines(this.#runNode(['--test', '--test-reporter=spec'], status))
+  runTests(status: number, ...args: readonly string[]): string {
+    return trimLines(this.#runNode(['--test', '--test-reporter=spec', ...args], status))
   }
 
   #runNode(args: readonly string[], expectedStatus: number): string {
@@ -111,6 +111,11 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => void>> = 
     applyDiffs(project.listBlocks('Reject old epochs'), project.pathOf('replica-group.ts'))
     project.compareTranscripts('Reject old epochs', 0)
     project.compareTranscripts('Add workers and disk', 3, 0)
+
+    // No other test spends the whole budget of a sample.
+    applyDiffs(project.listBlocks('Accept a sample in CI'), project.pathOf('replica-group.ts'))
+    project.save('replica-group.test.ts', project.readBlock('Accept a sample in CI', 2))
+    expect(project.runTests(0, '--import=tsx', 'replica-group.test.ts')).toMatch(/sample accepted.*pass 2/s)
   },
 
   'first-race.md': (project) => {

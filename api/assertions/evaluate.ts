@@ -11,6 +11,7 @@ import { type Caveats, describeWarningFailure, printCaveats } from '../../core/c
 import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { badArgument } from '../../core/errors.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
+import { visible } from '../../core/text/text.ts'
 import type { DatabaseCheckOptions } from '../../databases/check-database.ts'
 import { workloadLevel } from '../../histories/drawing/show-workload.ts'
 import {
@@ -42,7 +43,7 @@ export interface ModelAssertionOptions extends CheckOptions {
 }
 
 export function evaluateHolds(isNegated: boolean, subject: unknown, options: ModelAssertionOptions = {}): AssertionOutcome {
-  return evaluateCheck(isNegated, subject, options, ({ verdict }) => passes(isNegated, verdict, 'holds'))
+  return evaluateCheck(isNegated, subject, options, 'holds', ({ verdict }) => verdict)
 }
 
 export function evaluateBreaks(
@@ -51,16 +52,23 @@ export function evaluateBreaks(
   property: string,
   options: ModelAssertionOptions = {},
 ): AssertionOutcome {
-  return evaluateCheck(isNegated, subject, { ...options, properties: [property] }, ({ properties }) =>
-    passes(isNegated, properties[property]?.verdict ?? 'inconclusive', 'violated'),
+  return evaluateCheck(
+    isNegated,
+    subject,
+    { ...options, properties: [property] },
+    'violated',
+    ({ properties }) => properties[property]?.verdict ?? 'inconclusive',
   )
 }
+
+const sampleAdvice = 'If the search cannot finish, accept a sample: pass { requireExhaustive: false } in place of limits and a strategy.'
 
 function evaluateCheck(
   isNegated: boolean,
   subject: unknown,
   given: ModelAssertionOptions,
-  isExpected: (result: CheckResult) => boolean,
+  wanted: Verdict,
+  verdictOf: (result: CheckResult) => Verdict,
 ): AssertionOutcome {
   const model = requireModel(subject)
   const result = check(model, toCheckOptions(model.name, given))
@@ -69,7 +77,14 @@ function evaluateCheck(
     const finding = beyond.find((candidate) => candidate.warning === warning)
     return finding === undefined ? warning : `${warning} To see the trace, add the options ${JSON.stringify(finding.options)}.`
   })
-  const outcome = { pass: isExpected(result), message: () => describeCheck(model, result) }
+  const isSampled = result.sample?.isAccepted === true
+  const pass = passes(isNegated, isSampled ? 'holds' : verdictOf(result), wanted)
+  // A test that passes shows no message, and this one must not be mistaken for a proof.
+  if (isSampled && pass !== isNegated) console.warn(visible(describeVerdict(result)))
+  const expectsSuccess = (wanted === 'holds') !== isNegated
+  const isUnfinished = result.verdict === 'inconclusive' && result.limit !== null
+  const advice = expectsSuccess && isUnfinished && given.requireExhaustive === undefined ? `\n${sampleAdvice}` : ''
+  const outcome = { pass, message: () => `${describeCheck(model, result)}${advice}` }
   return applyCaveats(isNegated, model.name, outcome, { ...result, warnings }, given)
 }
 

@@ -16,6 +16,7 @@ export const checkOptionNames = [
   'maxDepth',
   'timeMs',
   'memoryBytes',
+  'requireExhaustive',
   'maxViolations',
   'witness',
   'symmetry',

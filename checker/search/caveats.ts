@@ -2,7 +2,7 @@
 
 import { type SharedCheckResult, summarize } from '../../core/caveats.ts'
 import { plural } from '../../core/text/quantities.ts'
-import type { CheckResult, PropertyResult } from './result.ts'
+import { type CheckResult, isSuccess, type Limit, type PropertyResult } from './result.ts'
 
 /** Returns the result with its `summary`. Call it again after changing the verdict or the caveats. */
 export function summarizeCheck<Result extends Omit<CheckResult, 'summary'>>(result: Result): Result & SharedCheckResult {
@@ -11,13 +11,16 @@ export function summarizeCheck<Result extends Omit<CheckResult, 'summary'>>(resu
 
 /** Describes the verdict in one line, with the reason if the search is incomplete. */
 export function describeVerdict({ model, verdict, distinct, reason, limit }: Omit<CheckResult, 'summary'>): string {
-  const stop = limit === 'interrupted' ? 'the search was interrupted' : limit && `the search stopped at the ${limit} limit`
-  const why = reason ?? stop
+  const why = reason ?? (limit && describeStop(limit))
   return `${model}: ${verdict}, ${plural(distinct, 'state')}${why === null ? '' : `; ${why}`}`
 }
 
-/** Whether a result claims that no trace exists. Even a violated one may, for another property, and a table shows that verdict by itself. */
-export function claimsAbsence({ verdict, properties }: CheckResult): boolean {
+export function describeStop(limit: Limit): string {
+  return limit === 'interrupted' ? 'the search was interrupted' : `the search stopped at the ${limit} limit`
+}
+
+/** Whether a result rests on the absence of a trace. Even a violated one may, for another property, whose verdict a table shows by itself. */
+export function claimsAbsence(result: CheckResult): boolean {
   const isAbsent = (property: PropertyResult): boolean => property.verdict === (property.kind === 'sometimes' ? 'violated' : 'holds')
-  return verdict === 'holds' || Object.values(properties).some(isAbsent)
+  return isSuccess(result) || Object.values(result.properties).some(isAbsent)
 }

@@ -156,6 +156,15 @@ export interface CheckResult extends SharedCheckResult {
     readonly steps: number
     readonly longest: number
   }
+  /** What an inconclusive search with `requireExhaustive: false` covered. If it spent its budget, `limit` is `walks`. */
+  readonly sample?: {
+    /** Whether assertions and the command line treat the check as a success. `reason` explains the decision. */
+    readonly isAccepted: boolean
+    /** The number of levels whose states were all checked, initial states being level 1. */
+    readonly depth: number
+    /** The number of walks, which `swarm` describes further. */
+    readonly walks: number
+  }
   /** The number of threads that worked. Only large breadth-first searches without a VIEW, and long runs of walks, use more than one. */
   readonly workers: number
   /** Why a breadth-first search used fewer threads than the option `workers` asked for. Absent if it did not, or if a warning says why. */
@@ -207,6 +216,11 @@ export interface CheckResult extends SharedCheckResult {
   readonly guarantee: Guarantee | null
   /** The searches of the option `probeBounds`, with the findings first and the easiest of them leading. Absent if there were none. */
   readonly probes?: readonly BoundProbe[]
+}
+
+/** Whether a check has succeeded: it holds, or its sample is accepted. */
+export function isSuccess({ verdict, sample }: Pick<CheckResult, 'verdict' | 'sample'>): boolean {
+  return verdict === 'holds' || sample?.isAccepted === true
 }
 
 /** Returns the number of states covered, counting every member of each orbit. */

@@ -1,7 +1,7 @@
 /** Options accepted by `check` and `explore`. */
 
 import { type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
-import type { OptionRules } from '../../core/options.ts'
+import { booleanRule, type OptionRules } from '../../core/options.ts'
 import { checkOptionNames, type programOptionNames } from '../language/options.ts'
 import type { ProgramOptions } from '../language/program.ts'
 import type { Strategy } from '../language/trace.ts'
@@ -19,7 +19,7 @@ export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, '
    * the shortest.
    */
   readonly strategy?: Strategy
-  /** Reproduces a randomized run; 1 by default. */
+  /** The seed of the walks, including those of the default search; 1 by default. */
   readonly seed?: number
   /** How many walks a randomized run takes; 10,000 by default. For `swarm`, 100,000, or as many as fit into `timeMs`. */
   readonly walks?: number
@@ -33,6 +33,11 @@ export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, '
   readonly maxDepth?: number
   /** The maximum memory of the whole process in bytes. The default and upper limit is 90% of the memory of the machine or container. */
   readonly memoryBytes?: number
+  /**
+   * Whether only a complete search can pass; true by default. If false, the default search ends after a counted budget of about half a
+   * minute, and assertions also pass if the result's `sample` is accepted. False cannot be combined with `strategy` or `maxViolations`.
+   */
+  readonly requireExhaustive?: boolean
   /** How many distinct counterexamples to collect before stopping; 1 by default. */
   readonly maxViolations?: number
   /** Searches only for a state that satisfies this `sometimes` property, and stops at the first one. */
@@ -91,6 +96,7 @@ export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, '
 export const checkOptionRules: OptionRules<CheckOptions> = {
   ...(Object.fromEntries(checkOptionNames.map((name) => [name, true])) as OptionRules<CheckOptions>),
   ...sharedOptionRules,
+  requireExhaustive: booleanRule,
   // Released versions accept a numeric string.
   timeMs: { ...sharedOptionRules.timeMs, fits: (value) => Number(value) > 0 },
 }

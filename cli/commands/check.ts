@@ -10,6 +10,7 @@ import {
   planWalks,
   prepareWithinLimits,
   programForCheck,
+  rejectSampleConflicts,
   reportedFindings,
   summarizeCheck,
   upgradeConstants,
@@ -72,7 +73,7 @@ export const defineCheck: Command = (command, io, end) => {
     .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
     .optionsGroup('Sweeps, campaigns and queues:')
     .option('--sweep <name=range>', 'run one check per value of a constant, such as nodes=3..5 (repeatable)', collect)
-    .option('--seeds <range>', 'run one check per seed, such as 1..16 (random walks and campaigns only)')
+    .option('--seeds <range>', 'run one check per seed, such as 1..16 (random walks, samples and campaigns only)')
     .option(
       '--runs <n>',
       'number of simulated runs per seed of a campaign (default: 5000, or as many as fit into --time)',
@@ -97,6 +98,9 @@ export const defineCheck: Command = (command, io, end) => {
       rejectOptions(command, ['runs'], 'applies only to campaigns (for a model, use --walks)')
       if (flags.witness !== undefined) rejectOptions(command, ['maxViolations'], 'cannot be combined with --witness')
       const request = requestOf(name, flags)
+      if (request.requireExhaustive === false)
+        rejectOptions(command, ['disk', 'resume', 'graph', 'driver'], 'cannot be combined with --no-require-exhaustive')
+      rejectSampleConflicts(request)
       if (flags.graph !== undefined) rejectGraphConflicts(command, flags)
       const watchStatus = flags.watch ? await (await import('../watch/watch.ts')).watchModel(name, command, io) : null
       if (watchStatus !== null) return end(watchStatus)
@@ -158,7 +162,7 @@ Examples:
   counterpoint check raft --sweep servers=2..3 --sweep maxTerm=1..3
   counterpoint check ./campaign.ts --time 8h
 
-Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
+Exit status: 0 holds or sample accepted, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
 
 /** Loads the argument if it is a script, whose export decides which flags apply. A watcher must outlive load errors, so it loads nothing. */
 async function loadScriptArgument(name: string, flags: CheckFlags, io: Io): Promise<LoadedModel | LoadedCampaign | undefined> {
@@ -260,7 +264,15 @@ async function createTableRunnerFactory(
 
 function requestOf(model: string, flags: CheckFlags): CheckRequest {
   const names = Object.keys(searchOptions) as (keyof SearchFlags)[]
-  const { set = [], bug = [], property = [], purityCheck = true, boundary, ...unchanged } = pick(flags, [...names, 'out'])
+  const {
+    set = [],
+    bug = [],
+    property = [],
+    purityCheck = true,
+    boundary,
+    requireExhaustive,
+    ...unchanged
+  } = pick(flags, [...names, 'out'])
   return {
     // The graph ends where a breadth-first search does.
     ...(flags.graph !== undefined && { strategy: 'bfs' }),
@@ -271,6 +283,7 @@ function requestOf(model: string, flags: CheckFlags): CheckRequest {
     properties: [...new Set(property)],
     checkPurity: purityCheck,
     ...(boundary === false && { boundary }),
+    ...(requireExhaustive === false && { requireExhaustive }),
     ...(flags.time !== undefined && { timeMs: parseDuration(flags.time) }),
     ...(flags.memory !== undefined && { memoryBytes: parseBytes(flags.memory) }),
   }

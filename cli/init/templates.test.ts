@@ -28,7 +28,7 @@ describe.each(Object.keys(protocolBugs) as Protocol[])('the template %s', (proto
     expect(module.exports).toMatchObject({ name: `my-${protocol}` })
     const required: string[] = []
     runInNewContext(test.text, { require: (name: string) => required.push(name), test: () => {} })
-    expect(required).toEqual(['counterpoint/assert', `./${model.name}`])
+    expect(required).toEqual(['counterpoint', 'counterpoint/assert', `./${model.name}`])
   })
 
   it('tests the bug that init suggests', () => {

@@ -33,10 +33,14 @@ const starterBug = 'no-deduplication'
 
 /** Without a protocol, returns a minimal model that introduces the language. */
 export function loadTemplate(protocol?: Protocol): Template {
-  if (protocol === undefined) return { name: 'first-model', bug: starterBug, model: starterModel, test: starterTest }
+  if (protocol === undefined) return { name: 'first-model', bug: starterBug, model: starterModel, test: addSampleTests(starterTest) }
   const name = `${protocol}-model`
   const read = (file: string): string => readFileSync(join(packageFolder(), 'examples/protocols', file), 'utf8').replaceAll('\r\n', '\n')
-  return { name, bug: protocolBugs[protocol], model: read(`${name}.ts`), test: read(`${name}.test.ts`) }
+  return { name, bug: protocolBugs[protocol], model: read(`${name}.ts`), test: addSampleTests(read(`${name}.test.ts`)) }
+}
+
+function addSampleTests(test: string): string {
+  return `${test.replace(/^.*'counterpoint\/assert'$/m, "import { check } from 'counterpoint'\n$&")}\n${sampleTests}`
 }
 
 /** Replaces the last line of a test, which may set a time limit. Mocha's default of 2 s is too short, and node:test has none. */
@@ -156,6 +160,22 @@ export default defineModel({
   // Where the system may stop. Any other state without an enabled action is a deadlock.
   done: (s, c) => s.isConfirmed || s.sent === c.attempts,
 })
+`
+
+const sampleTests = `// For a size whose search cannot finish, add its \`constants\` here. Each check then ends after about half a minute.
+const sample = { requireExhaustive: false }
+
+test('a sample has no violation', () => {
+  assertHolds(model, sample)
+}, 600_000)
+
+// A sample proves nothing, so this test shows that it is large enough to find bugs.
+test('the same budget finds each known bug', () => {
+  for (const bug of Object.keys(model.bugs)) {
+    const { verdict, summary } = check(model, { ...sample, bugs: [bug] })
+    if (verdict !== 'violated') throw new Error(\`the sample misses \${bug}: \${summary}\`)
+  }
+}, 600_000)
 `
 
 const starterTest = `import { test } from 'vitest'

@@ -35,7 +35,7 @@ export function expandSweep(request: CheckRequest, { sweep = [], seeds }: SweepF
   const former = swept.find(({ given, name }) => given !== name && swept.some((other) => other.given === name))
   if (former !== undefined)
     throw new UserError('bad-option', `--sweep ${former.given} is the deprecated name of --sweep ${former.name}; remove one of them`)
-  if (seeds !== undefined && !isWalkStrategy(strategy))
+  if (seeds !== undefined && !isWalkStrategy(strategy) && request.requireExhaustive !== false)
     throw new UserError('bad-option', '--seeds applies only to random walks; add --strategy swarm, random, pct or simulate')
   const all = [...swept.map(({ values }) => values), ...(seeds === undefined ? [] : [parseValues(seeds, '--seeds ')])]
   const count = all.reduce((product, values) => product * values.length, 1)

@@ -37,7 +37,8 @@ export function sweepText(model: Model, checked: readonly CompletedCheck[], cave
   const count = countBy(checked, ({ outcome }) => ('refused' in outcome ? 'refused' : verdictOf(outcome)))
   const totals = Object.entries(count).map(([name, number]) => `${formatCount(number)} ${name === 'holds' && number > 1 ? 'hold' : name}`)
   const actions = Object.keys(results[0]?.actions ?? {})
-  const never = actions.filter((name) => results.every((result) => result.actions[name]?.enabled === 0))
+  // The counts of a sample omit the actions that only its walks have taken.
+  const never = actions.filter((name) => results.every((result) => result.actions[name]?.enabled === 0 && !result.sample?.walks))
   const neverText = storesStates(results[0]?.strategy ?? 'bfs') ? 'never enabled' : 'never taken'
   const lines: StyledText[] = [
     [span(model.name, 'bold'), span(`: ${plural(checked.length, 'check')}`)],

@@ -1,7 +1,7 @@
 /** `counterpoint check --sweep`: runs many checks of one model, on local threads or a queue, and prints one summary. */
 
 import type { Verdict } from '../../checker/index.ts'
-import { checkOptionNames, programForCheck } from '../../checker/internal.ts'
+import { checkOptionNames, isSuccess, programForCheck } from '../../checker/internal.ts'
 import { mergeCaveats } from '../../core/caveats.ts'
 import { pick } from '../../core/collections.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
@@ -13,7 +13,7 @@ import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
-import { concludeCheck, type WarningFlags } from '../output/warnings.ts'
+import { applyFailOnWarning, type WarningFlags } from '../output/warnings.ts'
 import { QueueOutageError } from './connection.ts'
 import { type CheckOutcome, type CheckRunner, type CompletedCheck, verdictOf } from './outcome.ts'
 import { findShortestTrace, formatViolationNotice, sweepText } from './sweep-report.ts'
@@ -79,7 +79,9 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
   if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
   else io.stdout.write(sweepText(loaded.model, checked, caveats, textOptionsFor(io)))
   if (outage !== null && verdict !== 'violated') throw outage
-  return interruption.signal.aborted ? exitStatus.interrupted : concludeCheck({ verdict, ...caveats }, options, io)
+  if (interruption.signal.aborted) return exitStatus.interrupted
+  const unsuccessful = checked.filter(({ outcome }) => !('result' in outcome && isSuccess(outcome.result)))
+  return applyFailOnWarning(exitStatus[worstVerdict(unsuccessful)], caveats, options, io)
 }
 
 /** Returns the message with which the model rejects this check's constants, or `null`. Rethrows other errors, which end the sweep. */

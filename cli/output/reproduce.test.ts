@@ -4,7 +4,7 @@ import { reproduceCommand } from './reproduce.ts'
 describe('the command that reproduces a check', () => {
   it('omits options that have their default values', () => {
     expect(reproduceCommand({ model: 'raft' })).toBe('counterpoint check raft')
-    expect(reproduceCommand({ model: 'raft', seed: 4, constants: {}, bugs: [], checkPurity: true })).toBe('counterpoint check raft')
+    expect(reproduceCommand({ model: 'raft', constants: {}, bugs: [], checkPurity: true })).toBe('counterpoint check raft')
   })
 
   it('includes the seed of a randomized strategy, even the default one', () => {

@@ -27,8 +27,8 @@ export function reproduceCommand(request: CheckRequest, more: readonly CommandOp
   const flags = {
     ...request,
     ...modelFlags(request),
-    // With a driver, the seed also selects the simulation.
-    ...(request.driver === undefined && { seed: undefined }),
+    // The seed also selects the walks of the default search, and the simulation of a driver.
+    ...(request.driver === undefined && request.strategy !== undefined && { seed: undefined }),
     ...(isWalkStrategy(strategy) && { seed }),
     purityCheck: request.checkPurity,
   }

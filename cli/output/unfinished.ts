@@ -1,6 +1,6 @@
 /** The commands that are most likely to get further after an exhaustive search has reached a limit. */
 import type { CheckOptions, CheckResult, Model, Program } from '../../checker/index.ts'
-import { checkOptionNames, isWalkStrategy, listLoweredBounds, planSearch, programForCheck } from '../../checker/internal.ts'
+import { checkOptionNames, isWalkStrategy, listLoweredBounds, planSearch, programForCheck, walkDefaults } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { isUserError } from '../../core/errors.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
@@ -11,7 +11,7 @@ export function suggestAfterLimit(result: CheckResult, { model, constants }: Pro
   // A search that stopped at the user's depth was not meant to go further, and real nodes have their own default.
   const isUnfinished = result.limit !== null && result.limit !== 'depth' && result.verdict === 'inconclusive'
   if (!isUnfinished || isWalkStrategy(result.strategy) || request.driver !== undefined) return []
-  const { maxStates: _states, time: _time, timeMs: _timeMs, ...unlimited } = request
+  const { maxStates: _states, time: _time, timeMs: _timeMs, requireExhaustive: _required, ...unlimited } = request
   const canUseSymmetry = result.symmetry === null && result.unreduced === null && request.symmetry !== false
   const reductions = {
     ...(result.reduce?.status === 'suggested' && { reduce: true }),
@@ -20,10 +20,20 @@ export function suggestAfterLimit(result: CheckResult, { model, constants }: Pro
   const reduced = { ...unlimited, ...reductions }
   const lowered = listLoweredBounds(model.constants, constants)
   const { symmetry: _symmetry, reduce: _reduce, probeBounds: _probeBounds, ...unreduced } = unlimited
+  const { strategy: _strategy, ...byDefault } = reduced
   const candidates: readonly (readonly [what: string, request: CheckRequest | false])[] = [
     ['fewer states', Object.keys(reductions).length > 0 && reduced],
-    // The default search has already taken the first walks of seed 1.
-    ['deep bugs', { ...unreduced, strategy: 'swarm', time: '10m', ...(result.swarm !== undefined && { seed: 2 }) }],
+    // The default search has already taken the first walks of its seed.
+    [
+      'deep bugs',
+      {
+        ...unreduced,
+        strategy: 'swarm',
+        time: '10m',
+        ...(result.swarm !== undefined && { seed: (request.seed ?? walkDefaults.seed) + 1 }),
+      },
+    ],
+    ['sample in CI', result.sample === undefined && result.witness === null && { ...byDefault, requireExhaustive: false }],
     ['lower bounds', Object.keys(lowered).length > 0 && { ...reduced, constants: { ...request.constants, ...lowered } }],
   ]
   return candidates.flatMap(([what, changed]) =>

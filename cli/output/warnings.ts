@@ -25,8 +25,8 @@ export interface WarningFlags {
 }
 
 /** Returns the exit status of a check of a model. */
-export function concludeCheck(result: Pick<CheckResult, 'verdict' | 'warnings'>, flags: WarningFlags, io: Io): number {
-  return applyFailOnWarning(exitStatus[result.verdict], result, flags, io)
+export function concludeCheck(result: Pick<CheckResult, 'verdict' | 'sample' | 'warnings'>, flags: WarningFlags, io: Io): number {
+  return applyFailOnWarning(result.sample?.isAccepted ? exitStatus.holds : exitStatus[result.verdict], result, flags, io)
 }
 
 /** Returns `status`, unless `--fail-on-warning` turns a success into a failure. It then prints the reason. */

@@ -8,7 +8,7 @@ import type { PropertySelection } from './property-selection.ts'
 import { type DriverCheckResult, DriverSession } from './session.ts'
 
 /** The options of `check` that `checkDriver` does not accept. `failOnWarning` would fail every pass, since each warns of its bounds. */
-const unsupported = ['bugs', 'journal', 'walked', 'walkThread', 'symmetry', 'failOnWarning'] as const
+const unsupported = ['bugs', 'journal', 'walked', 'walkThread', 'symmetry', 'requireExhaustive', 'failOnWarning'] as const
 const optionNames = [
   'driver',
   'cwd',
@@ -21,7 +21,7 @@ const optionNames = [
 export interface DriverCheckOptions
   extends DriverCommand,
     Pick<PropertySelection, 'skipProperties'>,
-    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'walkThread' | 'symmetry' | 'failOnWarning'> {}
+    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'walkThread' | 'symmetry' | 'requireExhaustive' | 'failOnWarning'> {}
 
 /**
  * Explores every path of a cluster of real nodes within the budgets in `constants`. Without a strategy or budgets, it first simulates

@@ -1,0 +1,31 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { counters, smallSample } from '../checker/testing/samples.ts'
+import { assertBreaks, assertHolds } from './assert.ts'
+import './vitest.ts'
+
+beforeEach(() => void vi.spyOn(console, 'warn').mockImplementation(() => {}))
+afterEach(() => void vi.restoreAllMocks())
+
+it('an accepted sample passes the assertions that expect no violation, and prints its extent', () => {
+  assertHolds(counters, smallSample)
+  expect(console.warn).toHaveBeenCalledWith(expect.stringMatching(/inconclusive.*sample accepted.*walk/))
+  expect(counters).not.toBreak('advances', smallSample)
+})
+
+it('an accepted sample fails the assertions that expect a violation', () => {
+  expect(() => assertBreaks(counters, 'positive', smallSample)).toThrow('sample accepted')
+  expect(() => expect(counters).not.toHold(smallSample)).toThrow('sample accepted')
+  expect(counters).not.toHold({ ...smallSample, bugs: ['overflow'] })
+})
+
+it('a rejected sample fails every matcher, negated or not', () => {
+  const options = { ...smallSample, maxStates: 10 }
+  for (const subject of [expect(counters), expect(counters).not]) {
+    expect(() => subject.toHold(options)).toThrow('sample not accepted')
+    expect(() => subject.toBreak('positive', options)).toThrow('sample not accepted')
+  }
+})
+
+it('an unfinished search suggests a sample', () => {
+  expect(() => assertHolds(counters, { maxStates: 10 })).toThrow('requireExhaustive: false')
+})

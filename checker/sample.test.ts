@@ -1,0 +1,106 @@
+import { expect, it } from 'vitest'
+import { type CheckOptions, cell, check, defineModel, type Model } from './index.ts'
+import { withSettings } from './settings.ts'
+import { MemoryJournal } from './testing/memory-journal.ts'
+import { counters, smallSample } from './testing/samples.ts'
+import { createSteppingClock } from './testing/settings.ts'
+
+const sample = (options: CheckOptions = {}, model: Model = counters) => check(model, { ...smallSample, ...options })
+
+it('accepts a sample whose witness and trigger only walks reach, without saying that it holds', () => {
+  const result = sample()
+  expect(result).toMatchObject({ verdict: 'inconclusive', limit: 'walks', warnings: [], unchecked: [] })
+  expect(result.sample).toEqual({ isAccepted: true, depth: result.levels.length - 1, walks: result.swarm?.walks })
+  expect(result.depth).toBeLessThan(40)
+  expect(Object.keys(result.properties)).toEqual(['positive', 'reached', 'advances'])
+  expect(result.summary).toMatch(/sample accepted, with no violation in a search to \d+ steps and \d+ walks? of/)
+})
+
+it('the sample depends on the seed, and not on the speed of the machine', () => {
+  const { distinct, swarm, properties } = sample()
+  expect(check(counters, withSettings({ clock: createSteppingClock(70) }, smallSample))).toMatchObject({ distinct, swarm })
+  const other = sample({ seed: 2 })
+  expect(other.warnings).toEqual([])
+  expect(other.properties['reached']?.trace?.steps).not.toEqual(properties['reached']?.trace?.steps)
+})
+
+it.each([
+  ['overflow', 'positive'],
+  ['idle', 'advances'],
+])('a sample finds the bug %s', (bug, property) => {
+  const result = sample({ bugs: [bug], constants: { trigger: 1 } })
+  expect([result.verdict, result.violations[0]?.property, result.sample]).toEqual(['violated', property, undefined])
+})
+
+it.each<[CheckOptions, string]>([
+  [{ constants: { goal: 1e6 } }, 'reached has no witness'],
+  [{ constants: { goal: 1e6 }, witness: 'reached' }, 'reached has no witness'],
+  [{ constants: { trigger: 1e6 } }, 'no state satisfied the first condition of advances'],
+  [{ maxStates: 10 }, 'states limit'],
+  [{ maxDepth: 2 }, 'depth limit'],
+])('rejects a sample with %j', (options, reason) => {
+  expect(sample(options)).toMatchObject({ verdict: 'inconclusive', sample: { isAccepted: false }, reason: expect.stringContaining(reason) })
+})
+
+it.each<[string, CheckOptions]>([
+  ['time', { timeMs: 1000 }],
+  ['memory', { memoryBytes: 1 }],
+  ['interrupted', { signal: { aborted: true } }],
+])('accepts no sample that ends with the limit %s', (limit, options) => {
+  const result = check(counters, withSettings({ clock: createSteppingClock(70) }, { ...smallSample, ...options, properties: ['positive'] }))
+  expect([result.limit, result.sample?.isAccepted ?? false]).toEqual([limit, false])
+})
+
+it('accepts no sample whose final search for lassos is interrupted', () => {
+  const { distinct } = sample()
+  const signal = { aborted: false }
+  const onProgress = (text: string): void => {
+    signal.aborted ||= text === `${distinct.toLocaleString('en')} states`
+  }
+  const result = check(counters, withSettings({ clock: createSteppingClock(70) }, { ...smallSample, signal, onProgress }))
+  expect(result).toMatchObject({ distinct, limit: 'interrupted', sample: { isAccepted: false } })
+})
+
+it('rejects a sample of a model without properties', () => {
+  const result = sample({}, { ...counters, spec: { ...counters.spec, properties: () => ({}) } })
+  expect(result).toMatchObject({ sample: { isAccepted: false }, reason: expect.stringContaining('nothing was checked') })
+})
+
+it('a search that finishes within the budget has its usual result', () => {
+  const toggle = defineModel({
+    name: 'toggle',
+    about: 'A bit that flips',
+    state: () => ({ bit: cell(0) }),
+    actions: (on) => ({
+      flip: on.action({
+        then: (s) => {
+          s.bit = 1 - s.bit
+        },
+      }),
+    }),
+    properties: (on) => ({
+      recovers: on.leadsTo(
+        'it recovers',
+        (s) => s.bit === 2,
+        (s) => s.bit === 0,
+      ),
+    }),
+  })
+  const { properties, summary } = check(toggle)
+  const result = sample({}, toggle)
+  expect([result.verdict, result.properties, result.summary, result.sample]).toEqual(['holds', properties, summary, undefined])
+})
+
+it('failOnWarning applies to an accepted sample', () => {
+  expect(() => sample({ bugDepth: 2, failOnWarning: true })).toThrow('failOnWarning is set')
+})
+
+it.each<[CheckOptions, string]>([
+  [{ strategy: 'bfs' }, 'requires the default search'],
+  [{ strategy: 'swarm' }, 'requires the default search'],
+  [{ maxViolations: 2 }, 'stops at the first violation'],
+  [{ journal: new MemoryJournal(true) }, 'cannot be combined with checkpoints'],
+  [{ requireExhaustive: 'false' as never }, 'true or false'],
+])('throws for options that cannot give a sample (%#)', (options, message) => {
+  expect(() => sample(options)).toThrow(message)
+})

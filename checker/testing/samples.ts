@@ -1,0 +1,36 @@
+/** A model that only a sample can check, and options that take a small one. */
+import { type CheckOptions, cell, cells, defineModel, ids, type Model } from '../index.ts'
+import { withSettings } from '../settings.ts'
+
+/** Has infinitely many states. A small breadth-first search does not reach 40 ticks, whereas most walks do. */
+export const counters: Model = defineModel({
+  name: 'counters',
+  about: 'Counters that grow forever',
+  constants: { goal: { default: 40 }, trigger: { default: 40 } },
+  bugs: { overflow: 'The total overflows at 50', idle: 'The counters need not start' },
+  state: () => ({ counts: cells(5, 0), total: cell(0) }),
+  actions: (on, _, bug) => ({
+    tick: on.action({
+      each: ids(5),
+      ...(!bug('idle') && { fair: 'weak' as const }),
+      then: (s, i) => {
+        s.counts[i] = (s.counts[i] as number) + 1
+        s.total = bug('overflow') && s.total === 50 ? -1 : s.total + 1
+      },
+    }),
+  }),
+  properties: (on, c) => ({
+    positive: on.always((s) => s.total >= 0),
+    reached: on.sometimes((s) => s.total === c.goal),
+    advances: on.leadsTo(
+      'the total advances',
+      (s) => s.total === c.trigger,
+      (s) => s.total > c.trigger,
+    ),
+  }),
+})
+
+export const smallSample: CheckOptions = withSettings(
+  { sampleSeconds: 0.2, companionFrom: { states: 20, work: 0 } },
+  { requireExhaustive: false },
+)
