@@ -109,3 +109,19 @@ describe('a common mistake gets a remedy', () => {
 it('showConsistency needs no options', () => {
   expect(showConsistency(verify(staleRead, register))).toMatch(/^✗ not linearizable/)
 })
+
+describe('the failure message of a model assertion', () => {
+  it('shows a minimized trace if a walk found it', () => {
+    const noisy = defineModel({
+      name: 'noisy',
+      about: '',
+      state: () => ({ count: cell(0), noise: cell(0) }),
+      actions: (on) => ({
+        add: on.action({ then: (s) => void s.count++ }),
+        hum: on.action({ each: [0, 1, 2], then: (s) => void s.noise++ }),
+      }),
+      properties: (on) => ({ bounded: on.always((s) => s.count < 5) }),
+    })
+    expect(errorOf(() => assertions.assertHolds(noisy, { strategy: 'random' })).message).toContain('· 5 steps by random walk')
+  })
+})

@@ -68,7 +68,16 @@ export type { SymmetrySubject, TermBuilder, ValuePermutation, ValueSymmetry } fr
 export { type ExhaustedBounds, findDeadlockCauses, findLoopCauses, type LoopCauses, type UntakenAction } from './liveness/causes.ts'
 export type { InterpretedRun } from './liveness/raised-bounds.ts'
 export { findIneffectiveOptions } from './option-warnings.ts'
-export { findWorkersConflict, planCheckpoints, planSearch, planWalks, rejectSampleConflicts, swarmDefaults, walkDefaults } from './plan.ts'
+export {
+  findWorkersConflict,
+  planCheckpoints,
+  planCompanion,
+  planSearch,
+  planWalks,
+  rejectSampleConflicts,
+  swarmDefaults,
+  walkDefaults,
+} from './plan.ts'
 export { prepareWithinLimits } from './preparation.ts'
 export { describeVerdict, summarizeCheck } from './search/caveats.ts'
 export { type Checkpoint, type Journal, type JournalStates, type JournalStore, semanticsVersion } from './search/checkpoint.ts'

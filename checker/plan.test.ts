@@ -94,13 +94,6 @@ describe('planSearch', () => {
     expect(planSearch(safety, manyWalks).workers).toBe(1)
   })
 
-  it('downgrades minimize only if all properties are liveness properties', () => {
-    const reasonFor = (instance: Program) => downgradeReason(planSearch(instance, { minimize: true }), 'minimize')
-    const live = program(model, { properties: ['live'] })
-    expect(reasonFor(live)).toContain('only liveness properties')
-    expect([safety, liveness, { ...live, done: () => true }].map(reasonFor)).toEqual([null, null, null])
-  })
-
   it('downgrades workers with dfs for the reason that the CLI gives', () => {
     const options: CheckOptions = { strategy: 'dfs', workers: 2 }
     expect(downgradeReason(planSearch(safety, options), 'workers')).toBe(findWorkersConflict(options))

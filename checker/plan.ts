@@ -74,7 +74,6 @@ export interface Downgrade {
     | 'bugDepth'
     | 'maxViolations'
     | 'fairness'
-    | 'minimize'
     | 'boundary'
     | 'probeBounds'
     | 'workers'
@@ -87,9 +86,6 @@ export interface Downgrade {
   /** A user-facing clause without a final period. */
   readonly reason: string
 }
-
-/** The options of a check, and the command line's `--minimize`. */
-export type PlanOptions = CheckOptions & { readonly minimize?: boolean }
 
 /** Inputs to planning that are not options of the check. */
 export interface PlanContext {
@@ -117,7 +113,7 @@ export const swarmDefaults: WalkSettings = { ...walkDefaults, count: 100_000, ma
  * Plans the search of a compiled model. Pure: it runs no model code and does not inspect the machine.
  * @throws UserError `bad-option` if an option is invalid or the options cannot be combined
  */
-export function planSearch(program: Program, options: PlanOptions, context: PlanContext = {}): SearchPlan {
+export function planSearch(program: Program, options: CheckOptions, context: PlanContext = {}): SearchPlan {
   const { journal } = options
   const strategy = options.strategy ?? 'bfs'
   const bestStorage = journal === undefined ? 'memory' : planCheckpoints(program, strategy)
@@ -165,8 +161,8 @@ interface Decisions {
 type OptionRule = readonly [option: Downgrade['option'], label: Downgrade['label'], reason: string | false]
 
 /** Applies the option rules. Their order is the order of the warnings. */
-function listDowngrades(program: Program, options: PlanOptions, decisions: Decisions, context: PlanContext): Downgrade[] {
-  const { seed, walks, bugDepth, maxViolations = 1, witness, fairness, minimize, workers = 1 } = options
+function listDowngrades(program: Program, options: CheckOptions, decisions: Decisions, context: PlanContext): Downgrade[] {
+  const { seed, walks, bugDepth, maxViolations = 1, witness, fairness, workers = 1 } = options
   const { strategy, companion, bestStorage, symmetryDropped, reduceDropped, singleThreaded } = decisions
   const { workerShortage = false, declaresFairness = () => true } = context
   const view = program.alikeBy
@@ -183,11 +179,6 @@ function listDowngrades(program: Program, options: PlanOptions, decisions: Decis
       maxViolations > 1 && witness !== undefined && 'a witness search stops at the first witness',
     ],
     ['fairness', '--no-fairness (fairness: false)', fairness === false && explainUnusedFairness(program, declaresFairness)],
-    [
-      'minimize',
-      '--minimize',
-      minimize === true && hasOnlyLiveness(program) && 'only liveness properties were checked, and their counterexamples are not minimized',
-    ],
     ['boundary', '--no-boundary (boundary: false)', options.boundary === false && !program.ignoresBoundary && 'the model has no boundary'],
     [
       'probeBounds',
@@ -240,7 +231,7 @@ export function planWalks({ strategy = 'bfs', ...options }: CheckOptions): WalkS
   }
 }
 
-function planCompanion({ model, constants }: Program, options: CheckOptions): WalkSettings | null {
+export function planCompanion({ model, constants }: Program, options: CheckOptions): WalkSettings | null {
   const { strategy, seed = swarmDefaults.seed, maxViolations = 1, maxDepth } = options
   // A list of several violations is ordered by depth, and a specification with hooks observes the search itself.
   if (strategy !== undefined || maxViolations > 1 || model.spec.searchHooks?.(constants) !== undefined) return null
@@ -387,7 +378,7 @@ function explainSingleThread(
   return `walks run in parallel only if there are more than ${formatCount(walksPerBatch)}, and no liveness properties, --max-states or --max-violations`
 }
 
-function explainUnusedProbes({ model, constants, boundary }: Program, { witness }: PlanOptions): string | false {
+function explainUnusedProbes({ model, constants, boundary }: Program, { witness }: CheckOptions): string | false {
   if (witness !== undefined) return 'a witness search checks no other property'
   const hasBounds = boundary !== null || listRaisableBounds(model.constants, constants).length > 0
   return !hasBounds && 'the model has no boundary, and no constant marked `isBound` that is below its maximum'
@@ -396,11 +387,6 @@ function explainUnusedProbes({ model, constants, boundary }: Program, { witness 
 function explainUnusedFairness(program: Program, declaresFairness: () => boolean): string | false {
   if (!hasLiveness(program)) return 'fairness applies only to liveness properties, and none was checked'
   return !declaresFairness() && 'the model declares no fairness'
-}
-
-/** Returns whether the model has liveness properties and no others. The deadlock check counts as a safety property. */
-function hasOnlyLiveness({ properties, done }: Program): boolean {
-  return properties.size > 0 && !done && [...properties.values()].every(isLiveness)
 }
 
 function hasLiveness({ properties }: Program): boolean {

@@ -86,7 +86,7 @@ describe('counterpoint check', () => {
       "two-phase-commit: A transaction manager and resource managers agree to commit or
         to abort a transaction
         constants  resourceManagers=3
-        strategy   breadth-first search
+        strategy   breadth-first search, joined by swarm walks if it takes long
 
       ✓ holds: every property holds; all 288 reachable states explored
 
@@ -107,7 +107,7 @@ describe('counterpoint check', () => {
   it('prints the counterexample between the verdict and the statistics, and measures it in steps', { tags: 'slow' }, async () => {
     const { status, stdout } = await runCli(['check', 'examples/lost-update.ts'])
     expect(status).toBe(1)
-    expect(stdout).toContain('search\n\n✗ violated: noLostUpdate\n\nlost-update · 4 steps')
+    expect(stdout).toContain('takes long\n\n✗ violated: noLostUpdate\n\nlost-update · 4 steps')
     expect(stdout).toMatch(/process 1: write.*\(after 4 steps: .*\n12 distinct states/s)
     expect(stdout).not.toMatch(/depth|node/)
   })
@@ -481,7 +481,7 @@ describe('minimizing', () => {
   it('stops at its time limit and reports that', async () => {
     const argv = ['check', 'peterson', '--bug', 'turn-before-flag', '--strategy', 'random']
     expect((await runCli(argv)).stdout).toContain('minimized: no single step can be removed\n')
-    expect((await runCli(argv, { tick: 6000 })).stdout).toContain('minimization interrupted: some steps may be unnecessary\n')
+    expect((await runCli(argv, { tick: 20_000 })).stdout).toContain('minimization interrupted: some steps may be unnecessary\n')
   })
 })
 

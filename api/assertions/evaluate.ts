@@ -9,6 +9,7 @@ import { type CheckOptions, type CheckResult, check, isModel, type Model, type V
 import { describeVerdict, listProbeFindings } from '../../checker/internal.ts'
 import { type Caveats, describeWarningFailure, printCaveats } from '../../core/caveats.ts'
 import type { SharedCheckOptions } from '../../core/check-options.ts'
+import { clock } from '../../core/clock.ts'
 import { badArgument } from '../../core/errors.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
 import { visible } from '../../core/text/text.ts'
@@ -24,6 +25,7 @@ import { checkRecordedInvariant, type InvariantOptions } from '../../histories/v
 import { checkRecordedIsolation, type IsolationMatcherOptions } from '../../histories/verdicts/isolation.ts'
 import type { IsolationLevel, Spec, Value, WorkloadName } from '../../properties/index.ts'
 import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
+import { minimizationLimits, minimizeFindings, needsMinimization } from '../../traces/document/minimize.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { FuzzOptions } from '../../traces/fuzz/fuzz.ts'
 import type { Target } from '../../traces/replay/target.ts'
@@ -84,7 +86,7 @@ function evaluateCheck(
   const expectsSuccess = (wanted === 'holds') !== isNegated
   const isUnfinished = result.verdict === 'inconclusive' && result.limit !== null
   const advice = expectsSuccess && isUnfinished && given.requireExhaustive === undefined ? `\n${sampleAdvice}` : ''
-  const outcome = { pass, message: () => `${describeCheck(model, result)}${advice}` }
+  const outcome = { pass, message: () => `${describeCheck(model, shortenTrace(model, result))}${advice}` }
   return applyCaveats(isNegated, model.name, outcome, { ...result, warnings }, given)
 }
 
@@ -184,6 +186,17 @@ function applyCaveats(
 function requireModel(model: unknown): Model {
   if (isModel(model)) return model
   throw badArgument('expected a model created by defineModel')
+}
+
+/** Minimizes the counterexample that a failure message shows, within the same limits as the command line. */
+function shortenTrace(model: Model, result: CheckResult): CheckResult {
+  if (!needsMinimization(result)) return result
+  const end = clock.now() + minimizationLimits.timeMs
+  const run = minimizeFindings(model, { ...result, violations: result.violations.slice(0, 1) })
+  for (;;) {
+    const slice = run.next(clock.now() > end ? 'stop' : undefined)
+    if (slice.done) return slice.value.result
+  }
 }
 
 function describeCheck(model: Model, result: CheckResult): string {

@@ -2,11 +2,12 @@
 
 import { resolve } from 'node:path'
 import { type Command as Commander, InvalidArgumentError, Option } from 'commander'
-import type { CheckResult } from '../../checker/index.ts'
+import type { CheckResult, Program } from '../../checker/index.ts'
 import {
   checkOptionNames,
   findIneffectiveOptions,
   findWorkersConflict,
+  planCompanion,
   planWalks,
   prepareWithinLimits,
   programForCheck,
@@ -328,7 +329,7 @@ async function runCheck(given: CheckRequest, flags: CheckFlags, baseIo: Io, { sc
   const flag = resume === undefined ? '--disk' : '--resume'
   const checkpoint = checkpoints?.openCheckpoint(flag, folder as string, io.cwd, { instance, loaded, request })
   const printing = textOptionsFor(io)
-  const strategy = `${session?.simulates(request) ? 'simulation, then ' : ''}${strategyText(request)}`
+  const strategy = `${session?.simulates(request) ? 'simulation, then ' : ''}${strategyText(instance, request)}`
   if (!json) io.stdout.write(`${headerText(instance, strategy, printing, verbose)}\n`)
   if (!json && checkpoint) io.stdout.write(checkpoint.about)
 
@@ -402,8 +403,9 @@ function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, is
   return Math.min(workers ?? (isOnDisk ? 1 : freeCores()), usableCores())
 }
 
-function strategyText(request: CheckRequest): string {
+function strategyText(instance: Program, request: CheckRequest): string {
   const { strategy = 'bfs' } = request
+  if (planCompanion(instance, request) !== null) return `${strategyNames.bfs}, joined by ${strategyNames.swarm} if it takes long`
   const walks = planWalks(request)
   if (walks === null) return strategyNames[strategy]
   const count = walks.count === unlimitedWalks ? 'walks' : `${formatCount(walks.count)} walks`

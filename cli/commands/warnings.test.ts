@@ -94,9 +94,9 @@ describe('options without effect', () => {
     expect(warnings).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
   })
 
-  it('--minimize warns if only liveness is checked', async () => {
+  it('--minimize does not warn if only liveness is checked', async () => {
     const { warnings } = await runBoth('check', 'peterson', '--property', 'process0GetsIn', '--minimize')
-    expect(warnings).toEqual([expect.stringMatching(/^--minimize has no effect/)])
+    expect(warnings).toEqual([])
   })
 
   it('--max-hidden warns if no action is hidden', async () => {

@@ -1,7 +1,7 @@
 /** The text report of a sweep: one row per check with the worst verdicts first, then the shortest counterexample and its command. */
 
 import type { Model, Verdict, Violation } from '../../checker/index.ts'
-import { reportedFindings, storesStates } from '../../checker/internal.ts'
+import { reportedFindings } from '../../checker/internal.ts'
 import type { Caveats } from '../../core/caveats.ts'
 import { countBy, sortBy } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -10,7 +10,7 @@ import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandText } from '../output/command-text.ts'
 import { reproduceCommand } from '../output/reproduce.ts'
-import { verdictMarks, verdictReason } from '../output/summary.ts'
+import { describeUnusedAction, isPartial, verdictMarks, verdictReason } from '../output/summary.ts'
 import { caveatsText } from '../output/warnings.ts'
 import { formatSeconds } from '../quantities.ts'
 import { type CompletedCheck, verdictOf } from './outcome.ts'
@@ -37,9 +37,13 @@ export function sweepText(model: Model, checked: readonly CompletedCheck[], cave
   const count = countBy(checked, ({ outcome }) => ('refused' in outcome ? 'refused' : verdictOf(outcome)))
   const totals = Object.entries(count).map(([name, number]) => `${formatCount(number)} ${name === 'holds' && number > 1 ? 'hold' : name}`)
   const actions = Object.keys(results[0]?.actions ?? {})
-  // The counts of a sample omit the actions that only its walks have taken.
-  const never = actions.filter((name) => results.every((result) => result.actions[name]?.enabled === 0 && !result.sample?.walks))
-  const neverText = storesStates(results[0]?.strategy ?? 'bfs') ? 'never enabled' : 'never taken'
+  const partial = checked.flatMap(({ outcome, request }) =>
+    'result' in outcome && isPartial(outcome.result, request.maxViolations) ? [outcome.result] : [],
+  )
+  // The counts of an unfinished search omit the steps that only its walks have taken.
+  const isCounted = partial.every(({ swarm }) => swarm === undefined)
+  const never = actions.filter((name) => isCounted && results.every((result) => result.actions[name]?.enabled === 0))
+  const neverText = describeUnusedAction(results[0]?.strategy ?? 'bfs', partial.length > 0)
   const lines: StyledText[] = [
     [span(model.name, 'bold'), span(`: ${plural(checked.length, 'check')}`)],
     [],
