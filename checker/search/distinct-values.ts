@@ -34,7 +34,7 @@ export function countDistinctValues({ machine, table }: Space, reserve: (bytes: 
   for (const [at, { family, slot }] of machine.given.shape.slots.entries()) {
     if (counters.has(family) || (slot.kind !== 'cell' && slot.among !== undefined)) continue
     const members = slotsByFamily.get(family) as readonly number[]
-    // The slots that `splitArrays` adds follow those of the model, and belong to the family of their field.
+    // The slots that `splitFields` adds follow those of the model, and belong to the family of their field.
     const isSplit = members.some((member) => member >= machine.given.shape.slots.length)
     counters.set(
       family,
@@ -92,7 +92,7 @@ class FamilyCounter implements ValueCounter {
   }
 }
 
-/** Counts the values of a field that `splitArrays` has spread over several slots. Each combination of their value IDs is one value. */
+/** Counts the values of a field that `splitFields` has spread over several slots. Each combination of their value IDs is one value. */
 class SplitArrayCounter implements ValueCounter {
   isFinished = false
   readonly #stride: number

@@ -54,6 +54,7 @@ const checkpoint = z.object({
   modelRuns: count,
   symmetry: z.enum(['verified', 'trusted']).optional(),
   ignoresSymmetry: z.boolean().optional(),
+  splitsRecords: z.boolean().optional(),
   isReduced: z.boolean().optional(),
   messages: z
     .record(
