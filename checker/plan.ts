@@ -233,8 +233,9 @@ export function planWalks({ strategy = 'bfs', ...options }: CheckOptions): WalkS
 
 export function planCompanion({ model, constants }: Program, options: CheckOptions): WalkSettings | null {
   const { strategy, seed = swarmDefaults.seed, maxViolations = 1, maxDepth } = options
-  // A list of several violations is ordered by depth, and a specification with hooks observes the search itself.
-  if (strategy !== undefined || maxViolations > 1 || model.spec.searchHooks?.(constants) !== undefined) return null
+  const hooks = model.spec.searchHooks?.(constants)
+  // A list of several violations is ordered by depth.
+  if (strategy !== undefined || maxViolations > 1 || (hooks !== undefined && !hooks.allowsWalks)) return null
   return {
     ...swarmDefaults,
     seed: requireWhole('seed', seed, Number.MIN_SAFE_INTEGER),

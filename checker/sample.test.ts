@@ -18,7 +18,7 @@ it('accepts a sample whose witness and trigger only walks reach, without saying 
 
 it('the sample depends on the seed, and not on the speed of the machine', () => {
   const { distinct, swarm, properties } = sample()
-  expect(check(counters, withSettings({ clock: createSteppingClock(70) }, smallSample))).toMatchObject({ distinct, swarm })
+  expect(check(counters, withSettings({ clock: createSteppingClock(3) }, smallSample))).toMatchObject({ distinct, swarm })
   const other = sample({ seed: 2 })
   expect(other.warnings).toEqual([])
   expect(other.properties['reached']?.trace?.steps).not.toEqual(properties['reached']?.trace?.steps)

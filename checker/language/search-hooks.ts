@@ -24,6 +24,8 @@ export interface SearchHooks {
   readonly conclude: (search: FinishedSearch) => Generator<void, SearchConclusion, void>
   /** Returns true if the model stopped the search before it expanded a state, which therefore only seems to have no successors. */
   readonly isUnexpanded?: (s: StateObject) => boolean
+  /** Whether walks may accompany the default search. They may not if the model observes the search itself. False by default. */
+  readonly allowsWalks?: boolean
   /** The properties that `conclude` decides. The model declares each as an invariant that is always true. */
   readonly properties: readonly string[]
 }

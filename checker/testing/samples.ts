@@ -31,6 +31,6 @@ export const counters: Model = defineModel({
 })
 
 export const smallSample: CheckOptions = withSettings(
-  { sampleSeconds: 0.2, companionFrom: { states: 20, work: 0 } },
-  { requireExhaustive: false },
+  { sampleSeconds: 0.03, companionFrom: { states: 20, work: 0 } },
+  { requireExhaustive: false, maxDepth: 60 },
 )
