@@ -43,6 +43,7 @@ export function buildResult(
     ...safetyResults(search, exploration, complete, trace),
     ...livenessResults({ search, strategy: provenance.strategy, liveness, lassos, limit }),
   }
+  const growing = limit !== null && provenance.seed === null && exploration.seemsFinite !== true ? growingSlots(space) : []
   const stateBytes = space.table.bytes + exploration.parentBytes
   const storesStates = exploration.visited === undefined
   const distinct = exploration.visited ?? space.table.size
@@ -87,7 +88,7 @@ export function buildResult(
     ineffective: instance.actions.flatMap(({ name }, i) => ((taken[i] as number) > 0 && !space.effective.has(i) ? [name] : [])),
     unasked: liveness?.unasked ?? [],
     misspelt: storesStates ? findMisspeltFields(machine) : [],
-    growing: limit !== null && provenance.seed === null && exploration.seemsFinite !== true ? growingSlots(space) : [],
+    growing: limit === null ? [] : [...new Set([...(exploration.growing ?? []), ...growing])],
     violations: interleaveByProperty(violations).slice(0, limits.maxViolations),
     slots: storesStates ? countDistinctValues(space, limits.reserve) : {},
     ...(redundant.length > 0 && { redundant }),

@@ -12,4 +12,7 @@ export const deepModelNames: readonly string[] = [
   'chain-repair',
   'kafka-kip101',
   'vr-state-transfer',
+  'hint-decommission',
+  'shard-handoff',
+  'stray-reject',
 ]

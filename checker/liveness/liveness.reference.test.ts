@@ -188,6 +188,13 @@ describe('on random graphs', () => {
     })
   })
 
+  it('swarm walks report no false violation, and find nearly all of the others', () => {
+    const tally = { expected: 0, found: 0, loops: 0 }
+    forRandomGraphs((model) => compareSwarmWalks(model, spaceOf(model, true), tally))
+    expect(tally.found / tally.expected).toBeGreaterThan(0.9)
+    expect(tally.loops).toBeGreaterThan(tally.found / 10)
+  })
+
   it('every counterexample is a fair lasso that violates its property', () => {
     forRandomGraphs((model) => {
       const { properties } = check(model)
@@ -238,7 +245,35 @@ describe('on random models that use the whole modelling language', () => {
     )
     expect(decided).toBeGreaterThan(numRuns / 3)
   })
+
+  it('swarm walks report no false violation, and find nearly all of the others', () => {
+    const tally = { expected: 0, found: 0, loops: 0 }
+    fc.assert(
+      fc.property(randomLivenessModel, ({ model }) => {
+        const space = tryOrNull(() => buildPlainSpace(program(model), statesMax))
+        fc.pre(space !== null)
+        compareSwarmWalks(model, space, tally)
+      }),
+      { seed, numRuns },
+    )
+    expect(tally.found / tally.expected).toBeGreaterThan(0.9)
+  })
 })
+
+/** Walks once for each property, so that none is found through another, and adds the violations to a tally. */
+function compareSwarmWalks(model: Model, space: PlainSpace, tally: Record<'expected' | 'found' | 'loops', number>): void {
+  for (const name of space.program.properties.keys()) {
+    const isViolated = findViolation(space, name) !== null
+    const { properties } = check(model, { properties: [name], strategy: 'swarm', walks: 30, maxDepth: 30, checkPurity: false })
+    const { verdict, trace } = properties[name] ?? {}
+    expect(isViolated ? ['violated', 'inconclusive'] : ['inconclusive'], name).toContain(verdict)
+    if (isViolated) tally.expected++
+    if (!trace) continue
+    expectLasso(space.program, trace)
+    tally.found++
+    if (trace.loop !== trace.steps.length) tally.loops++
+  }
+}
 
 function forRandomGraphs(test: (model: Model, graph: RandomGraph) => void): void {
   fc.assert(

@@ -194,7 +194,7 @@ export interface CheckResult extends SharedCheckResult {
   readonly unasked: readonly string[]
   /** A description of each field that the model read, that no value has, and whose name is close to that of an existing field. */
   readonly misspelt: readonly string[]
-  /** The slots whose values were still growing when a limit ended an exhaustive search. They may need a `boundary`. */
+  /** The slots whose values were still growing when a limit ended the search, or whose size ended a walk. They may need a `boundary`. */
   readonly growing: readonly string[]
   /** Properties of the model that were not selected. */
   readonly unchecked: readonly string[]

@@ -111,7 +111,8 @@ export function* bfs(search: Search, companion: Companion | null = null): Search
       }
       if (companion !== null && (limit === null ? size >= companion.dueAt : limit === 'states' || limit === 'depth')) {
         const progress = { ...progressOf(search, { generated: generated(), frontier: size - head, depth }), earlier }
-        const outcome: TurnOutcome = yield* companion.takeTurn({ progress, levels, counted, isLast: limit !== null })
+        const hasLiveness = Number.isFinite(lassoWatch.dueAt)
+        const outcome: TurnOutcome = yield* companion.takeTurn({ progress, levels, counted, hasLiveness, isLast: limit !== null })
         lassos = outcome.lassos
         if (findings.enough || lassos.length > 0) {
           limit = null

@@ -6,6 +6,7 @@
 import type { Trace } from '../language/trace.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration } from '../search/search.ts'
+import type { CallCounter } from './call-counter.ts'
 import type { WalkCounts } from './simulate.ts'
 
 /** The position of a breadth-first search. Apart from the time and memory in `progress`, it is the same on every machine. */
@@ -17,7 +18,9 @@ export interface SearchPosition {
    * The calls of model functions and the new states in this process, until WebAssembly took over. The number of later calls depends on the
    * threads. For the same reason, the calls of a large search without a cache are extrapolated from its start.
    */
-  readonly counted: { readonly calls: number; readonly states: number }
+  readonly counted: Readonly<Pick<CallCounter, 'calls' | 'recentCalls' | 'states'>>
+  /** Whether the search also looks for lassos among its states. */
+  readonly hasLiveness: boolean
   /** Whether the search has reached its limit on states or depth. */
   readonly isLast: boolean
 }
@@ -38,7 +41,7 @@ export interface Companion {
    * Ends the second search, and returns its statistics.
    * @param addsWitnesses whether to add the witnesses that the first search lacks to its findings
    */
-  close(addsWitnesses: boolean): Pick<Exploration, 'swarm' | 'seemsFinite'>
+  close(addsWitnesses: boolean): Pick<Exploration, 'swarm' | 'seemsFinite' | 'growing'>
 }
 
 /** A request for the walks from number `first` on, until they have done this much work. */
@@ -48,7 +51,7 @@ export interface WalkOrder {
 }
 
 /** The walks at the start of an order that found nothing. */
-export interface WalkReceipt extends WalkCounts {
+export interface WalkReceipt extends WalkCounts, Pick<Exploration, 'growing'> {
   readonly work: number
 }
 

@@ -4,6 +4,7 @@
  */
 import { getHeapStatistics } from 'node:v8'
 import { cacheUsage } from '../../core/cache-usage.ts'
+import { findHeapCapacity } from '../../core/heap-limit.ts'
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import { Machine } from '../engine/machine.ts'
@@ -62,10 +63,10 @@ export class MachineMeter {
   }
 
   #isHeapFull(): boolean {
-    const { used_heap_size: objects, external_memory: buffers, heap_size_limit: objectsMax } = getHeapStatistics()
+    const { used_heap_size: objects, external_memory: buffers } = getHeapStatistics()
     this.#lowestHeap = Math.min(this.#lowestHeap, objects + buffers)
     if (objects + buffers - this.#lowestHeap < this.#growthMax) return false
-    return objects > objectsMax / 2 || this.#limits.memoryBytes() > this.#limits.memoryMax / 2
+    return objects > findHeapCapacity() / 2 || this.#limits.memoryBytes() > this.#limits.memoryMax / 2
   }
 }
 

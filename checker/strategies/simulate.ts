@@ -46,6 +46,8 @@ export interface WalkGuide {
   readonly maxDepth: number
   /** Returns the first transition that `accept` accepts, `null` if it has rejected them all, or `stop` to end the walk. */
   findStep(state: Int32Array, accept: StepFilter): SimulatedStep | null | 'stop'
+  /** Is called by `Simulator.sample` after the walk, while its machine is still in use, unless a limit has ended it. */
+  finish?(): void
 }
 
 /** The counts of some walks; see `Exploration`. */
@@ -67,6 +69,8 @@ export class Simulator {
   /** The statistics of the walks so far. `walks` is also the number of the next walk. */
   readonly counts: WalkCounts
   readonly lassos: Trace[] = []
+  /** See `Exploration.growing`. */
+  readonly growing: Set<string> = new Set()
   limit: Limit | null = null
   /** Whether `sample` keeps its states and looks for lassos among them. */
   samplesLassos: boolean
@@ -97,8 +101,9 @@ export class Simulator {
   }
 
   /** Counts walks that ran elsewhere. */
-  add({ walks, generated, terminal, depth }: WalkCounts): void {
+  add({ walks, generated, terminal, depth, growing = [] }: WalkCounts & Pick<WalkExploration, 'growing'>): void {
     const { counts } = this
+    for (const name of growing) this.growing.add(name)
     counts.walks += walks
     counts.generated += generated
     counts.terminal += terminal
@@ -138,8 +143,10 @@ export class Simulator {
     const { lassoSampleStates } = this.#search.space.machine.settings
     this.#walker ??= new PathWalker(this.#search)
     const walker = this.#walker
-    yield* this.#follow(walker, createGuide(walker), { counts, space: this.#search.space }, samplesLassos)
+    const guide = createGuide(walker)
+    yield* this.#follow(walker, guide, { counts, space: this.#search.space }, samplesLassos)
     if (this.limit !== null) return
+    guide.finish?.()
     const sampled = walker.search.space.table.size
     const isFull = samplesLassos ? sampled >= lassoSampleStates : this.#meter.isFull(walker.machine, counts.generated)
     if (samplesLassos && !this.hasEnough) {
@@ -154,12 +161,13 @@ export class Simulator {
 
   /** Repeats a walk on a new machine, to record its findings. The walk must have been counted already. */
   *confirm(createGuide: (walker: PathWalker) => WalkGuide): Generator<Progress, void, void> {
-    this.#discardWalker()
+    const sampledInitial = this.#sampledInitial
+    this.#sampledInitial = new Set()
     const walker = new PathWalker(this.#search)
     const discarded = { counts: { walks: 0, generated: 0, depth: 0, terminal: 0 }, space: walker.search.space }
     yield* this.#follow(walker, createGuide(walker), discarded, this.#hasLiveness)
     if (this.#hasLiveness && this.limit === null && !this.hasEnough) yield* this.#findLassos(walker)
-    this.#sampledInitial = new Set()
+    this.#sampledInitial = sampledInitial
   }
 
   close(): WalkExploration {
@@ -181,6 +189,7 @@ export class Simulator {
       parents: null,
       parentBytes: 0,
       lassos: this.lassos,
+      growing: [...this.growing],
     }
   }
 

@@ -43,7 +43,7 @@ export function* runBatches(
       queue.end()
       break
     }
-    const { limit, walks, generated, depth, terminal, ends, reached } = walked
+    const { limit, walks, generated, depth, terminal, ends, reached, growing = [] } = walked
     if (limit !== 'walks') queue.end()
     const { layout, size } = space.table
     const words = new Int32Array(size * layout.words)
@@ -55,6 +55,7 @@ export function* runBatches(
       generated,
       depth,
       terminal,
+      growing,
       values: reportedValues.map((from, family) => [...machine.values.valuesOf(family, from)]),
       bits: layout.bits,
       words,

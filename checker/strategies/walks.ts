@@ -325,7 +325,7 @@ function messageKey(slot: number, argument: unknown): string {
 }
 
 /** The serializable result of one batch of walks. State and value IDs are local to the thread that ran it. */
-export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth' | 'terminal'> {
+export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth' | 'terminal' | 'growing'> {
   readonly block: number
   readonly walks: number
   /** The limit that cut the batch short, if any. */

@@ -1,14 +1,13 @@
 /**
  * The swarm walks of the default strategy. They alternate with a long breadth-first search, which may never reach a deep bug.
  *
- * Both sides count their work in calls of model functions, never in time, so the same side wins on every machine. Each turn completes the
+ * Both sides compute their work from counts, never from time, so the same side wins on every machine. Each turn completes the
  * walks that the previous turn has ordered, and orders the next ones. Another thread can take them in the meantime, without changing
  * the result.
  *
  * An order asks a thread to take some walks, and a receipt is its reply.
  */
 import { Space } from '../engine/space.ts'
-import { isLiveness } from '../language/properties.ts'
 import type { PropertyKind } from '../language/trace.ts'
 import { Findings } from '../search/findings.ts'
 import type { Progress } from '../search/result.ts'
@@ -16,7 +15,8 @@ import type { Search } from '../search/search.ts'
 import { traceOf } from '../search/traces.ts'
 import type { Companion, SearchPosition, TurnOutcome, WalkOrder, WalkReceipt, WalkThread } from '../strategies/companion.ts'
 import { createScratchMachine } from '../strategies/scratch.ts'
-import { needsMachine, Swarm } from './swarm.ts'
+import { chooseShare, estimateWork, leastShare } from './pacing.ts'
+import { Swarm } from './swarm.ts'
 
 interface CompanionSettings {
   readonly seed: number
@@ -29,38 +29,11 @@ interface CompanionSettings {
 /** The factor by which the states grow between two turns. */
 const turnGrowth = 1.125
 
-/** The number of states that cost as much as a call of a model function, if all their steps are cached. */
-const statesPerCall = 25
-
-/**
- * The work of the walks per unit of the search's own, by the growth of its last level. A search whose levels still multiply has done a
- * small part of its work, so these shares keep the walks below a quarter of the total if it ever finishes.
- */
-const shares = [
-  { growth: 3, share: 2 },
-  { growth: 2, share: 1 },
-  { growth: 1.5, share: 0.4 },
-  { growth: 0, share: 0.12 },
-] as const
-
-/** The number of levels before its expected end from which a search gives the walks the lowest share, whatever its growth. */
-const finalLevels = 3
-
 /**
  * The number of walks that suffices to show how long the model's paths get. Several of them are allowed the maximum length, and reach it if
  * the model lets them.
  */
 const convincingWalks = 64
-
-/**
- * Returns the work of a search so far. The calls that it has not counted are extrapolated: on users' protocols, the misses of the transition
- * cache grow with about the 3/4 power of the states. Unlike `**`, a square root has the same result on every machine.
- */
-function estimateWork({ progress: { distinct, earlier = 0 }, counted }: SearchPosition): number {
-  const states = distinct - earlier
-  const root = Math.sqrt(states / Math.max(1, counted.states))
-  return counted.calls * root * Math.sqrt(root) + states / statesPerCall
-}
 
 export class SwarmCompanion implements Companion {
   dueAt: number
@@ -79,21 +52,32 @@ export class SwarmCompanion implements Companion {
     this.#search = search
     this.#settings = settings
     this.#thread = thread
-    // Only a walk on ordinary objects can check liveness cheaply.
-    const canFindAny =
-      given.done !== null || [...given.properties.values()].some((property) => !needsMachine(given) || !isLiveness(property))
+    const canFindAny = given.done !== null || given.properties.size > 0
     this.dueAt = canFindAny || settings.maxWork !== undefined ? engine.companionFrom.states : Number.POSITIVE_INFINITY
   }
 
   get seemsFinite(): boolean {
-    const counts = this.#walks?.swarm.simulator.counts
     // A boundary also ends walks, however the values that it ignores may grow.
-    const hasNoBoundary = this.#search.space.machine.given.boundary === null
-    return hasNoBoundary && counts !== undefined && counts.walks >= convincingWalks && counts.depth <= this.#settings.maxDepth
+    return this.#search.space.machine.given.boundary === null && Number.isFinite(this.#levelsMax)
+  }
+
+  /** The number of states in the longest walk if many walks have all come to an end, and otherwise infinity. */
+  get #levelsMax(): number {
+    const { counts, growing } = this.#walks?.swarm.simulator ?? {}
+    const haveEnded = counts && counts.walks >= convincingWalks && counts.depth <= this.#settings.maxDepth && growing?.size === 0
+    return haveEnded ? counts.depth : Number.POSITIVE_INFINITY
   }
 
   *takeTurn(position: SearchPosition): Generator<Progress, TurnOutcome, void> {
     const { limits, findings } = this.#search
+    const { maxWork = Number.POSITIVE_INFINITY } = this.#settings
+    const work = estimateWork(position)
+    // The walks get at least half of a budget, but only once the search has failed to finish within the rest.
+    const isSpent = !position.isLast && work + Math.max(this.#ordered, maxWork / 2) >= maxWork && Number.isFinite(maxWork)
+    if (isSpent) {
+      this.#walks ??= new SideWalks(this.#search, this.#settings)
+      this.#ordered = Math.max(this.#ordered, maxWork / 2)
+    }
     const walks = this.#walks
     this.dueAt = Math.ceil(position.progress.distinct * turnGrowth)
     if (walks !== null) {
@@ -103,19 +87,18 @@ export class SwarmCompanion implements Companion {
       if (simulator.hasEnough) walks.copyFindings(findings, (kind) => kind !== 'sometimes' || findings.witness !== null)
       if (simulator.hasEnough || simulator.limit !== null) return { limit: simulator.limit, lassos: simulator.lassos }
     }
-    const { maxWork = Number.POSITIVE_INFINITY } = this.#settings
-    if (!position.isLast && estimateWork(position) + (walks?.swarm.work ?? 0) >= maxWork) return { limit: 'walks', lassos: [] }
-    if (!position.isLast) this.#order(position)
+    if (isSpent) return { limit: 'walks', lassos: [] }
+    if (!position.isLast) this.#order(position, turnGrowth * work)
     return { limit: null, lassos: [] }
   }
 
   close(addsWitnesses: boolean): ReturnType<Companion['close']> {
     if (this.#walks === null) return {}
     if (addsWitnesses) this.#walks.copyFindings(this.#search.findings, (kind) => kind === 'sometimes')
-    const { walks, generated, depth } = this.#walks.swarm.simulator.counts
-    return walks === 0
-      ? {}
-      : { swarm: { walks, steps: Math.max(0, generated - walks), longest: Math.max(0, depth - 1) }, seemsFinite: this.seemsFinite }
+    const { counts, growing } = this.#walks.swarm.simulator
+    const { walks, generated, depth } = counts
+    const swarm = { walks, steps: Math.max(0, generated - walks), longest: Math.max(0, depth - 1) }
+    return walks === 0 ? {} : { swarm, seemsFinite: this.seemsFinite, growing: [...growing] }
   }
 
   *#completeOrder({ swarm }: SideWalks): Generator<unknown, void, void> {
@@ -134,20 +117,16 @@ export class SwarmCompanion implements Companion {
     yield* swarm.run(() => swarm.work < this.#ordered)
   }
 
-  /** Orders the walks that the search will have earned by the next turn. */
-  #order(position: SearchPosition): void {
-    const { levels } = position
+  /** Orders the walks that the search will have earned by the next turn, when it will have done `work`. */
+  #order(position: SearchPosition, work: number): void {
     const { companionFrom, walkThreadFrom } = this.#search.space.machine.settings
-    const work = turnGrowth * estimateWork(position)
     if (work < companionFrom.work) return
-    const [before = 1, last = 1] = levels.slice(-2)
     this.#walks ??= new SideWalks(this.#search, this.#settings)
     const { swarm } = this.#walks
-    const { walks, depth } = swarm.simulator.counts
-    // If the states form a tree, the levels multiply until the last one. The longest walk then shows where that is.
-    const isNearEnd = walks >= convincingWalks && depth <= levels.length + finalLevels
-    const { share } = shares.find(({ growth }) => (isNearEnd ? growth === 0 : last >= growth * before)) as (typeof shares)[number]
-    this.#ordered = Math.max(this.#ordered, share * work)
+    const { maxWork = Number.POSITIVE_INFINITY } = this.#settings
+    const earned = Math.min(chooseShare(position, this.#levelsMax) * work, maxWork - work)
+    // The orders rise gradually, because the first walks may show that the search is about to end.
+    this.#ordered = Math.ceil(Math.max(this.#ordered, Math.min(earned, Math.max(leastShare * work, 2 * this.#ordered))))
     if (this.#thread !== undefined && swarm.work >= walkThreadFrom && swarm.work < this.#ordered)
       this.#isOnThread = this.#thread.submit({ first: swarm.simulator.counts.walks, work: this.#ordered - swarm.work })
   }
@@ -198,6 +177,7 @@ export class SideWalks {
         depth: counts.depth,
         terminal: counts.terminal - start.terminal,
         work: swarm.work - start.work,
+        growing: [...swarm.simulator.growing],
       }
       return receipt.work < work
     })

@@ -19,35 +19,41 @@ import {
 } from '../strategies/walker.ts'
 import { listMembers, type Member } from './members.ts'
 import type { Fractions } from './policy.ts'
+import { SizeGuard } from './size-guard.ts'
 import { StepPicker, type StepSource } from './step-picker.ts'
 
 /** Chooses the steps of a machine by a new policy for each walk. It serves TLA+, and models that behave differently on ordinary objects. */
 export class PolicyGuide implements StepSource<StepOption> {
   readonly members: readonly Member[]
   readonly walker: PathWalker
+  /** The number of evaluations of members in the current walk, whether or not they were cached. */
+  calls = 0
+  /** The guard of the current walk. */
+  size!: SizeGuard
   readonly #picker: StepPicker<StepOption>
   readonly #order: ChoiceOrder
-  readonly #onCall: () => void
   #state: Int32Array = new Int32Array()
   #accept: StepFilter = () => true
   #taken: SimulatedStep | null = null
   /** Whether the current state has a step that changes nothing, so that it is no deadlock. */
   #canStutter = false
 
-  /** @param onCall is called for each evaluation of a member, whether or not it is cached */
-  constructor(walker: PathWalker, random: Fractions, onCall: () => void) {
+  constructor(walker: PathWalker, random: Fractions) {
     const pick: Random = (count) => Math.floor(random() * count)
     this.walker = walker
     this.members = listMembers(walker.machine.program)
     this.#picker = new StepPicker(this, random)
     this.#order = (instances, attempt) => findInRandomOrder(instances, pick, attempt)
-    this.#onCall = onCall
   }
 
   /** Draws the policy of a new walk. */
   start(initial: number, maxDepth: number): WalkGuide {
     this.#picker.policy.draw()
+    this.calls = 0
+    this.size = new SizeGuard(this.walker.machine.program)
     const findStep: WalkGuide['findStep'] = (state, accept) => {
+      this.countState(state)
+      if (this.size.oversized !== null) return 'stop'
       this.#state = state
       this.#accept = accept
       this.#canStutter = false
@@ -57,14 +63,19 @@ export class PolicyGuide implements StepSource<StepOption> {
     return { path: { initial, steps: [] }, maxDepth, findStep }
   }
 
+  /** Passes a state of the current walk to its guard, if that is due. */
+  countState(state: Int32Array): void {
+    if (this.size.isDue()) this.size.measure(Array.from(state, (id, slot) => this.walker.machine.values.valueOf(slot, id)))
+  }
+
   listOptions(member: number): readonly StepOption[] {
-    this.#onCall()
+    this.calls++
     const options = this.walker.listOptions(member, this.#state)
     return (this.members[member] as Member).isDelivery ? options : options.filter((option) => this.walker.isEnabled(option, this.#state))
   }
 
   tryOption(member: number, option: StepOption): boolean {
-    this.#onCall()
+    this.calls++
     if ((this.members[member] as Member).isDelivery && !this.walker.isEnabled(option, this.#state)) return false
     this.#taken = this.walker.tryOption(option, this.#state, this.#order, (step) => this.#admit(member, step))
     return this.#taken !== null

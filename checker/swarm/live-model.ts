@@ -39,6 +39,8 @@ export interface LiveState {
   readonly messages: MessageCodec
   /** Does to this state what the engine does when it stores one. It must run after each effect. */
   readonly settle: () => void
+  /** Returns the current contents of each slot, in the order of `StateShape.slots`. */
+  readonly listValues: () => unknown[]
 }
 
 export class LiveModel {
@@ -58,15 +60,23 @@ export class LiveModel {
     const root = this.#createRoot()
     const messages = new MessageCodec(this.program)
     const afterEffect: (() => void)[] = []
-    let slotIndex = 0
+    const readers: (() => unknown)[] = []
     for (const [name, declaredSlot] of Object.entries(layout)) {
       const createLeaf = (slot: FlatSlot['slot'], place: SlotPlace): unknown => {
-        const flat = shape.slots[slotIndex++] as FlatSlot
+        const index = readers.push(() => (place.owner() as Record<PropertyKey, unknown>)[place.key]) - 1
+        const flat = shape.slots[index] as FlatSlot
         const stored = initial[flat.name] as Json
         if (isPlainField(flat)) return selectAlternative(root[name], findAlternative(this.program, flat, stored))
         if (slot.kind === 'cell') return this.#createCell(stored, place, afterEffect)
-        if (!place.isPart) return this.#createAccumulator(slot, stored)
+        if (!place.isPart) {
+          if (slot.elements !== undefined) return createCollection(slot.type, [...(stored as Json[])])
+          const cache = getOrMake(this.#monitors, slot, () => new MonitorCache(slot))
+          const { handle, read } = cache.createHandle(stored, (argument) => this.#copy(argument))
+          readers[index] = read
+          return handle
+        }
         const inbox = this.#createInbox(slot, stored, messages)
+        readers[index] = () => inbox.envelopes
         const isObsolete = (declared[name] as Partial<NetworkActions>).obsolete
         if (isObsolete) afterEffect.push(() => discard(inbox, ({ from, message }) => isObsolete(root, flat.index as Id, message, from)))
         return inbox
@@ -76,7 +86,7 @@ export class LiveModel {
     const settle = (): void => {
       for (const update of afterEffect) update()
     }
-    return { root, messages, settle }
+    return { root, messages, settle, listValues: () => readers.map((read) => read()) }
   }
 
   /**
@@ -104,11 +114,6 @@ export class LiveModel {
       if (isObject(holder[key])) holder[key] = this.#copy(holder[key])
     })
     return isEncoded(stored) ? this.program.cellCodec.decode(stored).value : this.#copy(stored)
-  }
-
-  #createAccumulator(slot: Accumulator, stored: Json): unknown {
-    if (slot.elements !== undefined) return createCollection(slot.type, [...(stored as Json[])])
-    return getOrMake(this.#monitors, slot, () => new MonitorCache(slot)).createHandle(stored, (argument) => this.#copy(argument))
   }
 
   #createInbox({ type }: Accumulator, stored: Json, messages: MessageCodec): Inbox {

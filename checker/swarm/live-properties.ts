@@ -1,37 +1,31 @@
 /** Evaluates the properties of a compiled model on ordinary objects. It reports only that one seems violated; the engine then says how. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Program } from '../language/program.ts'
-import { type LivenessProperty, propertyBuilder, type StepProperty } from '../language/properties.ts'
+import { propertyBuilder, type StepProperty } from '../language/properties.ts'
 import type { StateObject } from '../language/state.ts'
+import { type Claim, Claims } from './claims.ts'
 import type { LiveModel } from './live-model.ts'
 
 type Predicate = (s: StateObject) => unknown
 
-/** A liveness property, and its status in the current state of a walk. */
-interface Claim {
-  readonly property: LivenessProperty
-  /** Whether the initial state satisfied the `from` of a `remains` property. */
-  applies: boolean
-  /** Whether the walk would violate the property if it stopped here. */
-  isOwed: boolean
-}
-
 export class LiveProperties {
+  readonly claims: Claims<StateObject>
   readonly #model: LiveModel
   readonly #invariants: Predicate[] = []
   readonly #stepProperties: StepProperty[] = []
-  readonly #claims: Claim[] = []
   /** The `sometimes` properties that have no witness yet, each with its parts. */
   readonly #unwitnessed: Map<string, readonly Predicate[]> = new Map()
 
   constructor(model: LiveModel) {
     this.#model = model
+    const claims: (Claim<StateObject> | null)[] = []
     for (const [name, property] of declareProperties(model.program)) {
       if (property.kind === 'step') this.#stepProperties.push(property)
       else if (property.kind === 'always') this.#invariants.push(...Object.values(property.parts))
       else if (property.kind === 'sometimes') this.#unwitnessed.set(name, Object.values(property.parts))
-      else if ('check' in property) this.#claims.push({ property, applies: false, isOwed: false })
+      else claims.push('check' in property && property.step === null ? property : null)
     }
+    this.claims = new Claims(claims)
   }
 
   /** Whether `holdsAcross` has anything to check. */
@@ -40,9 +34,9 @@ export class LiveProperties {
   }
 
   /** Returns whether the invariants hold. It also follows the liveness properties, so it must see every state of a walk, in order. */
-  holdsIn(s: StateObject, isInitial: boolean): boolean {
+  holdsIn(s: StateObject, position: number): boolean {
     for (const holds of this.#invariants) if (holds(s) !== true) return false
-    for (const claim of this.#claims) advanceClaim(claim, s, isInitial)
+    this.claims.record(s, position)
     return true
   }
 
@@ -57,8 +51,8 @@ export class LiveProperties {
   }
 
   /** Returns whether a walk that can take no further step satisfies `done` and the liveness properties. */
-  mayStopIn(s: StateObject): boolean {
-    return this.#model.program.done?.(s) !== false && !this.#claims.some(({ isOwed }) => isOwed)
+  mayStopIn(s: StateObject, position: number): boolean {
+    return this.#model.program.done?.(s) !== false && !this.claims.isOwedWithin(position, position)
   }
 
   /** Returns whether a state is the first witness of a `sometimes` property, in all walks so far. */
@@ -74,18 +68,6 @@ export class LiveProperties {
     for (const [i, member] of (old as unknown[]).entries()) if (!holds(member, (now as unknown[])[i])) return false
     return true
   }
-}
-
-function advanceClaim(claim: Claim, s: StateObject, isInitial: boolean): void {
-  const { kind, from, check } = claim.property
-  const wasOwed = !isInitial && claim.isOwed
-  if (kind === 'remains') {
-    if (isInitial) claim.applies = from?.(s) === true
-    claim.isOwed = wasOwed || (claim.applies && check(s) !== true)
-    return
-  }
-  const isTriggered = kind === 'leadsTo' ? from?.(s) === true : isInitial || kind !== 'eventually'
-  claim.isOwed = (wasOwed || isTriggered) && check(s) !== true
 }
 
 /** Returns the selected properties as the model declares them. Those of the compiled model expect the engine's objects. */

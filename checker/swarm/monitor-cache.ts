@@ -27,10 +27,10 @@ export class MonitorCache {
   }
 
   /**
-   * Returns the monitor's usual handle for a new walk.
+   * Returns the monitor's usual handle for a new walk, and a function that reads its current value.
    * @param copy returns a copy of an argument, which the monitor then freezes
    */
-  createHandle(initial: Json, copy: (argument: unknown) => unknown): object {
+  createHandle(initial: Json, copy: (argument: unknown) => unknown): { readonly handle: object; readonly read: () => Json } {
     const { type, handle } = this.#slot
     if (this.#values.size >= valuesMax) this.#values.clear()
     let current = this.#intern(initial)
@@ -47,7 +47,7 @@ export class MonitorCache {
         return getOrMake(answers, key, () => type.queries[query]?.(value, plain(copy(given))) ?? null)
       },
     }
-    return handle(access as SlotAccess, 0)
+    return { handle: handle(access as SlotAccess, 0), read: () => current.value }
   }
 
   #intern(value: Json): MonitorValue {

@@ -239,6 +239,42 @@ describe('the module constants of a model', () => {
   })
 })
 
+describe('steps that change nothing', () => {
+  const defineReader = (read: string): Model =>
+    compileDefinition(`state: () => ({ n: 0, isStale: false }), done: () => false,
+      actions: (on) => ({
+        up: on.action({ when: (s) => s.n < 30, then: (s) => { s.n++ } }),
+        read: on.action({ each: ids(3), then: (s, i) => { ${read} } }),
+      }),
+      properties: (on) => ({ p: on.always((s) => !s.isStale) })`)
+
+  it('do not count as steps, and end a walk without a deadlock if no others remain', () => {
+    expect(walk(defineReader(''))).toMatchObject({ violations: [], generated: 100 * 31, terminal: 0 })
+  })
+
+  it('are tried again once the state has changed', () => {
+    expect(walk(defineReader('s.isStale = s.n === 25 && i === 2')).violations[0]?.trace.steps).toHaveLength(26)
+  })
+
+  it('do not include one that only shares an equal object', () => {
+    const model = compileDefinition(`state: () => ({ a: {}, b: {} }), actions: (on) => ({ share: on.action({ then: (s) => { s.b = s.a } }) }),
+      properties: (on) => ({ p: on.always((s) => s.a !== s.b) })`)
+    expect(walk(model).verdict).toBe('violated')
+  })
+})
+
+describe('a walk whose state explodes', () => {
+  it.each([
+    ['an array', '[0]', '[...s.log, ...s.log, ...s.log]'],
+    ['a string', "'a'", 's.log + s.log'],
+    ['a cell', 'cell([])', '[s.log, s.log]'],
+  ])('ends, and the result names the field, if it is %s', (_, initial, grown) => {
+    const model = compileDefinition(`state: () => ({ n: 0, log: ${initial} }), properties: (on) => ({ p: on.always(() => true) }),
+      actions: (on) => ({ merge: on.action({ then: (s) => { if (++s.n > 100) s.log = ${grown} } }) })`)
+    expect(walk(model, { walks: 4 })).toMatchObject({ verdict: 'inconclusive', limit: 'walks', growing: ['log'] })
+  })
+})
+
 describe('the limits of swarm walks', () => {
   const endless = compileDefinition(`state: () => ({ n: 0 }), actions: (on) => ({ up: on.action({ then: (s) => { s.n++ } }) }),
     properties: (on) => ({ p: on.always((s) => s.n >= 0), early: on.sometimes((s) => s.n === 3) })`)

@@ -5,14 +5,17 @@
  * have found something, and only its findings count. TLA+ specifications walk on the engine's machines, as do the models that a trial
  * shows to behave differently on ordinary objects.
  *
+ * If the model has a liveness property, a fair phase follows each walk; see `fair-phase.ts`.
+ *
  * A walk depends only on the seed and its number, so it can run on any thread.
  */
 import { isUserError } from '../../core/errors.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import type { ActionCall } from '../engine/action-table.ts'
 import { isCollection } from '../language/collections.ts'
-import { hasValueSlots } from '../language/decoded-cells.ts'
+import { hasValueSlots, isPlainField } from '../language/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
+import { hasLivenessProperty } from '../liveness/partial.ts'
 import type { Progress } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { Simulator } from '../strategies/simulate.ts'
@@ -22,21 +25,17 @@ import { rethrowIfFatal } from './fatal-errors.ts'
 import { findCall, PolicyGuide, ScriptGuide } from './guides.ts'
 import type { StoredState } from './live-model.ts'
 import { type LiveWalk, LiveWalker } from './live-walker.ts'
+import { type BranchResult, MachineBranch } from './machine-branch.ts'
 import type { Member } from './members.ts'
 import type { Fractions } from './policy.ts'
+import type { SizeGuard } from './size-guard.ts'
 
 /** The work that a typical model does in a second of CPU time. Work is computed from counts alone, so it is the same on every machine. */
-export const workPerSecond = 50_000
+export const workPerSecond = 1_000_000
 
-/** @param maxWork the work at which the walks end with the limit `walks` */
-export function* swarm(
-  search: Search,
-  options: WalkSearchOptions,
-  maxWork: number = Number.POSITIVE_INFINITY,
-): Generator<Progress, WalkExploration, void> {
+export function* swarm(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
   const walks = new Swarm(search, options)
-  yield* walks.run(() => walks.work < maxWork)
-  if (walks.work >= maxWork && !walks.simulator.hasEnough) walks.simulator.limit ??= 'walks'
+  yield* walks.run()
   return walks.simulator.close()
 }
 
@@ -52,11 +51,14 @@ const usualLength = 100
  */
 const trialWalks = 8
 
-/** The cost of creating the state of a walk, as an equivalent number of effects. */
-const setupEffects = 8
+/** The share of an action's steps in the trial that must be idle for later walks to watch it. */
+const idleShareMin = 1 / 4
 
-/** The cost of repeating a step on a new machine, as an equivalent number of effects. */
-const confirmationCost = 20
+/**
+ * The work of the parts of a walk: an effect on ordinary objects with the properties, a listing, a measured value, an evaluation of a member on
+ * a machine, and a step that a new machine repeats. The figures are fitted to the CPU time of the models in bench/.
+ */
+const costs = { effect: 7, copiedSlot: 0.2, listing: 0.2, value: 0.05, call: 10, confirmation: 1000 } as const
 
 /**
  * Returns the typical cost of a step of a walk with its guards and properties, in calls of model functions by the engine. Cells are copied
@@ -72,27 +74,31 @@ export function estimateStepCost(program: Program): number {
  * Whether a compiled model cannot walk on ordinary objects. Outside its boundary, values may double in every step, which only a machine
  * notices.
  */
-export function needsMachine({ tlc, ignoresBoundary }: Program): boolean {
+function needsMachine({ tlc, ignoresBoundary }: Program): boolean {
   return tlc !== null || ignoresBoundary
 }
 
 export class Swarm {
   readonly simulator: Simulator
-  /** The cost of the walks so far, in calls of model functions by the engine. */
+  /** The work of the walks so far; see `workPerSecond`. */
   work = 0
   readonly #search: Search
   readonly #options: WalkSearchOptions
-  readonly #stepCost: number
+  readonly #effectCost: number
+  readonly #hasLiveness: boolean
   #stream: RandomStream = new RandomStream()
   readonly #random: Fractions = () => this.#stream.next()
   /** The walker on ordinary objects. It is `undefined` before `#tryOrdinaryObjects` has run, and `null` if the walks run on the engine. */
   #live: LiveWalker | null | undefined
-  #guide: PolicyGuide | null = null
+  /** What walks on the simulator's current machine need. `branch` is `null` if there is no liveness property. */
+  #onMachine: { readonly guide: PolicyGuide; readonly branch: MachineBranch | null } | null = null
 
   constructor(search: Search, options: WalkSearchOptions) {
     this.#search = search
     this.#options = options
-    this.#stepCost = estimateStepCost(search.space.machine.given)
+    const cells = search.space.machine.given.shape.slots.filter((flat) => flat.slot.kind === 'cell' && !isPlainField(flat))
+    this.#effectCost = costs.effect + costs.copiedSlot * cells.length
+    this.#hasLiveness = hasLivenessProperty(search)
     this.simulator = new Simulator(search, options)
   }
 
@@ -104,13 +110,12 @@ export class Swarm {
   *#takeWalk(number: number): Generator<Progress, void, void> {
     if (this.#live === undefined) this.#live = this.#tryOrdinaryObjects()
     const { initial, length } = this.#startWalk(number)
-    if (this.#live !== null) return yield* this.#walkLive(this.#live, initial, length)
-    // Even a walk without steps must count, or an amount of work might never be reached.
-    this.work++
-    yield* this.simulator.sample((walker) => {
-      if (this.#guide?.walker !== walker) this.#guide = new PolicyGuide(walker, this.#random, () => this.work++)
-      return this.#guide.start(initial, length)
-    })
+    yield* this.#live === null ? this.#walkOnMachine(initial, length) : this.#walkLive(this.#live, initial, length)
+  }
+
+  /** The number of states that remain below the limit. */
+  get #statesLeft(): number {
+    return this.#search.limits.maxStates - this.simulator.counts.generated
   }
 
   /** Seeds a walk, and draws its initial state and its length. */
@@ -123,17 +128,59 @@ export class Swarm {
     return { initial: Math.floor(random() * this.#search.initial.length), length: Math.min(length, maxDepth) }
   }
 
+  *#walkOnMachine(initial: number, length: number): Generator<Progress, void, void> {
+    const { maxDepth } = this.#options
+    let script = null as BranchResult['script']
+    yield* this.simulator.sample((walker) => {
+      if (this.#onMachine?.guide.walker !== walker) {
+        const guide = new PolicyGuide(walker, this.#random)
+        this.#onMachine = { guide, branch: this.#hasLiveness ? new MachineBranch(guide, this.#random) : null }
+      }
+      const { guide, branch } = this.#onMachine
+      const walk = guide.start(initial, length)
+      const finish = (): void => {
+        // A walk without calls has ended in its initial state, which may be outside the boundary.
+        if (branch !== null && guide.calls > 0 && guide.size.oversized === null && !this.simulator.hasEnough) {
+          const phase = branch.run(walk.path, maxDepth, this.#statesLeft)
+          this.simulator.add({ walks: 0, generated: phase.added.length, depth: phase.length + 1, terminal: 0 })
+          for (const { action } of phase.added) this.#countStep(action)
+          script = phase.script
+        }
+        // Even a walk without steps must count, or an amount of work might never be reached.
+        this.work += costs.call * (1 + guide.calls)
+        this.#countSize(guide.size)
+      }
+      return { ...walk, finish }
+    })
+    if (script === null || this.simulator.hasEnough || this.simulator.limit !== null) return
+    this.work += costs.confirmation * (1 + script.length)
+    yield* this.#confirm(initial, script, maxDepth)
+  }
+
   *#walkLive(live: LiveWalker, initial: number, length: number): Generator<Progress, void, void> {
     const { simulator } = this
-    const walk = live.walk(this.#recordInitial(initial), Math.min(length, this.#search.limits.maxStates - simulator.counts.generated))
+    const walk = live.walk(this.#recordInitial(initial), Math.min(length, this.#statesLeft))
+    if (walk.end === 'outside') this.#search.space.prunedCount++
+    else simulator.counts.generated++
+    yield* this.#review(live, initial, walk)
+    const canBranch = (walk.end === 'cut' || walk.end === 'terminal') && walk.size.oversized === null
+    if (this.#hasLiveness && canBranch && !simulator.hasEnough && simulator.limit === null)
+      yield* this.#review(live, initial, live.branch(this.#options.maxDepth, this.#statesLeft))
+  }
+
+  /** Counts a walk on ordinary objects, and lets the engine confirm what it seems to have found. */
+  *#review(live: LiveWalker, initial: number, walk: LiveWalk): Generator<Progress, void, void> {
     const isSuspect = walk.end === 'suspect' || walk.end === 'stuck'
-    // Confirming a witness is free, because each thread confirms its own first one.
-    this.work += (setupEffects + walk.effects) * this.#stepCost + (isSuspect ? confirmationCost * walk.steps.length : 0)
     this.#count(walk, live.members)
-    if (!isSuspect && walk.witnessedAt < 0) return
+    // Confirming a witness is free, because each thread confirms its own first one.
+    if (isSuspect) this.work += costs.confirmation * (1 + walk.steps.length)
+    else if (walk.witnessedAt < 0) return
     const script = tryLabel(live, walk, isSuspect ? walk.steps.length : walk.witnessedAt)
-    const maxDepth = isSuspect ? this.#options.maxDepth : walk.witnessedAt
-    if (script !== null) yield* simulator.confirm((walker) => new ScriptGuide(walker, initial, script, maxDepth))
+    if (script !== null) yield* this.#confirm(initial, script, isSuspect ? this.#options.maxDepth : walk.witnessedAt)
+  }
+
+  #confirm(initial: number, script: readonly ActionCall[], maxDepth: number): Generator<Progress, void, void> {
+    return this.simulator.confirm((walker) => new ScriptGuide(walker, initial, script, maxDepth))
   }
 
   #recordInitial(index: number): StoredState {
@@ -141,19 +188,29 @@ export class Swarm {
     return space.machine.record(initial.at(index))
   }
 
-  #count({ steps, exits, end }: LiveWalk, members: readonly Member[]): void {
+  #count({ steps, shared, exits, idle, end, size, effects, listings }: LiveWalk, members: readonly Member[]): void {
     const { space } = this.#search
-    const { enabled, taken, effective } = space
-    const states = end === 'outside' ? 0 : steps.length + 1
-    this.simulator.add({ walks: 0, generated: states, depth: states, terminal: Number(end === 'terminal') })
-    space.prunedCount += end === 'outside' ? 1 : exits.length
-    for (const member of exits) increment(enabled, (members[member] as Member).action)
-    for (const { member } of steps) {
-      const { action } = members[member] as Member
-      increment(enabled, action)
-      // No state is kept to compare with, so every action counts as one that changes the state.
-      if (increment(taken, action) === 1) effective.add(action)
-    }
+    const depth = end === 'outside' ? 0 : steps.length + 1
+    this.simulator.add({ walks: 0, generated: steps.length - shared, depth, terminal: Number(end === 'terminal') })
+    // Work is a whole number, so that its sum does not depend on how the threads divide the walks.
+    this.work += Math.ceil(this.#effectCost * effects + costs.listing * listings)
+    this.#countSize(size)
+    space.prunedCount += exits.length
+    for (const member of exits) increment(space.enabled, (members[member] as Member).action)
+    for (const member of idle) this.#countStep((members[member] as Member).action)
+    for (const { member } of steps.slice(shared)) this.#countStep((members[member] as Member).action)
+  }
+
+  #countStep(action: number): void {
+    const { enabled, taken, effective } = this.#search.space
+    increment(enabled, action)
+    // Most steps are not compared with the state before them, so every action counts as one that changes the state.
+    if (increment(taken, action) === 1) effective.add(action)
+  }
+
+  #countSize({ measured, oversized }: SizeGuard): void {
+    this.work += Math.ceil(costs.value * measured)
+    if (oversized !== null) this.simulator.growing.add(oversized)
   }
 
   /** Returns a walker on ordinary objects, if the engine agrees with its first walks. Every thread tries the same ones, and does not count them. */
@@ -162,16 +219,19 @@ export class Swarm {
     if (needsMachine(given)) return null
     const walker = new PathWalker(this.#search)
     const live = new LiveWalker(given, this.#random)
+    const [idle, changing] = [new Float64Array(given.actions.length), new Float64Array(given.actions.length)]
     for (let number = 0; number < trialWalks; number++) {
       const { initial, length } = this.#startWalk(number)
       const walk = live.walk(this.#recordInitial(initial), Math.min(length, usualLength))
+      for (const member of walk.idle) increment(idle, (live.members[member] as Member).action)
+      for (const { member } of walk.steps) increment(changing, (live.members[member] as Member).action)
       const isSuspect = walk.end === 'suspect'
       if (number > 0 && !isSuspect) continue
       const script = tryLabel(live, walk, walk.steps.length)
       if (script === null || !agrees(walker, initial, script, isSuspect)) return null
     }
-    // The first walker would not report its witnesses again.
-    return new LiveWalker(given, this.#random)
+    const isOftenIdle = (action: number): boolean => (1 - idleShareMin) * (idle[action] as number) > idleShareMin * (changing[action] as number)
+    return new LiveWalker(given, this.#random, isOftenIdle)
   }
 }
 
