@@ -87,6 +87,7 @@ export class Checkpointer {
       modelRuns: machine.memo.runs,
       ...(reduction !== undefined && { symmetry: reduction.isTrusted ? 'trusted' : 'verified' }),
       ignoresSymmetry: machine.ignoresSymmetry,
+      splitsRecords: machine.splitsRecords,
       registeringSteps: machine.given.registry.steps,
       warnings: machine.given.tlc === null ? [...new Set([...this.#savedWarnings, ...machine.given.warnings()])] : [],
       ...(machine.memo.needsRealObjects && { needsRealObjects: true }),

@@ -64,6 +64,7 @@ export class ThreadExpander implements Expander {
       isReduced: machine.idleSteps !== null,
       needsRealObjects: needsRealObjects(machine.given),
       ignoresSymmetry: machine.ignoresSymmetry,
+      splitsRecords: machine.splitsRecords,
     })
   }
 
