@@ -31,7 +31,9 @@ describe('the default search of a specification', () => {
     ['_vars(Finish)', '[]<>lamp => <>[]done'],
     ['_done(Finish /\\ lamp)', '<>done'],
   ])('finds a deep loop with WF%s that violates %s, and none with SF', (action, property) => {
-    expect(search(defineLamp(`WF${action}`, property), 200_000).violations).toMatchObject([{ property: 'Live', trace: { strategy: 'swarm' } }])
+    expect(search(defineLamp(`WF${action}`, property), 200_000).violations).toMatchObject([
+      { property: 'Live', trace: { strategy: 'swarm' } },
+    ])
     const { verdict, swarm } = search(defineLamp(`SF${action}`, property), 3000)
     expect(verdict).toBe('inconclusive')
     expect(swarm?.walks).toBeGreaterThan(0)

@@ -2,10 +2,11 @@
  * Hinted handoff while a replica moves. With the bug, a hint goes only to a leaving replica, after its data was streamed.
  * After https://github.com/scylladb/scylladb/pull/20488.
  */
-import { cell, cells, defineModel, ids, type Model, network, sets } from 'counterpoint'
+import { cell, cells, defineModel, ids, type Model, type NetworkDraft, network, sets } from 'counterpoint'
 
 type Message = { kind: 'store' | 'stored' | 'stream'; version: number }
 type Write = { version: number; waiting: number[] }
+type Move = { from: number; to: number; phase: 'draining' | 'streaming' }
 
 export const hintDecommission: Model = defineModel({
   name: 'hint-decommission',
@@ -25,7 +26,7 @@ export const hintDecommission: Model = defineModel({
     write: cells<Write | null>(c.nodes, null),
     hints: sets<{ target: number; version: number }>(c.nodes),
     replicas: cell([0, 1, 2]),
-    move: cell<{ from: number; to: number; phase: 'draining' | 'streaming' } | null>(null),
+    move: cell<Move | null>(null),
     writes: cell(0),
     moves: cell(0),
     timeouts: cell(0),
@@ -33,8 +34,13 @@ export const hintDecommission: Model = defineModel({
     net: network<Message>({ nodes: c.nodes }),
   }),
   actions: (on, c, bug) => {
-    const everyReplica = (s: any): number[] => [...s.replicas, ...(s.move ? [s.move.to] : [])].sort()
-    const send = (s: any, i: number, version: number, waiting: number[]) => {
+    const everyReplica = (s: { replicas: number[]; move: Move | null }): number[] => [...s.replicas, ...(s.move ? [s.move.to] : [])].sort()
+    const send = (
+      s: { write: Record<number, Write | null>; net: NetworkDraft<Message> },
+      i: number,
+      version: number,
+      waiting: number[],
+    ) => {
       s.write[i] = { version, waiting }
       for (const to of waiting) s.net.send(i, to, { kind: 'store', version })
     }
@@ -49,7 +55,8 @@ export const hintDecommission: Model = defineModel({
         when: (s, i) => s.isUp[i] && s.write[i] !== null && s.timeouts < c.timeouts,
         then: (s, i) => {
           s.timeouts++
-          for (const target of s.write[i]!.waiting) s.hints[i].add({ target, version: s.write[i]!.version })
+          const { version, waiting } = s.write[i] as Write
+          for (const target of waiting) s.hints[i].add({ target, version })
           s.write[i] = null
         },
       }),
@@ -66,7 +73,8 @@ export const hintDecommission: Model = defineModel({
       decommission: on.action({
         each: ids(c.nodes),
         over: () => ids(c.nodes),
-        when: (s, from, to) => s.move === null && s.replicas.includes(from) && !s.replicas.includes(to) && s.moves < c.moves && to === 3 + s.moves,
+        when: (s, from, to) =>
+          s.move === null && s.replicas.includes(from) && !s.replicas.includes(to) && s.moves < c.moves && to === 3 + s.moves,
         then: (s, from, to) => {
           s.moves++
           s.move = { from, to, phase: 'draining' }
@@ -76,8 +84,9 @@ export const hintDecommission: Model = defineModel({
         each: ids(c.nodes),
         when: (s, i) => s.isUp[i] && s.move?.from === i && s.move.phase === 'draining' && s.write.every((w) => w === null),
         then: (s, i) => {
-          s.move!.phase = 'streaming'
-          s.net.send(i, s.move!.to, { kind: 'stream', version: s.version[i] })
+          const move = s.move as Move
+          move.phase = 'streaming'
+          s.net.send(i, move.to, { kind: 'stream', version: s.version[i] })
         },
       }),
       crash: on.action({
@@ -88,7 +97,13 @@ export const hintDecommission: Model = defineModel({
           s.isUp[i] = false
         },
       }),
-      restart: on.action({ each: ids(c.nodes), when: (s, i) => !s.isUp[i], then: (s, i) => void (s.isUp[i] = true) }),
+      restart: on.action({
+        each: ids(c.nodes),
+        when: (s, i) => !s.isUp[i],
+        then: (s, i) => {
+          s.isUp[i] = true
+        },
+      }),
       receive: on.receive('net', {
         then: (s, to, { kind, version }, from) => {
           if (!s.isUp[to]) return

@@ -4,7 +4,9 @@
  */
 import { cell, cells, defineModel, ids, type Model, network } from 'counterpoint'
 
-type Message = { kind: 'append'; previous: number; last: number; commit: number } | { kind: 'snapshot' | 'accepted' | 'rejected'; index: number }
+type Message =
+  | { kind: 'append'; previous: number; last: number; commit: number }
+  | { kind: 'snapshot' | 'accepted' | 'rejected'; index: number }
 
 const leader = 0
 
@@ -29,7 +31,13 @@ export const strayReject: Model = defineModel({
   actions: (on, c, bug) => {
     const followers = ids(c.nodes).slice(1)
     return {
-      write: on.action({ each: [leader], when: (s) => s.node[leader]!.last < c.writes, then: (s) => void (s.match[leader] = ++s.node[leader]!.last) }),
+      write: on.action({
+        each: [leader],
+        when: (s) => s.node[leader].last < c.writes,
+        then: (s) => {
+          s.match[leader] = ++s.node[leader].last
+        },
+      }),
       compact: on.action({
         each: ids(c.nodes),
         when: (s, i) => s.node[i].isUp && s.node[i].commit > s.node[i].compacted && s.snapshots < c.snapshots,
@@ -46,14 +54,25 @@ export const strayReject: Model = defineModel({
           Object.assign(s.node[i], { isUp: false, commit: s.node[i].compacted })
         },
       }),
-      restart: on.action({ each: followers, fair: 'weak', when: (s, i) => !s.node[i].isUp, then: (s, i) => void (s.node[i].isUp = true) }),
+      restart: on.action({
+        each: followers,
+        fair: 'weak',
+        when: (s, i) => !s.node[i].isUp,
+        then: (s, i) => {
+          s.node[i].isUp = true
+        },
+      }),
       heartbeat: on.action({
         each: followers.map((i) => [leader, i] as const),
         fair: 'weak',
         when: (s, [, i]) => s.net.pending(i).length === 0 && !s.net.pending(leader).some(({ from }) => from === i),
         then: (s, [, i]) => {
-          const { last, commit, compacted } = s.node[leader]!
-          s.net.send(leader, i, s.match[i] < compacted ? { kind: 'snapshot', index: compacted } : { kind: 'append', previous: s.match[i], last, commit })
+          const { last, commit, compacted } = s.node[leader]
+          s.net.send(
+            leader,
+            i,
+            s.match[i] < compacted ? { kind: 'snapshot', index: compacted } : { kind: 'append', previous: s.match[i], last, commit },
+          )
         },
       }),
       receive: on.receive('net', {
@@ -77,7 +96,7 @@ export const strayReject: Model = defineModel({
     }
   },
   properties: (on) => ({
-    catchesUp: on.stabilizes('every follower gets the whole log', (s) => s.node.every((n) => n.last === s.node[leader]!.last)),
-    compacted: on.sometimes('a follower has a snapshot', (s) => s.node[1]!.compacted > 0),
+    catchesUp: on.stabilizes('every follower gets the whole log', (s) => s.node.every((n) => n.last === s.node[leader].last)),
+    compacted: on.sometimes('a follower has a snapshot', (s) => s.node[1].compacted > 0),
   }),
 })

@@ -13,7 +13,14 @@ import type { Search, SearchLimits } from '../search/search.ts'
 /** Creates an empty machine for the compiled model of a search. The initial states of the search are valid in it. */
 export function createScratchMachine({ space, initial }: Search, memoize: boolean): Machine {
   const { given, memo, settings, ignoresSymmetry, splitsRecords } = space.machine
-  const machine = new Machine(given, { checkPurity: memo.checkPurity, memoize, settings, splitsArrays: true, ignoresSymmetry, splitsRecords })
+  const machine = new Machine(given, {
+    checkPurity: memo.checkPurity,
+    memoize,
+    settings,
+    splitsArrays: true,
+    ignoresSymmetry,
+    splitsRecords,
+  })
   // This interns the initial values under the same IDs as in the first machine, so the initial states need no second enumeration.
   machine.initialStates()
   const last = initial.at(initial.length - 1)

@@ -42,7 +42,7 @@ export interface LiveWalk {
   witnessedAt: number
   /** The members of the steps that left the boundary, and were undone. */
   readonly exits: number[]
-  /** The members of the idle steps that were dropped. */
+  /** The members of the idle steps that were detected. */
   readonly idle: number[]
   readonly size: SizeGuard
   /** The number of effects that the walk ran, including those that it repeated, and `setupEffects` for each new state object. */
@@ -79,8 +79,9 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   readonly #random: Fractions
   readonly #picker: StepPicker<unknown>
   readonly #fairPhase: FairPhase<number>
-  /** Whether the idle steps of each member are dropped. */
+  /** Whether the idle steps of each member are detected. The policy itself makes repeated deliveries rare. */
   readonly #isWatched: readonly boolean[]
+  readonly #dropsIdle: boolean
   /** For each member, all members that handle the same messages. The first of them lists the messages for all, so each is weighed once. */
   readonly #alternatives: readonly (readonly number[])[]
   /** The last result of each member's `over`. */
@@ -101,8 +102,8 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   /** The positions of the arguments that are idle in the current state, by member. */
   readonly #idlePositions: Map<number, number[]> = new Map()
 
-  /** @param isOftenIdle selects the actions whose idle steps are dropped. The policy itself makes repeated deliveries rare. */
-  constructor(program: Program, random: Fractions, isOftenIdle: (action: number) => boolean = () => true) {
+  /** @param isOftenIdle selects the actions whose idle steps are dropped. Without it, those of all actions are detected, but kept. */
+  constructor(program: Program, random: Fractions, isOftenIdle?: (action: number) => boolean) {
     this.#program = program
     this.#model = new LiveModel(program)
     this.#steps = new LiveSteps(this.#model)
@@ -118,7 +119,8 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     this.#picker = new StepPicker(this, random)
     this.claims = this.#properties.claims
     this.#fairPhase = new FairPhase(program, this, random)
-    this.#isWatched = this.members.map(({ action, isDelivery }) => !isDelivery && isOftenIdle(action))
+    this.#isWatched = this.members.map(({ action, isDelivery }) => !isDelivery && isOftenIdle?.(action) !== false)
+    this.#dropsIdle = isOftenIdle !== undefined
   }
 
   get position(): number {
@@ -165,8 +167,8 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     const position = (this.#listed[listedBy] as readonly unknown[]).indexOf(argument)
     const step: LiveStep = { member, position, choices: [] }
     const undos = this.#undos
-    const dropsIdle = this.#isWatched[member] === true && this.#walk.idle.length < this.#idleMax
-    this.#outcome = this.#take(step, argument, this.#random, dropsIdle)
+    const isWatched = this.#isWatched[member] === true && this.#walk.idle.length < this.#idleMax
+    this.#outcome = this.#take(step, argument, this.#random, isWatched)
     if (this.#undos > undos) this.#undone.push(listedBy)
     else if (this.#outcome === 'idle' && (step.choices.length === 0 || this.#random() < idleChoiceShare))
       pushTo(this.#idlePositions, member, position)
@@ -227,7 +229,18 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   /** Starts a walk with some steps, and returns it once `extend` has ended it. */
   #record(initial: StoredState, steps: LiveStep[], extend: () => LiveWalk['end']): LiveWalk {
     const size = new SizeGuard(this.#program)
-    this.#walk = { initial, steps, shared: steps.length, end: 'suspect', witnessedAt: -1, exits: [], idle: [], size, effects: 0, listings: 0 }
+    this.#walk = {
+      initial,
+      steps,
+      shared: steps.length,
+      end: 'suspect',
+      witnessedAt: -1,
+      exits: [],
+      idle: [],
+      size,
+      effects: 0,
+      listings: 0,
+    }
     this.#undos = 0
     try {
       this.#walk.end = extend()
@@ -259,7 +272,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   }
 
   /** Runs an effect, records its choices in `step`, and checks the result. */
-  #take(step: LiveStep, argument: unknown, random: Fractions, dropsIdle: boolean): StepOutcome {
+  #take(step: LiveStep, argument: unknown, random: Fractions, isWatched: boolean): StepOutcome {
     poll(stepCost)
     const walk = this.#walk
     const { initial, steps } = walk
@@ -270,7 +283,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
       choices.push(index)
       return index
     }
-    const before = dropsIdle ? this.identifyState() : null
+    const before = isWatched ? this.identifyState() : null
     this.#hash = null
     walk.effects++
     if (!this.#steps.run(this.#state, member, argument, choose)) {
@@ -281,9 +294,10 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     steps.push(step)
     if (this.#constants.countStep((this.members[member] as Member).action))
       this.#constants.addShared(root, this.#steps.replay(initial, steps).root)
-    if (dropsIdle && this.identifyState() === before) {
+    const isIdle = isWatched && this.identifyState() === before
+    if (isIdle) walk.idle.push(member)
+    if (isIdle && this.#dropsIdle) {
       steps.pop()
-      walk.idle.push(member)
       return 'idle'
     }
     if (this.#program.boundary?.(root) === false) {

@@ -61,7 +61,11 @@ function projectStates(levels: readonly number[], levelsMax: number): number {
   let growth = measureGrowth(-1)
   const decline = Math.min(slowestDecline, Math.sqrt(growth / measureGrowth(-3)))
   let total = levels.reduce((sum, states) => sum + states, 0)
-  for (let level = levels.length, states = levels.at(-1) ?? 0; level < levelsMax && states >= 1 && total < Number.MAX_SAFE_INTEGER; level++) {
+  for (
+    let level = levels.length, states = levels.at(-1) ?? 0;
+    level < levelsMax && states >= 1 && total < Number.MAX_SAFE_INTEGER;
+    level++
+  ) {
     growth *= decline
     states *= growth
     total += states

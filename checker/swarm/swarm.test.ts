@@ -257,7 +257,8 @@ describe('steps that change nothing', () => {
   })
 
   it('do not include one that only shares an equal object', () => {
-    const model = compileDefinition(`state: () => ({ a: {}, b: {} }), actions: (on) => ({ share: on.action({ then: (s) => { s.b = s.a } }) }),
+    const model =
+      compileDefinition(`state: () => ({ a: {}, b: {} }), actions: (on) => ({ share: on.action({ then: (s) => { s.b = s.a } }) }),
       properties: (on) => ({ p: on.always((s) => s.a !== s.b) })`)
     expect(walk(model).verdict).toBe('violated')
   })

@@ -51,8 +51,8 @@ const usualLength = 100
  */
 const trialWalks = 8
 
-/** The share of an action's steps in the trial that must be idle for later walks to watch it. */
-const idleShareMin = 1 / 4
+/** Walks watch an action if its idle steps in the trial exceed both of these shares: of its own steps, and of all steps. */
+const idleSharesMin = { own: 1 / 4, all: 1 / 50 } as const
 
 /**
  * The work of the parts of a walk: an effect on ordinary objects with the properties, a listing, a measured value, an evaluation of a member on
@@ -219,18 +219,20 @@ export class Swarm {
     if (needsMachine(given)) return null
     const walker = new PathWalker(this.#search)
     const live = new LiveWalker(given, this.#random)
-    const [idle, changing] = [new Float64Array(given.actions.length), new Float64Array(given.actions.length)]
+    const [idle, taken] = [new Float64Array(given.actions.length), new Float64Array(given.actions.length)]
     for (let number = 0; number < trialWalks; number++) {
       const { initial, length } = this.#startWalk(number)
       const walk = live.walk(this.#recordInitial(initial), Math.min(length, usualLength))
       for (const member of walk.idle) increment(idle, (live.members[member] as Member).action)
-      for (const { member } of walk.steps) increment(changing, (live.members[member] as Member).action)
+      for (const { member } of walk.steps) increment(taken, (live.members[member] as Member).action)
       const isSuspect = walk.end === 'suspect'
       if (number > 0 && !isSuspect) continue
       const script = tryLabel(live, walk, walk.steps.length)
       if (script === null || !agrees(walker, initial, script, isSuspect)) return null
     }
-    const isOftenIdle = (action: number): boolean => (1 - idleShareMin) * (idle[action] as number) > idleShareMin * (changing[action] as number)
+    const total = taken.reduce((sum, count) => sum + count, 0)
+    const isOftenIdle = (action: number): boolean =>
+      (idle[action] as number) > Math.max(idleSharesMin.own * (taken[action] as number), idleSharesMin.all * total)
     return new LiveWalker(given, this.#random, isOftenIdle)
   }
 }

@@ -35,7 +35,11 @@ export function followLiveWalks(program: Program, { walks, length, states }: Wal
   const interpreter = simulation(program)
   const initial = interpreter.initialStates().filter(interpreter.inside)
   const random = new RandomStream(1)
-  const walker = new LiveWalker(program, () => random.next())
+  const walker = new LiveWalker(
+    program,
+    () => random.next(),
+    () => true,
+  )
   const model = new LiveModel(program)
   const steps = new LiveSteps(model)
   const visited = new Set<string>()

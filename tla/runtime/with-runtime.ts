@@ -189,6 +189,7 @@ function createHooks(
 
   return {
     properties: [...postconditions.keys(), ...possible.keys()],
+    allowsWalks: runtime.mode === 'cached' && !runtime.assumesBfs && postconditions.size + possible.size === 0,
     conclude,
     requireSupported: ({ strategy, hasCheckpoints }) => {
       if (hasCheckpoints && runtime.mode !== 'cached')
