@@ -27,7 +27,7 @@ export function listClusterCases(name: string, { bugs, create }: TestProtocol): 
   })
 }
 
-/** Returns the case of a model of bench/deep. The default search has a fixed seed, so nothing varies. */
+/** Returns the case of a model of bench/deep, with the default seed. */
 export function createModelCase(name: string): CorpusCase {
   const load = async (): Promise<Model> => Object.values(await import(`../deep/${name}.ts`))[0] as Model
   return {

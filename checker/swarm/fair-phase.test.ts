@@ -32,6 +32,15 @@ const defineTimeouts = (count: number): Model =>
     }),
     properties: (on) => ({ p: on.eventually('', (s) => s.step === 3) })`)
 
+/** Twelve workers choose among no jobs, while a lamp blinks. */
+const defineWorkers = (goal: string): Model =>
+  compileDefinition(`state: () => ({ jobs: [], isOn: false }),
+    actions: (on) => ({
+      blink: on.action({ fair: 'weak', then: (s) => { s.isOn = !s.isOn } }),
+      take: on.action({ each: ids(12), fair: 'weak', then: (s) => { choose(s.jobs) } }),
+    }),
+    properties: (on) => ({ p: on.${goal}('', (s) => s.isOn) })`)
+
 const boundary = 'boundary: (s) => s.net.size <= 3,'
 const options = { strategy: 'swarm', walks: 200, maxDepth: 100, checkPurity: false } as const
 
@@ -40,6 +49,7 @@ describe.each([
   ['a lost request among heartbeats', defineRequest(false), defineRequest(true)],
   ['a lost request in FIFO channels', defineRequest(false, "order: 'fifo'"), defineRequest(true, "order: 'fifo'")],
   ['a lost request within a boundary', defineRequest(false, '', boundary), defineRequest(true, '', boundary)],
+  ['many effects that choose from an empty list', defineWorkers('stabilizes'), defineWorkers('alwaysEventually')],
   ['a livelock of timeouts that are not fair', defineTimeouts(-1), defineTimeouts(3)],
 ])('the fair phase, given %s,', (_, faulty, fixed) => {
   it.each([1, 2, 3])('finds the loop with seed %i', (seed) => {

@@ -92,6 +92,8 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   #previous: LiveState | null = null
   /** The hash of the current state, or `null` if it has not been computed. */
   #hash: number | null = null
+  /** Whether the current walk is a fair phase. */
+  #isFair = false
   #undos = 0
   /** The number of idle steps that the walk may drop. */
   #idleMax = 0
@@ -136,12 +138,14 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
    * @throws UserError if the walk has changed a module constant, or a driver has failed
    */
   walk(initial: StoredState, length: number): LiveWalk {
+    this.#isFair = false
     return this.#record(initial, [], () => this.#extend(length))
   }
 
   /** Takes a fair phase from the last walk, which must be `cut` or `terminal`, and returns it as a walk of its own; see `FairPhase.run`. */
   branch(maxDepth: number, stepsMax: number): LiveWalk {
     const { initial, steps } = this.#walk
+    this.#isFair = true
     return this.#record(initial, [...steps], () => this.#fairPhase.run(maxDepth, stepsMax))
   }
 
@@ -287,7 +291,8 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     this.#hash = null
     walk.effects++
     if (!this.#steps.run(this.#state, member, argument, choose)) {
-      this.#undo()
+      // An effect usually chooses before it changes anything.
+      if (!this.#isFair || this.identifyState() !== before) this.#undo()
       return 'idle'
     }
     // The step is appended first, so that the engine repeats an error in the state or the boundary.

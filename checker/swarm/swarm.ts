@@ -54,11 +54,21 @@ const trialWalks = 8
 /** Walks watch an action if its idle steps in the trial exceed both of these shares: of its own steps, and of all steps. */
 const idleSharesMin = { own: 1 / 4, all: 1 / 50 } as const
 
-/**
- * The work of the parts of a walk: an effect on ordinary objects with the properties, a listing, a measured value, an evaluation of a member on
- * a machine, and a step that a new machine repeats. The figures are fitted to the CPU time of the models in bench/.
- */
-const costs = { effect: 7, copiedSlot: 0.2, listing: 0.2, value: 0.05, call: 10, confirmation: 1000 } as const
+/** The work of the parts of a walk, fitted to the CPU time of the models in bench/. */
+const costs = {
+  /** An effect on ordinary objects with the properties, and each cell that is copied after it. */
+  effect: 7,
+  copiedCell: 0.2,
+  /** See `LiveWalk.listings`. */
+  listing: 0.2,
+  /** A measured value on ordinary objects, and on a machine, which has also had to intern it. */
+  value: 0.05,
+  storedValue: 0.5,
+  /** An evaluation of a member on a machine. */
+  call: 10,
+  /** A step that a new machine repeats, with its part of the lasso search. */
+  confirmation: 1000,
+} as const
 
 /**
  * Returns the typical cost of a step of a walk with its guards and properties, in calls of model functions by the engine. Cells are copied
@@ -97,7 +107,7 @@ export class Swarm {
     this.#search = search
     this.#options = options
     const cells = search.space.machine.given.shape.slots.filter((flat) => flat.slot.kind === 'cell' && !isPlainField(flat))
-    this.#effectCost = costs.effect + costs.copiedSlot * cells.length
+    this.#effectCost = costs.effect + costs.copiedCell * cells.length
     this.#hasLiveness = hasLivenessProperty(search)
     this.simulator = new Simulator(search, options)
   }
@@ -148,7 +158,7 @@ export class Swarm {
         }
         // Even a walk without steps must count, or an amount of work might never be reached.
         this.work += costs.call * (1 + guide.calls)
-        this.#countSize(guide.size)
+        this.#countSize(guide.size, costs.storedValue)
       }
       return { ...walk, finish }
     })
@@ -194,7 +204,7 @@ export class Swarm {
     this.simulator.add({ walks: 0, generated: steps.length - shared, depth, terminal: Number(end === 'terminal') })
     // Work is a whole number, so that its sum does not depend on how the threads divide the walks.
     this.work += Math.ceil(this.#effectCost * effects + costs.listing * listings)
-    this.#countSize(size)
+    this.#countSize(size, costs.value)
     space.prunedCount += exits.length
     for (const member of exits) increment(space.enabled, (members[member] as Member).action)
     for (const member of idle) this.#countStep((members[member] as Member).action)
@@ -208,8 +218,8 @@ export class Swarm {
     if (increment(taken, action) === 1) effective.add(action)
   }
 
-  #countSize({ measured, oversized }: SizeGuard): void {
-    this.work += Math.ceil(costs.value * measured)
+  #countSize({ measured, oversized }: SizeGuard, valueCost: number): void {
+    this.work += Math.ceil(valueCost * measured)
     if (oversized !== null) this.simulator.growing.add(oversized)
   }
 
