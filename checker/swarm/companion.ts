@@ -29,6 +29,9 @@ interface CompanionSettings {
 /** The factor by which the states grow between two turns. */
 const turnGrowth = 1.125
 
+/** The part of `companionFrom.work` that the walks must have earned before they start, since starting costs about as much. */
+const startShare = 0.4
+
 /**
  * The number of walks that suffices to show how long the model's paths get. Several of them are allowed the maximum length, and reach it if
  * the model lets them.
@@ -120,11 +123,11 @@ export class SwarmCompanion implements Companion {
   /** Orders the walks that the search will have earned by the next turn, when it will have done `work`. */
   #order(position: SearchPosition, work: number): void {
     const { companionFrom, walkThreadFrom } = this.#search.space.machine.settings
-    if (work < companionFrom.work) return
-    this.#walks ??= new SideWalks(this.#search, this.#settings)
-    const { swarm } = this.#walks
     const { maxWork = Number.POSITIVE_INFINITY } = this.#settings
     const earned = Math.min(chooseShare(position, this.#levelsMax) * work, maxWork - work)
+    if (this.#walks === null && Math.min(work, earned / startShare) < companionFrom.work) return
+    this.#walks ??= new SideWalks(this.#search, this.#settings)
+    const { swarm } = this.#walks
     // The orders rise gradually, because the first walks may show that the search is about to end.
     this.#ordered = Math.ceil(Math.max(this.#ordered, Math.min(earned, Math.max(leastShare * work, 2 * this.#ordered))))
     if (this.#thread !== undefined && swarm.work >= walkThreadFrom && swarm.work < this.#ordered)

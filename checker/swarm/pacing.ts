@@ -10,7 +10,7 @@ import type { SearchPosition } from '../strategies/companion.ts'
  */
 const costs = { call: 10, interpreted: 2.5, compiled: 0.08, stored: 1, liveness: 4 } as const
 
-export const leastShare = 0.08
+export const leastShare = 0.06
 const greatestShare = 3
 
 /** The walks' share of the projected work of the whole search. The projection can be five times too high. */
