@@ -8,12 +8,13 @@ import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/blame.ts'
 import { shiftAccess } from '../language/collections.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
-import type { Program } from '../language/program.ts'
 import { type PredicateResult, requirePredicateResult, type StepProperty, violationMessage } from '../language/properties.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
 import { Probes } from '../memo/projections.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
+import type { Runtime } from './action-table.ts'
+import { FieldViews } from './field-views.ts'
 import type { SlotValues } from './slot-values.ts'
 import type { StepFailure } from './step-checks.ts'
 
@@ -36,7 +37,7 @@ export class ActionPropertyChecker {
   readonly #comparesSamePath: boolean[] = []
   readonly #memoize: (label: string, check: StepProperty['check'], kind: 'step' | 'eventually') => MemoizedFunction<PredicateResult>
 
-  constructor(program: Program, memo: MemoContext, values: SlotValues, evaluator: DirectEvaluator | null) {
+  constructor(program: Runtime['program'], memo: MemoContext, values: SlotValues, evaluator: DirectEvaluator | null) {
     const { slots } = program.shape
     const count = slots.length
     this.#slots = count
@@ -73,17 +74,21 @@ export class ActionPropertyChecker {
     const afterAccess = shiftAccess(tracker, count)
     const [before, after] = [this.#pair.subarray(0, count), this.#pair.subarray(count)]
     this.#memoize = (label, check, kind) => {
+      const views = FieldViews.create(program.shape, tracker)
       const run = (): PredicateResult => {
         memo.runs++
         const states =
           pairContext.direct !== null && pairContext.isDirect
             ? pairContext.direct.statesOfStep(program.shape)
             : program.shape.buildStep(tracker, afterAccess, tracker.isUnchanged)
-        return requirePredicateResult(check(states[0], states[1]), kind)
+        return requirePredicateResult(
+          views === null || pairContext.isDirect ? check(states[0], states[1]) : views.call(check, [states[0], states[1]]),
+          kind,
+        )
       }
       const predicate = evaluator?.stepPredicate(check)
       const route = {
-        tier: memo.tiers.forFunction(),
+        tier: memo.tiers.forFunction('step'),
         agree: Object.is,
         evaluate: predicate ? () => predicate(before, after) : null,
       }

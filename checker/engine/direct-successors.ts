@@ -92,6 +92,12 @@ export class DirectSuccessors {
     return this.#list
   }
 
+  /** Returns whether a step violates a step property. */
+  isViolation(state: Int32Array, changes: SlotChanges): boolean {
+    this.#begin(state, true)
+    return this.#checkStep(changes) >= 0
+  }
+
   #begin(state: Int32Array, checksSteps: boolean): void {
     this.#list = noList
     this.#state = state

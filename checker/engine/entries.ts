@@ -78,7 +78,7 @@ export class EntryBuilder {
     if (enabled.length === 0) return []
     const { probes } = this.#runtime.memo
     const compared = new Set(probes.slotsOf(reads))
-    for (const { done } of enabled) this.#addChangeProbes(done, compared, reads, goesByParts)
+    for (const { done } of enabled) this.#addChangeProbes(done, compared, reads, { goesByParts, checksProperties })
     const whole = goesByParts ? new Set(reads.filter((probe) => probes.isWhole(probe))) : compared
     return enabled.map((step) => this.#entry(step, state, reads, { compared, whole, checksProperties }))
   }
@@ -112,8 +112,13 @@ export class EntryBuilder {
   }
 
   /** Adds probes to `reads` so that all states sharing the list agree on whether the step changes each compared slot. */
-  #addChangeProbes({ writes, operations, altered }: RecordedEffect, compared: Set<number>, reads: number[], goesByParts: boolean): void {
-    const { hasProperties } = this.actionProperties
+  #addChangeProbes(
+    { writes, operations, altered }: RecordedEffect,
+    compared: Set<number>,
+    reads: number[],
+    { goesByParts, checksProperties }: EntryOptions,
+  ): void {
+    const hasProperties = checksProperties && this.actionProperties.hasProperties
     const isWhole = hasProperties || !goesByParts
     for (const [slot, value] of writes) {
       if (hasProperties || this.steps.watches(slot)) compared.add(slot)

@@ -23,8 +23,9 @@ import { Tiers } from '../memo/tiers.ts'
 import { Tracker } from '../memo/tracking.ts'
 import type { Trie } from '../memo/trie.ts'
 import { defaultSettings, type EngineSettings } from '../settings.ts'
-import { ActionTable } from './action-table.ts'
+import { ActionTable, type Runtime } from './action-table.ts'
 import { type ExpandedShape, expandSets } from './elements.ts'
+import { FieldViews } from './field-views.ts'
 import { IdleSteps } from './idle-steps.ts'
 import { MeteredTermTable } from './metered-terms.ts'
 import { inferNetworkSymmetry } from './network-symmetry.ts'
@@ -51,7 +52,7 @@ export interface MachineOptions {
 }
 
 export class Machine {
-  readonly program: Program
+  readonly program: Runtime['program']
   /**
    * The compiled model as it was passed in. In `program`, a set with known elements is spread over one slot per element; here it is one
    * slot.
@@ -88,7 +89,7 @@ export class Machine {
       memoize,
       settings = defaultSettings,
       splitsArrays = false,
-      splitsRecords = false,
+      splitsRecords = true,
       ignoresSymmetry = false,
       skipsIdleSteps = false,
     } = options
@@ -149,6 +150,13 @@ export class Machine {
     if (this.#workingView !== null) return this.#workingView
     const { isDirect, direct, tracker } = this.memo
     return isDirect ? (direct as DirectAccess).stateOf(this.program.shape) : this.program.shape.build(tracker)
+  }
+
+  /** Returns a `run` for `predicate` whose cached results depend only on the parts of plain fields that `evaluate` reads. */
+  bindByParts<T>(evaluate: (s: StateObject) => T): () => T {
+    const views = FieldViews.create(this.#shape, this.memo.tracker)
+    return () =>
+      views === null || this.#workingView !== null || this.memo.isDirect ? evaluate(this.view) : views.call(evaluate, [this.view])
   }
 
   get memoBytes(): number {

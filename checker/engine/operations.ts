@@ -20,7 +20,7 @@ export interface EngineOperation {
  * @param valueOf returns the value of a query's argument ID
  */
 export function affects({ kind, name, given }: EngineOperation, part: ReadPart | null, valueOf: (argument: number) => Json): boolean {
-  if (part === null || part.kind === 'is' || part.kind === 'equals') return true
+  if (part === null || part.kind === 'is' || part.kind === 'equals' || part.kind === 'tree') return true
   if (part.kind === 'keeps') return name !== patchOperation || overlap(changesOf(given), part.changes)
   if (part.kind !== 'query') return name !== patchOperation || changesOf(given).some((change) => alters(change, part))
   return name !== 'deliver' && kind?.concerns?.(part.name, valueOf(part.argument), given) !== false

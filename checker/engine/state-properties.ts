@@ -86,7 +86,8 @@ export class StatePropertyChecker {
       return Object.entries(parts).map(([part, check]) => {
         const where = `property ${property}${part && `.${part}`}`
         const evaluate = machine.evaluator?.predicate(check)
-        const predicate = machine.predicate(where, () => requirePredicateResult(check(machine.view), kind), evaluate)
+        const run = machine.bindByParts((s) => requirePredicateResult(check(s), kind))
+        const predicate = machine.predicate(where, run, evaluate)
         return { property, kind, part: part || null, sentence, check, predicate }
       })
     })

@@ -109,12 +109,17 @@ interface EncodedRun {
   readonly isRepeat: boolean
 }
 
+/** Stands for the absence of a view of a value; see `FieldViews`. */
+export const noView: unique symbol = Symbol('no view')
+
 export class PlainHeap implements FieldOwner {
   root: object | null = null
   /** The fields of a `WorkingCopy`. If set, the heap only forwards to them. */
   workingCopy: Record<string, unknown> | null = null
   /** The heaps of the states before and after the step, or `null` outside a step property. */
   step: readonly [before: PlainHeap, after: PlainHeap] | null = null
+  /** Returns the view that a property gets in place of a field, or `noView` if the field must be decoded. */
+  viewField: ((slot: number) => unknown) | null = null
   readonly fields: PlainFields
   /**
    * The access to the other slots. An effect sets `isInEffect` before it uses the state, which permits
@@ -141,6 +146,8 @@ export class PlainHeap implements FieldOwner {
     if (this.workingCopy !== null) return this.workingCopy[this.fields.names[slot] as string]
     const loaded = this.#loaded[slot]
     if (loaded !== undefined) return loaded.watched ?? loaded.value
+    const view = this.viewField === null ? noView : this.viewField(slot)
+    if (view !== noView) return view
     const split = this.step === null && calls.current?.isNative === false ? (this.#access.openSplit?.(slot) ?? noTerm) : noTerm
     const term = split === noTerm ? this.#access.get(slot) : split
     if (term < 0) return this.forms.terms.primitives[~term]
@@ -166,6 +173,19 @@ export class PlainHeap implements FieldOwner {
     const field = this.#load(slot, this.#access.get(slot))
     field.value = value
     field.watched = null
+  }
+
+  /** Decodes a part of a field for a function that may only read it. The part must share no object with the rest of the state. */
+  decodePart(slot: number, term: number): { readonly value: unknown; readonly objectCount: number } {
+    const decoder = new GraphDecoder(this.forms, this)
+    try {
+      const value = decoder.decode(term)
+      const { objects } = decoder
+      if (objects.length > 0) verifyAfterCall(createWriteCheck(objects, this.fields.names[slot] as string, this.fields.registry))
+      return { value, objectCount: objects.length }
+    } catch (error) {
+      return rethrow(error)
+    }
   }
 
   loadField(name: string): void {

@@ -19,6 +19,7 @@ export class AccessPath {
   peek: number = unknown
   keys: number = unknown
   whole: number = unknown
+  tree: number = unknown
   /** Maps another path to the probe that compares the values at the two paths. */
   equalities: Map<AccessPath, number> | null = null
   /** The same path in the state on the other side of the step. Only step properties use it. */

@@ -12,6 +12,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { Occurrences } from '../../core/occurrences.ts'
+import { createTreeTest, type TermTest } from '../values/term-search.ts'
 import { noTerm, type TermTable } from '../values/terms.ts'
 import type { DraftChange } from './drafts.ts'
 import { IntMatrix } from './int-matrix.ts'
@@ -27,6 +28,8 @@ export type ReadPart =
   /** A test of a whole slot. `is` tests whether the slot has a value ID, and `keeps` whether a patch would leave it unchanged. */
   | { readonly kind: 'is'; readonly value: number }
   | { readonly kind: 'keeps'; readonly changes: readonly DraftChange[] }
+  /** Whether a slot of a plain field holds a tree; see `createTreeTest`. */
+  | { readonly kind: 'tree' }
   | Equality
 
 /** Whether two paths have equal values. Unlike other parts it spans two slots, so it is always read together with its mirror image. */
@@ -99,6 +102,7 @@ export class Probes {
   /** The matrix that receives the columns of new probes, indexed by slot family. */
   readonly #openMatrices: IntMatrix[] = []
   readonly #matrices: IntMatrix[] = []
+  #isTree: TermTest | null = null
 
   constructor(context: ProbeContext) {
     this.#context = context
@@ -225,7 +229,7 @@ export class Probes {
   }
 
   #createTable(slot: number, { kind }: ReadPart): PartTable | null {
-    if (kind === 'is' || kind === 'keeps' || kind === 'equals') return null
+    if (kind === 'is' || kind === 'keeps' || kind === 'equals' || kind === 'tree') return null
     const sheet = kind === 'query' ? new IntMatrix(Int32Array, 1) : this.#matrixFor(this.#context.domainOf(slot))
     const column = sheet.addColumn()
     if (column === 0) this.#matrices.push(sheet)
@@ -244,6 +248,11 @@ export class Probes {
     if (part.kind === 'keeps') {
       const patch = new TermPatch(terms, part.changes)
       return (id) => Number(patch.keeps(termOf(slot, id)))
+    }
+    if (part.kind === 'tree') {
+      this.#isTree ??= createTreeTest(terms)
+      const isTree = this.#isTree
+      return (id) => Number(isTree(termOf(slot, id)))
     }
     if (part.kind === 'equals') return this.#equality(slot, part)
     const { kind } = part

@@ -74,6 +74,14 @@ export class ReadSet {
     this.#addPart(slot, place[kind])
   }
 
+  /** Returns whether the value of a slot is a tree (see `createTreeTest`), and records that read. */
+  isTree(slot: number): boolean {
+    const place = this.rootPathOf(slot)
+    if (place.tree < 0) place.tree = this.#table.of(slot, { kind: 'tree' })
+    this.#addPart(slot, place.tree)
+    return this.#table.value(place.tree, this.#state) === 1
+  }
+
   addQuery(slot: number, query: Query): void {
     this.#addPart(slot, this.#table.of(slot, query))
   }

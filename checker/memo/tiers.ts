@@ -13,8 +13,11 @@ import { UserError } from '../../core/errors.ts'
 import type { EngineSettings } from '../settings.ts'
 import { Trie } from './trie.ts'
 
-/** The scope of a tier: one model function, the successor lists of a group of actions, or the verdicts of a group of properties. */
-export type TierSubject = 'function' | 'actions' | 'properties'
+/**
+ * The scope of a tier: one model function of a state or of a step, the successor lists of a group of actions, or the verdicts of a group of
+ * properties.
+ */
+export type TierSubject = 'function' | 'step' | 'actions' | 'properties'
 
 /** The machine that tiers belong to. */
 export interface TierHost {
@@ -131,8 +134,8 @@ export class Tiers {
   }
 
   /** Creates the tier of one model function, which all its instances share. */
-  forFunction(): Tier {
-    const tier = new Tier(this, 'function')
+  forFunction(subject: 'function' | 'step' = 'function'): Tier {
+    const tier = new Tier(this, subject)
     this.#functionTiers.push(tier)
     return tier
   }
@@ -196,7 +199,7 @@ export class Tier {
     this.#interval = this.#settings.sampleInterval.min
     this.#untilSample = this.#interval
     this.#subject = subject
-    this.#lookupWeight = subject === 'function' ? functionWeight : groupWeight
+    this.#lookupWeight = isFunction(subject) ? functionWeight : groupWeight
     this.#countLookups = countLookups ?? (() => this.lookups + this.#calls)
     this.#lookupsBefore = this.#countLookups()
   }
@@ -267,8 +270,14 @@ export class Tier {
     this.#trie = null
   }
 
+  get #costs(): TierCosts {
+    const { costs } = this.#tiers
+    // A property encodes no result, so its misses cost no more with plain fields than with slots.
+    return costs === plainCosts && (this.#subject === 'properties' || this.#subject === 'step') ? modelCosts : costs
+  }
+
   #review(): void {
-    const { missCost, missRateMax } = this.#tiers.costs
+    const { missCost, missRateMax } = this.#costs
     const calls = this.#calls - this.#callsBefore
     const lookups = Math.max(calls, this.#countLookups() - this.#lookupsBefore)
     const missRate = this.#misses / (lookups - (1 - emptyHitShare) * this.#emptyHits)
@@ -287,11 +296,10 @@ export class Tier {
 
   /** Whether a cache that is currently slower is likely to pay off later. */
   #isInvestment(missRate: number): boolean {
-    const { memo, successors, plainEvaluator } = this.#tiers.host
-    if (this.#subject === 'function' || successors.hasDirectGroup) return false
+    const { memo, successors } = this.#tiers.host
+    if (isFunction(this.#subject) || successors.hasDirectGroup) return false
     if (this.#subject === 'actions' && missRate > wastefulMissRate) return false
-    // A property encodes no result, so its misses cost no more with plain fields than with slots.
-    const { investedRuns, investmentRateMax } = this.#subject === 'properties' && plainEvaluator ? modelCosts : this.#tiers.costs
+    const { investedRuns, investmentRateMax } = this.#costs
     return memo.runs < investedRuns || missRate <= investmentRateMax
   }
 
@@ -308,6 +316,10 @@ export class Tier {
     this.#emptyHits = 0
     this.#samples = 0
   }
+}
+
+function isFunction(subject: TierSubject): boolean {
+  return subject === 'function' || subject === 'step'
 }
 
 /** The error for two ways of evaluating the model that have given different results. */

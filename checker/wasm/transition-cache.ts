@@ -150,6 +150,7 @@ export class WasmTransitionCache implements HostCallbacks {
     const { part, instance, map: listMap } = this.#owners.get(map) as MapOwner
     const { successors } = this.#check.space.machine
     const group = this.#groups[part] as TransitionGroup
+    if (group.defersChecks) return 0
     this.#unpack(state)
     this.#countLookups(part, group)
     const list = instance === null ? successors.listOfGroup(group, this.#values) : successors.listOfInstance(instance, group, this.#values)
