@@ -1,9 +1,10 @@
 /** Tests the built CLI in a real process: loading a user's files, signals, pipes and exit statuses. */
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { locateExport, runSequentially, shell, start } from './testing/process.ts'
+import { binary, locateExport, runSequentially, shell, start } from './testing/process.ts'
 import { lockModel } from './testing/user-model.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-user-'))
@@ -410,4 +411,18 @@ setTimeout(() => console.log('went on'), 10_000)
       expect(readdirSync(directory)).toEqual(['page.html', 'write.mjs'])
     },
   )
+})
+
+it('a search that fills the heap is inconclusive, even if the young generation is large', () => {
+  const model = `import { defineModel, ids } from 'counterpoint'
+export default defineModel({
+  name: 'document',
+  state: () => ({ text: JSON.stringify(['x'.repeat(5000)]) }),
+  actions: (on) => ({ edit: on.action({ each: ids(6), then: (s, i) => { s.text = JSON.stringify([i, ...JSON.parse(s.text)]) } }) }),
+  properties: (on) => ({ whole: on.always((s) => s.text.endsWith(']')) }),
+})`
+  writeFileSync(join(folder, 'document.mjs'), model)
+  const args = ['--max-old-space-size=200', '--max-semi-space-size=64', binary, 'check', './document.mjs', '--strategy', 'bfs']
+  const { status, stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })
+  expect({ status, stdout }).toEqual({ status: 3, stdout: expect.stringContaining('The JavaScript heap is full') })
 })

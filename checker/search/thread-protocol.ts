@@ -12,7 +12,7 @@ export interface ThreadSetup {
   readonly isReduced: boolean
   readonly needsRealObjects: boolean
   readonly ignoresSymmetry: boolean
-  readonly splitsRecords?: boolean
+  readonly splitsRecords: boolean
 }
 
 /** A request to expand consecutive states. */
