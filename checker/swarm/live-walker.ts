@@ -1,8 +1,9 @@
 /**
  * Takes whole walks on ordinary objects. A step costs the guards that the policy asks for, one effect and the properties.
  *
- * An idle step changes nothing, such as a read that is always enabled. A walk drops it, and does not draw it again until the state has
- * changed. Detecting one takes two hashes of the state, so only the actions that are often idle are watched.
+ * An idle step changes nothing, such as a read that is always enabled. A walk drops it, and ends if no other step is enabled. Detecting one
+ * takes two hashes of the state, so only the actions that are often idle are watched. Once a walk has drawn as many steps as its length, it
+ * no longer draws those that it knows to be idle. Doing so earlier would change the random numbers, and lose the bugs of stored seeds.
  *
  * A member is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
  */
@@ -95,8 +96,8 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   /** Whether the current walk is a fair phase. */
   #isFair = false
   #undos = 0
-  /** The number of idle steps that the walk may drop. */
-  #idleMax = 0
+  /** The most steps that the current walk may take. */
+  #length = 0
   /** The outcome of the last call of `tryOption`. */
   #outcome: StepOutcome = 'taken'
   /** The members whose steps from the current state had to be undone. */
@@ -133,6 +134,10 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     return this.#undos >= undosMax || this.#walk.size.oversized !== null
   }
 
+  get #skipsIdle(): boolean {
+    return this.position + this.#walk.idle.length >= this.#length
+  }
+
   /**
    * Takes one random walk of at most `length` steps.
    * @throws UserError if the walk has changed a module constant, or a driver has failed
@@ -159,7 +164,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     const listed = this.#listArguments(member)
     if ((this.members[member] as Member).isDelivery) return listed
     const idle = this.#idlePositions.get(member)
-    if (idle !== undefined)
+    if (idle !== undefined && this.#skipsIdle)
       return listed.filter((argument) => !idle.includes(listed.indexOf(argument)) && this.#steps.isEnabled(this.#state, member, argument))
     if (listed.length === 1) return this.#steps.isEnabled(this.#state, member, listed[0]) ? listed : noOptions
     return listed.filter((argument) => this.#steps.isEnabled(this.#state, member, argument))
@@ -170,12 +175,19 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     if (member === undefined) return false
     const position = (this.#listed[listedBy] as readonly unknown[]).indexOf(argument)
     const step: LiveStep = { member, position, choices: [] }
+    if (this.#idlePositions.get(member)?.includes(position)) {
+      // The effect may replace objects with equal ones, which the policy then weighs anew.
+      this.#steps.repeat(this.#state, step)
+      this.#walk.idle.push(member)
+      this.#undone.length = 0
+      this.#outcome = 'idle'
+      return true
+    }
     const undos = this.#undos
-    const isWatched = this.#isWatched[member] === true && this.#walk.idle.length < this.#idleMax
+    const isWatched = this.#isWatched[member] === true && this.#walk.idle.length < idleStepsPerStep * this.#length
     this.#outcome = this.#take(step, argument, this.#random, isWatched)
     if (this.#undos > undos) this.#undone.push(listedBy)
-    else if (this.#outcome === 'idle' && (step.choices.length === 0 || this.#random() < idleChoiceShare))
-      pushTo(this.#idlePositions, member, position)
+    else if (this.#outcome === 'idle') this.#recordIdle(step)
     return true
   }
 
@@ -260,14 +272,14 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     const { steps, exits } = this.#walk
     const { policy } = this.#picker
     this.#restore()
-    this.#idleMax = idleStepsPerStep * length
+    this.#length = length
     policy.draw()
     if (this.#program.boundary?.(this.#state.root) === false) return 'outside'
     this.#outcome = this.#arrive()
     let earlierExits = 0
     while (this.#outcome !== 'suspect') {
       if (this.#outcome === 'taken') earlierExits = exits.length
-      if (steps.length >= length || this.isExhausted) return 'cut'
+      if (steps.length >= this.#length || this.isExhausted) return 'cut'
       const undos = this.#undos
       if (!this.#picker.takeStep()) return exits.length > earlierExits || this.#idlePositions.size > 0 ? 'cut' : this.#classifyStop()
       if (this.#undos > undos) policy.recordExit(this.members[this.#undone.at(-1) as number] as Member)
@@ -317,6 +329,14 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
       walk.effects++
     }
     return this.#arrive()
+  }
+
+  #recordIdle({ member, position, choices }: LiveStep): void {
+    this.#undone.length = 0
+    if (choices.length > 0 && !(this.#skipsIdle && this.#random() < idleChoiceShare)) return
+    pushTo(this.#idlePositions, member, position)
+    const isIdle = (other: number): boolean => this.listEnabled(other).every((at) => this.#idlePositions.get(other)?.includes(at))
+    if (this.members.every((_, other) => isIdle(other))) this.#length = this.position
   }
 
   /** Checks a new state of the walk. */
