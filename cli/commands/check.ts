@@ -163,7 +163,8 @@ Examples:
   counterpoint check raft --sweep servers=2..3 --sweep maxTerm=1..3
   counterpoint check ./campaign.ts --time 8h
 
-Exit status: 0 holds or sample accepted, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
+Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.
+An accepted sample also exits with status 0.`
 
 /** Loads the argument if it is a script, whose export decides which flags apply. A watcher must outlive load errors, so it loads nothing. */
 async function loadScriptArgument(name: string, flags: CheckFlags, io: Io): Promise<LoadedModel | LoadedCampaign | undefined> {
