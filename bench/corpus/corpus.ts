@@ -12,6 +12,7 @@ import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
 import { packages } from './subjects/packages.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
+import { reportedPackages } from './subjects/reported-packages.ts'
 import { systems } from './subjects/systems.ts'
 import { workloads } from './subjects/workloads.ts'
 import { listSystemCases } from './system-cases.ts'
@@ -21,7 +22,7 @@ export const corpus: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
   ...[...racePrograms, ...handlers, ...reportedPrograms].flatMap(listRaceCases),
-  ...packages.flatMap(listOperationsCases),
+  ...[...packages, ...reportedPackages].flatMap(listOperationsCases),
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
   ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),

@@ -14,7 +14,12 @@ export function formatInstallNote(name: string): string {
 }
 
 export function importRelease(name: string, isFixed: boolean, subpath: string): Promise<Untyped> {
-  return import(resolve(aliasOf(name, isFixed) + subpath, manifest.href))
+  return importInstalled(aliasOf(name, isFixed) + subpath)
+}
+
+/** Imports a dependency of examples/found. */
+export function importInstalled(specifier: string): Promise<Untyped> {
+  return import(resolve(specifier, manifest.href))
 }
 
 function aliasOf(name: string, isFixed: boolean): string {

@@ -123,8 +123,7 @@ export const packages: readonly OperationsSubject[] = [
     // https://github.com/Belphemur/node-json-db/issues/484
     name: 'node-json-db loses a concurrent push',
     package: 'node-json-db',
-    // Any call that is still loading the file can replace the data of a push.
-    symptom: /\| push:/,
+    symptom: /^push \| push:/,
     async open({ load }) {
       const [{ JsonDB }, { Config }] = [await load(), await load('/dist/lib/JsonDBConfig.js')]
       return {
