@@ -98,7 +98,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     if (this.#transactions.listOpen().some(({ call }) => call !== undefined) && run.phase === 'finished')
       run.addNote('A call left a transaction open, which was rolled back.')
     this.#replication.abort()
-    await settlesWithin(Promise.allSettled(this.#running.keys()), cleanupTimeoutMs)
+    if (this.#running.size > 0) await settlesWithin(Promise.allSettled(this.#running.keys()), cleanupTimeoutMs)
     for (const wire of this.#running.values()) wire.close()
     await this.#transactions.abort(() => true)
     for (const { call, isInsert, footprint, undivided, canTear } of this.#scheduled) {
