@@ -40,6 +40,24 @@ describe('a lock that guards a task', () => {
     expect(await checkTimeouts('lost wake-up')).toContainEqual(expect.stringMatching(/^run \| run: run throws/))
   })
 
+  it('does not excuse that timeout because a short timer has fired while the lock was held', async () => {
+    const check = (wakes: boolean) =>
+      listFindings({
+        setup: () => new Lock(),
+        operations: {
+          run: async (lock) => {
+            const deadline = AbortSignal.timeout(5000)
+            await lock.acquire(deadline)
+            await sleep(10)
+            if (wakes) lock.release()
+            else lock.isHeld = false
+            return 'done'
+          },
+        },
+      })
+    expect([await check(false), await check(true)]).toEqual([[expect.stringMatching(/^run \| run: run throws/)], []])
+  })
+
   it('fails if a slot leaks without concurrency', async () => {
     const findings = await listFindings({
       setup: () => new Lock(),
@@ -103,6 +121,22 @@ it('lets a newcomer overtake a waiter that checks its condition again', async ()
     schedules: 1500,
   })
   expect(findings).toEqual([])
+})
+
+it('does not blame a call that has rightly seen the effect of a wrong one', async () => {
+  const flush = controlled(async () => {}, 'flush')
+  const findings = await listFindings({
+    setup: () => ({ isClosed: false, refusals: 0 }),
+    operations: {
+      send: (port) => (port.isClosed && ++port.refusals ? 'refused' : 'sent'),
+      close: async (port) => {
+        const { refusals } = Object.assign(port, { isClosed: true })
+        await flush()
+        return port.refusals - refusals
+      },
+    },
+  })
+  expect(findings).toEqual(['close | send: close returns too much'])
 })
 
 it('gives virtual timers to a pool that database clients also use', async () => {

@@ -63,7 +63,11 @@ export class OperationsCoverage extends RunCaveats {
       ...(isReplay ? [] : [...this.#describeWeakness(), ...toWarnings(judge.review.caveats)]),
       ...describeAny(undecided, () => `Runs of ${plural(undecided.length, 'scenario')} had too many sequential orders to be judged.`),
       ...describeAny(judge.varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`),
-      ...describeAny(judge.unrepeatable, (list) => `These failures did not recur, so setup may not reset everything: ${list}.`),
+      ...describeAny(
+        judge.unrepeatable,
+        (list) =>
+          `These failures did not recur, so they need state that setup does not reset, such as a cache that the first call fills: ${list}.`,
+      ),
       ...describeAny(isReplay ? [] : findings.unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
       ...(teardownFailure === undefined ? [] : [`teardown failed: ${thrownText(teardownFailure.error)}`]),
       ...(executor.hasTeardownHung ? ['teardown did not always finish; if it must, make it an operation to see why.'] : []),

@@ -26,6 +26,8 @@ const shapes = [
 ] as const
 /** The number of operations in a suffix that are chosen because their results show the state. */
 const maxReaders = 3
+/** The number of values of an argument with which clients compete as for a lock. */
+const maxContendedValues = 3
 /** The length of the random sequences that are compared with a reference. */
 const sequenceLength = 10
 
@@ -55,34 +57,26 @@ export class ScenarioGenerator {
       const suffix = [...this.#drawReaders(), ...(isPlainWrite ? [] : [last])].map((operation) => createCall(operation))
       return createScenario({ clients: operations.map((operation) => [createCall(operation)]), suffix })
     })
-    return [...sequences, ...parallel]
+    return [...sequences, ...parallel, ...this.#listUnequalUpdates()]
   }
 
-  /** Lists the scenarios in which clients compete as for a lock: one holds it, one waits, and a third may arrive during the handover. */
+  /** Lists the scenarios in which clients compete through one operation, those with its first arguments first. */
   listContended(): ObjectScenario[] {
-    return this.#operations.flatMap((operation) => {
-      const { waker, entersSection } = this.#profile.of(operation)
-      const call = createCall(operation)
-      const use = waker === undefined ? [call] : [call, createCall(waker)]
-      const layouts =
-        waker !== undefined && !entersSection
-          ? [
-              [use, use],
-              [use, [call], [call]],
-            ]
-          : entersSection
-            ? [[[call], [call], [call]]]
-            : []
-      return layouts.map((clients) => createScenario({ clients, suffix: [call] }))
-    })
+    return Array.from({ length: maxContendedValues }, (_, choice) =>
+      this.#operations
+        .filter(({ domains }) => choice === 0 || domains.some(({ values }) => values.length > choice))
+        .flatMap((operation) => this.#listHandovers(createCall(operation, 0, choice))),
+    ).flat()
   }
 
   /** Yields random scenarios without end. The pairs take turns, and get a prefix, other arguments and further calls. */
   *generateLarger(): Generator<ObjectScenario> {
     // Calls that take no time cannot overlap, unless they await something that is no step.
     const slowPairs = this.#pairs.filter((pair) => pair.some((operation) => this.#profile.of(operation).takesTime))
+    const interruptions = this.#listInterruptions()
     for (let round = 0, count = 0; ; round++)
       for (const pair of this.#shuffle(round % 3 === 1 || slowPairs.length === 0 ? this.#pairs : slowPairs)) {
+        if (count % 2 === 0) yield* interruptions.splice(0, 1)
         yield this.#drawScenario(pair, shapes[count++ % shapes.length] as readonly number[])
         const sequence = Array.from({ length: 1 + this.#random(sequenceLength) }, () => this.#pick(this.#operations))
         yield createScenario({ prefix: sequence.map((operation) => this.#drawCall(operation)) })
@@ -113,6 +107,47 @@ export class ScenarioGenerator {
     const [first, second] = faults
     const isDoubled = first && second && (scenario.clients.length === 1 || this.#random(3) === 0)
     return isDoubled ? [...variants, second(first(scenario))] : variants
+  }
+
+  /** Lists the scenarios in which clients compete as for a lock: one holds it, one waits, and a third may arrive during the handover. */
+  #listHandovers(call: ScenarioCall): ObjectScenario[] {
+    const { waker, entersSection } = this.#profile.of(call.operation)
+    const layOut = (...clients: ScenarioCall[][]): ObjectScenario => createScenario({ clients, suffix: [call] })
+    if (entersSection) return [layOut([call], [call], [call])]
+    if (waker === undefined) return []
+    const use = [call, createCall(waker, 0, call.args[0]?.[0])]
+    return [layOut(use, use), layOut(use, [call], [call])]
+  }
+
+  /**
+   * Lists the scenarios in which two updates differ in one of their first two arguments. With equal keys, a lost update looks like an
+   * overwrite, and with equal values, two interleaved writes look like one.
+   */
+  #listUnequalUpdates(): ObjectScenario[] {
+    const mutators = this.#select('mutates')
+    // Without a reader among the operations, only the final state shows which of them are updates.
+    const updates = mutators.length === 0 && this.#profile.hasFinalState ? this.#operations : mutators
+    return updates.flatMap((operation) =>
+      operation.domains.slice(0, 2).flatMap(({ values }, position) => {
+        if (values.length < 2 || !this.#profile.of(operation).takesTime) return []
+        const call = createCall(operation)
+        const readers = this.#profile.hasFinalState ? [] : this.#drawReaders()
+        return createScenario({
+          clients: [[call], [{ ...call, args: call.args.with(position, [1]) }]],
+          suffix: readers.flatMap((reader) => [0, 1].map((choice) => createCall(reader, 0, choice))),
+        })
+      }),
+    )
+  }
+
+  /** Lists the scenarios in which one task runs and another waits, while a third client makes two other calls, as to pause and resume. */
+  #listInterruptions(): ObjectScenario[] {
+    const others = this.#operations.filter((operation) => !this.#profile.of(operation).entersSection)
+    const pairs = others
+      .filter((first) => this.#profile.of(first).mutates)
+      .flatMap((first) => others.filter((second) => second !== first).map((second) => [createCall(first), createCall(second)]))
+    const calls = this.#select('entersSection').map((operation) => createCall(operation))
+    return calls.flatMap((call) => pairs.map((pair) => createScenario({ clients: [[call], [call], pair] })))
   }
 
   #drawScenario(pair: readonly ResolvedOperation[], shape: readonly number[]): ObjectScenario {

@@ -28,6 +28,8 @@ export interface HistoryCall {
 const timeoutText = /time.?out|timed.?out|deadline|expired|abort/i
 /** The number of early timers whose time a sequential order repeats separately. Each multiplies the orders. */
 const maxEarlyWaits = 2
+/** The least share of its wait during which a call that times out must have been held up. A call that polls sleeps on for a while. */
+const minBusyShare = 0.1
 
 /**
  * Lists the calls of a run with what is required of each.
@@ -122,17 +124,19 @@ function hasUsualResult({ call, outcome }: CallRecord, profile: ObjectProfile): 
 
 /**
  * Returns whether a call that has thrown was slow for a good reason: a timer has overtaken running work, or another call was still busy.
- * A timeout while nothing is happening shows a lost wake-up.
+ * A timeout while nothing is happening shows a lost wake-up, even if a short timer has fired earlier in the wait.
  * @param sleeps whether the operation has timers that are not timeouts
  */
 function hasTimedOut(record: CallRecord, { timers, calls }: Execution, sleeps: boolean): boolean {
   const error = record.outcome?.value
   const { name, code, constructor: type } = Object(error)
   const saysTimeout = timeoutText.test([name, code, type?.name, thrownText(error)].join())
-  return timers.some(
-    ({ at, owner, reason }) =>
-      isRunningAt(at, record) &&
-      (saysTimeout || (owner === record.context && !sleeps)) &&
-      (reason === 'beforeWork' || calls.some((other) => isRunningAt(at, other) && other.outcome?.isError === false)),
+  const fired = timers.filter(({ at }) => isRunningAt(at, record))
+  const busy = fired.filter(
+    ({ at, reason }) => reason === 'beforeWork' || calls.some((other) => isRunningAt(at, other) && other.outcome?.isError === false),
+  )
+  const sumSkipped = (events: readonly TimerEvent[]): number => events.reduce((sum, { skippedMs }) => sum + skippedMs, 0)
+  return (
+    busy.some(({ owner }) => saysTimeout || (owner === record.context && !sleeps)) && sumSkipped(busy) >= minBusyShare * sumSkipped(fired)
   )
 }

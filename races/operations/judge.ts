@@ -3,12 +3,12 @@ import { sortBy } from '../../core/collections.ts'
 import { type CaveatSet, mergeCaveatSets, noCaveats } from '../../properties/review/caveat.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import { patiences, type ScenarioExecution, type ScenarioExecutor, type SequentialStep } from './executor.ts'
-import { type HistoryCall, listHistoryCalls } from './history.ts'
+import { listHistoryCalls } from './history.ts'
 import { findOrder } from './object-spec.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
 import { createScenario, encodeReplay, listCalls, type ObjectScenario } from './scenario.ts'
-import type { CallRecord } from './scenario-run.ts'
+import { type CallRecord, isRunningAt } from './scenario-run.ts'
 import { OrderTrie, SequentialRun } from './sequential-runs.ts'
 import { checkWithSpec } from './spec-verdict.ts'
 import { describeHang, describeMismatch, listDirectSymptoms, type Symptom } from './symptoms.ts'
@@ -46,10 +46,11 @@ export class ScenarioJudge {
   async findFailure(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<ScenarioFailure | null> {
     let symptom = listDirectSymptoms(execution).find(isWanted)
     for (const ignored = new Set<CallRecord>(); symptom === undefined; ) {
-      const symptoms = await this.#compare(execution, listHistoryCalls(execution, this.#plan, this.#profile, ignored))
+      const symptoms = await this.#compare(execution, ignored)
       const culprit = symptoms[0]?.culprit
       symptom = symptoms.find(isWanted)
       if (culprit === undefined || ignored.has(culprit)) break
+      if (symptom !== undefined && (await this.#isBlameless(execution, culprit, ignored))) symptom = undefined
       ignored.add(culprit)
     }
     return symptom === undefined ? null : { execution, symptom }
@@ -87,6 +88,20 @@ export class ScenarioJudge {
     return isReal
   }
 
+  /**
+   * Returns whether a call seems wrong only because it has rightly seen the effect of a call that later returns a wrong result. No order
+   * can place that other call, so the first one is unexplained too.
+   */
+  async #isBlameless(execution: ScenarioExecution, suspect: CallRecord, ignored: ReadonlySet<CallRecord>): Promise<boolean> {
+    const findCulpritWithout = async (...records: CallRecord[]): Promise<CallRecord | undefined> =>
+      (await this.#compare(execution, new Set([...ignored, ...records])))[0]?.culprit
+    const running = execution.calls.filter((record) => isRunningAt(suspect.returnedAt, record) && !ignored.has(record))
+    const other = running.length === 0 ? undefined : await findCulpritWithout(suspect)
+    if (other === undefined || !running.includes(other)) return false
+    const remaining = await findCulpritWithout(...running)
+    return remaining === undefined || remaining.invokedAt > suspect.returnedAt
+  }
+
   async #withFreshOrders<T>(body: () => Promise<T>): Promise<T> {
     this.#cache = undefined
     return body().finally(() => {
@@ -95,7 +110,8 @@ export class ScenarioJudge {
   }
 
   /** Returns the symptoms of the first call that no order explains, or else those of the final state. */
-  async #compare(execution: ScenarioExecution, calls: readonly HistoryCall[]): Promise<Symptom[]> {
+  async #compare(execution: ScenarioExecution, ignored: ReadonlySet<CallRecord>): Promise<Symptom[]> {
+    const calls = listHistoryCalls(execution, this.#plan, this.#profile, ignored)
     const { spec, createReference } = this.#plan
     if (spec !== undefined) {
       const verdict = checkWithSpec(spec, execution, calls, this.#profile)

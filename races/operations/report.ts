@@ -24,7 +24,7 @@ const maxCellWidth = 70
 /** The number of steps that are shown at each end of a long schedule. */
 const stepsPerEnd = 20
 
-/** Shows the first finding of each trigger in full, and only lists the other symptoms of that trigger. */
+/** Shows the first finding of each trigger in full, and only the calls of its other symptoms. */
 export function describeFindings(findings: readonly LocatedFinding[], notes: readonly string[]): RaceFailure {
   const groups = Object.values(groupBy(findings, 'trigger')) as [LocatedFinding, ...LocatedFinding[]][]
   const sections = groups.flatMap(([first, ...others]) => [
@@ -33,7 +33,12 @@ export function describeFindings(findings: readonly LocatedFinding[], notes: rea
     ...[...formatCalls(first), '', ...explain(first)].map((line) => `  ${line}`.trimEnd()),
     ...(first.execution.scenario.clients.length > 0 ? formatSteps(first) : []),
     `replay: '${encodeFinding(first)}'`,
-    ...others.flatMap((other) => ['', `Also: ${other.name}`, `replay: '${encodeFinding(other)}'`]),
+    ...others.flatMap((other) => [
+      '',
+      `Also: ${other.name}`,
+      ...formatCalls(other).map((line) => `  ${line}`.trimEnd()),
+      `replay: '${encodeFinding(other)}'`,
+    ]),
     '',
   ])
   const accept = findings.map(({ name }) => `  ${inspect(name, { breakLength: Number.POSITIVE_INFINITY })},`)
@@ -95,7 +100,7 @@ function formatRecord({ call, outcome }: CallRecord): string {
 }
 
 /** Returns the sentences that say why a run is wrong, followed by an empty line. */
-function explain({ execution, symptom: { mismatch, explanation }, closest, hasRecurred }: LocatedFinding): string[] {
+function explain({ execution, symptom: { mismatch, explanation, text }, closest, hasRecurred }: LocatedFinding): string[] {
   const lines = explanation?.trim().split('\n') ?? []
   if (mismatch !== undefined) {
     const { node, culprit, expected } = mismatch
@@ -109,20 +114,21 @@ function explain({ execution, symptom: { mismatch, explanation }, closest, hasRe
       culprit === undefined ? stored.join(', ') : same ? formatRecord(same) : `${formatScenarioCall(culprit.call)} still waits`
     lines.push(
       `No sequential order explains: ${culprit === undefined ? actual.join(', ') : formatRecord(culprit)}`,
-      `The closest is: ${formatOrder(order) || 'no call at all'}`,
+      `The closest is: ${formatOrder(order, culprit?.call) || 'no call at all'}`,
       `There: ${instead}`,
-      ...suggestRemedy(culprit, execution),
+      ...suggestRemedy(text, culprit, execution),
     )
   }
   if (!hasRecurred) lines.push('It did not occur again on replay, so something is nondeterministic or not controlled.')
   return lines.length === 0 ? [] : [...lines.map((line) => clip(line, 400)), '']
 }
 
-function suggestRemedy(culprit: CallRecord | undefined, { scenario }: ScenarioExecution): string[] {
+function suggestRemedy(symptom: string, culprit: CallRecord | undefined, { scenario }: ScenarioExecution): string[] {
+  if (culprit === undefined && symptom.startsWith('effect ')) return ['If this effect may be repeated, remove its option effect.']
   if (culprit === undefined) return ['If this difference does not matter, give observe to compare less.']
   const { isParallel, outcome } = culprit
   const mayBeRefusal = isParallel && scenario.clients.length > 1 && (outcome?.isError || outcome?.value === false)
-  return mayBeRefusal ? ['If this result means that another call got in the way, mark it with results.conflict.'] : []
+  return mayBeRefusal ? ['If the object refuses this call on purpose while another one runs, mark the result with results.conflict.'] : []
 }
 
 /** Returns the steps from the start of the clients to the suffix, followed by an empty line. */

@@ -10,7 +10,7 @@ import { elapsedMs } from '../../runtime/real-time.ts'
 import type { RaceFailure } from '../report.ts'
 import { runOutside } from '../scheduler/context.ts'
 import type { SchedulingStrategy } from '../scheduler/types.ts'
-import { findFailure } from '../search/find-failure.ts'
+import { type FailureSearch, findFailure } from '../search/find-failure.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import { runExclusively } from '../search-queue.ts'
 import { OperationsCoverage } from './coverage.ts'
@@ -32,13 +32,16 @@ const defaultWork = { base: 12_000, perOperation: 2000 } as const
  * The abort of a lone call can be tried at most of its microtasks.
  */
 const runsPerScenario = {
-  basic: { least: 60, perStep: 2.5, most: 150 },
+  basic: { least: 60, perStep: 1, most: 100 },
   basicWithFault: { least: 20, perStep: 1, most: 60 },
   larger: { least: 14, perStep: 0.5, most: 40 },
-  shrunk: { least: 60, perStep: 3, most: 150 },
+  shrunk: { least: 60, perStep: 2, most: 150 },
   loneAbort: { least: 80, perStep: 25, most: 250 },
 } as const
+/** The most schedules with one context switch that are added for two clients in a basic or a shrunk scenario. */
+const maxSingleSwitches = 150
 type SearchDepth = keyof typeof runsPerScenario
+type RunLimits = Pick<FailureSearch<ScenarioFailure>, 'maxRuns' | 'maxSingleSwitches'>
 /** The number of variants of one scenario that have a fault. */
 const variantsPerScenario = { basic: 6, larger: 2 } as const
 /** The numbers of unaccepted triggers and findings at which the search ends. */
@@ -158,7 +161,7 @@ class OperationsSearch {
       return this.#judge.findFailure(execution, (symptom) => !examined.has(symptom.text) && !this.#findings.explains(scenario, symptom))
     }
     for (let failures = 0; failures < maxFailuresPerScenario; failures++) {
-      const failure = await this.#searchSchedules(attempt, this.#countRuns(scenario, depth) * repetition, seed, () => this.#isOver())
+      const failure = await this.#searchSchedules(attempt, this.#countRuns(scenario, depth, repetition), seed, () => this.#isOver())
       if (failure === null) break
       const { work } = this.#executor
       if (!(await this.#judge.confirm(failure))) continue
@@ -172,21 +175,22 @@ class OperationsSearch {
     return offers
   }
 
-  #countRuns({ clients }: ObjectScenario, depth: SearchDepth): number {
+  #countRuns({ clients }: ObjectScenario, depth: SearchDepth, repetition = 1): RunLimits {
     const { least, perStep, most } = runsPerScenario[depth]
     const steps = clients.flat().reduce((sum, { operation }) => sum + this.#profile.of(operation).steps, 0)
     // Most runs of a short scenario start a call between two microtasks, which rarely matters before a request to a server.
-    return clamp(Math.ceil(perStep * steps), this.#executor.usesServers ? Math.min(least, 25) : least, most)
+    const maxRuns = repetition * clamp(Math.ceil(perStep * steps), this.#executor.usesServers ? Math.min(least, 25) : least, most)
+    return clients.length === 2 && (depth === 'basic' || depth === 'shrunk') ? { maxRuns, maxSingleSwitches } : { maxRuns }
   }
 
   async #searchSchedules(
     attempt: (strategy: SchedulingStrategy) => Promise<ScenarioFailure | null>,
-    maxRuns: number,
+    limits: RunLimits,
     seed: number,
     isOver: () => boolean,
   ): Promise<ScenarioFailure | null> {
     const usesServers = this.#executor.usesServers === true
-    const { found } = await findFailure({ attempt, maxRuns, usesServers, isOver, seed: 1000 * this.#plan.seed + seed })
+    const { found } = await findFailure({ ...limits, attempt, usesServers, isOver, seed: 1000 * this.#plan.seed + seed })
     return found?.failure ?? null
   }
 

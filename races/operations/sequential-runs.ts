@@ -8,7 +8,7 @@ import { type OutcomeDifference, RaceOutcomePattern } from '../oracle/outcome-pa
 import { containsWholeSeconds, listIntegers } from '../oracle/text-pattern.ts'
 import { VaryingFields } from '../oracle/varying-fields.ts'
 import type { ScenarioExecutor, SequentialExecution, SequentialStep } from './executor.ts'
-import { formatScenarioCall } from './scenario.ts'
+import { formatScenarioCall, type ScenarioCall } from './scenario.ts'
 import type { CallRecord } from './scenario-run.ts'
 
 /** A prefix of a sequential order that has run. */
@@ -122,7 +122,12 @@ export function formatToken(step: SequentialStep): string {
   return 'call' in step ? `${step.call.id}${step.isHeld ? 'held' : ''}` : `${step.untilMs}ms`
 }
 
-/** Returns text such as `set('a', 1), get('a')`. */
-export function formatOrder(order: readonly SequentialStep[]): string {
-  return order.map((step) => ('call' in step ? formatScenarioCall(step.call) : `a wait until ${step.untilMs} ms`)).join(', ')
+/**
+ * Returns text such as `set('a', 1), get('a')`. Consecutive waits are shown as one.
+ * @param marked the call that gets the mark of a wrong result
+ */
+export function formatOrder(order: readonly SequentialStep[], marked?: ScenarioCall): string {
+  const shown = order.filter((step, index) => 'call' in step || !('untilMs' in (order[index + 1] ?? {})))
+  const formatCall = (call: ScenarioCall): string => formatScenarioCall(call) + (call.id === marked?.id ? ' ✗' : '')
+  return shown.map((step) => ('call' in step ? formatCall(step.call) : `a wait until ${step.untilMs} ms`)).join(', ')
 }

@@ -123,7 +123,7 @@ function generalize(text: string, { calls, plan }: Execution): string {
   return text
     .replace(/[^\s'"`]*[\\/][^\s'"`]*|-?[\w-]*\d[\w-]*(\.\d+)?|[\w-]{20,}/g, '*')
     .replace(/\w+/g, (word) => (words.has(word) ? '*' : word))
-    .replace(/['"`]/g, '')
+    .replace(/\B'|'\B|["`]/g, '')
 }
 
 /** Returns whether an error comes from `node:assert`, Chai, Vitest or Jest. */

@@ -1,6 +1,6 @@
 /** Runs the search of plan.ts within a total budget. It serves the checks that have many small programs, and judge each run by itself. */
 import type { SchedulingStrategy } from '../scheduler/types.ts'
-import { runSearchParts } from './plan.ts'
+import { runSearchParts, searchSingleSwitches } from './plan.ts'
 import { ReplayStrategy, recordChoices } from './replay-string.ts'
 import { simplifySchedule } from './simplify.ts'
 import { createDenseStrategy } from './strategies.ts'
@@ -11,6 +11,8 @@ export interface FailureSearch<Failure> {
   readonly attempt: (strategy: SchedulingStrategy) => Promise<Failure | null>
   /** The maximum number of runs before a failure. Those that simplify it do not count. */
   readonly maxRuns: number
+  /** The number of further runs for the schedules with one context switch, which random samples of long calls rarely take. */
+  readonly maxSingleSwitches?: number
   readonly usesServers: boolean
   /** Returns whether the search must end early, as at a time limit. */
   readonly isOver?: () => boolean
@@ -32,7 +34,7 @@ const sampleShares = { usual: 1 / 4, seeded: 2 / 5 } as const
 
 /** Searches the schedules of a program for a failure, and simplifies the first that it finds. */
 export async function findFailure<Failure>(search: FailureSearch<Failure>): Promise<FailureSearchResult<Failure>> {
-  const { attempt, maxRuns, usesServers, seed, isOver = () => false } = search
+  const { attempt, maxRuns, maxSingleSwitches = 0, usesServers, seed, isOver = () => false } = search
   const sampleShare = sampleShares[seed === undefined ? 'usual' : 'seeded']
   const failures = new Map<string, Failure>()
   let runs = 0
@@ -45,13 +47,19 @@ export async function findFailure<Failure>(search: FailureSearch<Failure>): Prom
     return tokens.join('')
   }
 
+  async function runCounted(strategy: SchedulingStrategy): Promise<null> {
+    runs++
+    await run(strategy)
+    return null
+  }
+
+  const shouldStop = (): boolean => failures.size > 0 || isOver()
   const { all } = await runSearchParts({
     attempt: async (strategy) => {
-      runs++
-      await run(strategy)
+      await runCounted(strategy)
       return { ticks: 0 }
     },
-    isOver: () => failures.size > 0 || runs >= maxRuns || isOver(),
+    isOver: () => runs >= maxRuns || shouldStop(),
     maxSchedules: maxRuns,
     smallSchedules: maxRuns * sampleShare,
     maxSamples: Math.ceil(maxRuns * sampleShare),
@@ -60,6 +68,8 @@ export async function findFailure<Failure>(search: FailureSearch<Failure>): Prom
     areCallsSeparate: false,
     ...(seed !== undefined && { createSample: (index: number) => createDenseStrategy(seed * maxRuns + index) }),
   })
+  if (maxSingleSwitches > 0 && !all?.isExhausted && !shouldStop())
+    await searchSingleSwitches(runCounted, { maxSchedules: maxSingleSwitches, shouldStop })
   const [first] = failures.keys()
   if (first === undefined) return { found: undefined, runs, isExhausted: all?.isExhausted === true }
   const replay = await simplifySchedule(first, async (candidate) => (isOver() ? null : run(new ReplayStrategy(candidate))))

@@ -157,10 +157,18 @@ async function runSystematicParts(plan: SearchPlan, { isPair, onLarge }: SearchR
   if (!isOver() && !hasTooManyOrders) parts.all = await runReduced(searchSchedules, maxSchedules, isTooLarge)
   if (isOver() || isPair || !isBounded || parts.ordered?.isExhausted || parts.all?.isExhausted) return parts
 
-  const settings = { isReduced: false, maxSchedules, maxCost: singleSwitchCost, shouldStop: isOver, shouldRepeat }
-  // Expiries and faults would multiply these schedules, and the reduced part has tried them.
-  const result = await searchSchedules((strategy) => attempt({ choose: strategy.choose.bind(strategy) }), settings)
+  const result = await searchSingleSwitches(attempt, { maxSchedules, shouldStop: isOver, shouldRepeat })
   return { ...parts, diverged: parts.diverged + result.diverged, singleSwitches: { ...result, hasRunCheapest: result.isExhausted } }
+}
+
+/** Runs every schedule with at most one preemption or late reply, without reduction. */
+export function searchSingleSwitches(
+  attempt: (strategy: SchedulingStrategy) => Promise<null>,
+  limits: { readonly maxSchedules: number; readonly shouldStop: () => boolean; readonly shouldRepeat?: () => boolean },
+): Promise<ScheduleSearchResult<null>> {
+  const settings = { ...limits, isReduced: false, maxCost: singleSwitchCost }
+  // Expiries and faults would multiply these schedules, and the reduced part has tried them.
+  return searchSchedules((strategy) => attempt({ choose: strategy.choose.bind(strategy) }), settings)
 }
 
 /**
