@@ -96,10 +96,16 @@ export class ScenarioJudge {
     const findCulpritWithout = async (...records: CallRecord[]): Promise<CallRecord | undefined> =>
       (await this.#compare(execution, new Set([...ignored, ...records])))[0]?.culprit
     const running = execution.calls.filter((record) => isRunningAt(suspect.returnedAt, record) && !ignored.has(record))
-    const other = running.length === 0 ? undefined : await findCulpritWithout(suspect)
-    if (other === undefined || !running.includes(other)) return false
+    if (running.length === 0) return false
     const remaining = await findCulpritWithout(...running)
-    return remaining === undefined || remaining.invokedAt > suspect.returnedAt
+    if (remaining !== undefined && remaining.invokedAt < suspect.returnedAt) return false
+    // One of the running calls must be wrong even without the suspect and the others that have seen the same effect.
+    for (const cleared = [suspect]; ; ) {
+      const next = await findCulpritWithout(...cleared)
+      if (next === undefined || cleared.includes(next)) return false
+      if (running.includes(next)) return true
+      cleared.push(next)
+    }
   }
 
   async #withFreshOrders<T>(body: () => Promise<T>): Promise<T> {
