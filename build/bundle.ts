@@ -95,6 +95,7 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     plugins: [
       preserveModuleUrls(),
       addNotices(),
+      assignConstantExports(),
       {
         name: 'locate-vendored',
         // Both module systems use the one copy outside dist/cjs/.
@@ -231,6 +232,21 @@ function preserveModuleUrls(): Plugin {
       const base = format === 'cjs' ? 'require("node:url").pathToFileURL(__filename)' : 'import.meta.url'
       const locate = (path: string): string => `new URL("./${posix.relative(posix.dirname(fileName), path)}", ${base}).href`
       return code.replace(/__moduleUrl\("(.*?)"\)/g, (_, path: string) => locate(path))
+    },
+  }
+}
+
+/** Replaces the getters that end a CommonJS chunk with assignments, which are much shorter, unless their bindings can change. */
+function assignConstantExports(): Plugin {
+  const getter =
+    /^Object\.defineProperty\(exports, ["']([\w$]+)["'], \{\s+enumerable: true,\s+get: function ?\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);/gm
+  return {
+    name: 'assign-constant-exports',
+    renderChunk: (code) => {
+      const constants = new Set(code.match(/(?<=^(?:const|(?:async )?function\*?) )[\w$]+/gm))
+      return code.replace(getter, (text, name: string, binding: string) =>
+        constants.has(binding) ? `exports.${name} = ${binding};` : text,
+      )
     },
   }
 }
