@@ -284,7 +284,7 @@ for (const [runner, existing] of [
         .exec(run('sh', ['-c', 'npm test 2>&1'], 0, folder))
         ?.slice(1)
         .join(''),
-      '3',
+      '5',
     )
     rmSync(folder, { recursive: true })
   })
