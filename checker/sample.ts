@@ -70,12 +70,14 @@ export function judgeSample(result: ResultBeforeWarnings, search: Search, livene
 
 /** Returns why a sample without a violation cannot be accepted, as a clause, or `null` if it can. */
 function findObjection(result: ResultBeforeWarnings, search: Search, liveness: Liveness | null): string | null {
-  const { limit, reason, swarm } = result
+  const { limit, swarm } = result
+  const { model, constants, properties } = search.space.machine.given
+  const reason = result.reason ?? model.spec.searchHooks?.(constants)?.omission ?? null
   if (limit !== null && limit !== budgetLimit) return `${describeStop(limit)} before its budget was spent`
   if (reason !== null) return reason
   if (describeBuiltInChecks(result) === nothingChecked) return nothingChecked
   if (limit !== null && !swarm?.steps) return 'no walk took a step'
-  const objections = [...search.space.machine.given.properties].flatMap(([name, property]) => {
+  const objections = [...properties].flatMap(([name, property]) => {
     if (result.properties[name]?.verdict !== 'inconclusive') return []
     if (property.kind === 'sometimes') return `${name} has no witness`
     if (!isLiveness(property)) return []

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { type CheckResult, check, type Model } from '../checker/index.ts'
 import { withSettings } from '../checker/settings.ts'
+import { smallSample } from '../checker/testing/samples.ts'
 import { machinePerWalk } from '../checker/testing/settings.ts'
 import { eagerWalks } from '../checker/testing/walk-threads.ts'
 import { specification } from './testing/specification.ts'
@@ -41,6 +42,15 @@ describe('the default search of a specification', () => {
 
   it('takes no walks if a postcondition observes the search', () => {
     expect(search(defineLamp('TRUE', '<>done', 'POSTCONDITION Post'), 500).swarm).toBeUndefined()
+  })
+
+  it('accepts no sample whose steps always draw the same random element', () => {
+    const model = specification("VARIABLE x\nInit == x = 0\nNext == x' = x + RandomElement(1..5)", 'INIT Init NEXT Next')
+    expect(check(model, { ...smallSample, maxDepth: 100_000 })).toMatchObject({
+      limit: 'walks',
+      sample: { isAccepted: false },
+      reason: expect.stringContaining('other draws were not explored'),
+    })
   })
 
   it('keeps its counts while the walks release their values', () => {

@@ -26,6 +26,8 @@ export interface SearchHooks {
   readonly isUnexpanded?: (s: StateObject) => boolean
   /** Whether walks may accompany the default search. They may not if the model observes the search itself. False by default. */
   readonly allowsWalks?: boolean
+  /** The reason why even a complete search omits some of the model's steps, if it does. No sample is then accepted. */
+  readonly omission?: string | null
   /** The properties that `conclude` decides. The model declares each as an invariant that is always true. */
   readonly properties: readonly string[]
 }

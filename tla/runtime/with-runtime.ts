@@ -148,6 +148,7 @@ function createHooks(
 ): SearchHooks {
   const { runtime } = specification
   const { postconditions, possible } = finalChecksOf(configuration)
+  const undrawn = explainRandomStep(specification)
 
   /** Runs a search to the point at which TLC evaluates the postconditions. Returns true if it explored every state. */
   function* finishSearch(search: SequentialSearch, { counterexample, properties }: FinishedSearch): Generator<void, boolean, void> {
@@ -180,7 +181,6 @@ function createHooks(
     for (const [label, name] of postconditions)
       if (finished.properties.includes(label))
         verdicts.set(label, decidePostcondition(specification, name, context, counterexample !== null))
-    const undrawn = explainRandomStep(specification)
     // A postcondition describes the search as it ended, so an exit does not weaken it. Other draws could have given another search.
     for (const label of postconditions.keys())
       if (undrawn !== null && verdicts.get(label)?.verdict === 'holds') verdicts.set(label, { verdict: 'inconclusive', message: undrawn })
@@ -190,6 +190,7 @@ function createHooks(
   return {
     properties: [...postconditions.keys(), ...possible.keys()],
     allowsWalks: runtime.mode === 'cached' && !runtime.assumesBfs && postconditions.size + possible.size === 0,
+    omission: undrawn,
     conclude,
     requireSupported: ({ strategy, hasCheckpoints }) => {
       if (hasCheckpoints && runtime.mode !== 'cached')
