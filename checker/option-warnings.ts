@@ -21,6 +21,8 @@ interface CheckUse {
   /** The plan for the user's options. */
   readonly plan: SearchPlan
   readonly result: Pick<CheckResult, 'workers'>
+  /** Whether the walks of the default search had a thread of their own, which `result.workers` does not count. */
+  readonly hasWalkThread?: boolean
 }
 
 interface SweepUse {
@@ -82,10 +84,10 @@ function applyRules(use: OptionUse): readonly Rule[] {
   }
 }
 
-function rulesOfPlan({ plan, result }: CheckUse): readonly Rule[] {
+function rulesOfPlan({ plan, result, hasWalkThread = false }: CheckUse): readonly Rule[] {
   return plan.downgrades.flatMap(({ option, label, reason }): Rule[] => {
     // A caller of the API can run walks on its own threads, and pass them in as `walked`.
-    if (label === null || (option === 'workers' && result.workers > 1)) return []
+    if (label === null || (option === 'workers' && (result.workers > 1 || hasWalkThread))) return []
     return [[label, option === 'symmetry' ? `the model was explored without symmetry (${reason})` : reason]]
   })
 }

@@ -70,12 +70,13 @@ describe('options', () => {
 
   it('workers warn if a large breadth-first search could not use them', () => {
     const result = { ...check(model), distinct: 1_000_000 }
-    const warningsAfter = (ended: CheckResult): string[] => {
+    const warningsAfter = (ended: CheckResult, hasWalkThread = false): string[] => {
       const plan = planSearch(program(model), { workers: 2 }, { workerShortage: explainWorkerShortage({}, ended, { tlc: null }) })
-      return findIneffectiveOptions({ kind: 'check', plan, result: ended })
+      return findIneffectiveOptions({ kind: 'check', plan, result: ended, hasWalkThread })
     }
     expect(warningsAfter(result)).toEqual([expect.stringMatching(/^--workers has no effect: the search used one/)])
     expect(warningsAfter({ ...result, workers: 2 })).toEqual([])
+    expect(warningsAfter(result, true)).toEqual([])
   })
 })
 

@@ -60,6 +60,8 @@ export interface WalkReceipt extends WalkCounts, Pick<Exploration, 'growing'> {
  * fail at any time.
  */
 export interface WalkThread {
+  /** Whether the thread has been started, and has not failed. */
+  readonly isRunning?: boolean
   /** Starts an order, and returns false if the thread cannot take it yet. The first call starts the thread. */
   submit(order: WalkOrder): boolean
   /** Waits briefly for the outcome of the last order. Returns `null` if there will be none. */

@@ -26,6 +26,10 @@ export class SpareWalkThread implements WalkThread {
     this.#io = io
   }
 
+  get isRunning(): boolean {
+    return this.#status === 'busy' || this.#status === 'idle'
+  }
+
   submit(order: WalkOrder): boolean {
     const isIdle = this.#status === 'idle'
     // An empty order loads the model.
