@@ -19,6 +19,13 @@ it('fails an assertion with the warning and the options that show its trace', ()
   assertHolds(dice, { ...options, constants: { sides: 1 } })
 })
 
+it('suggests options that also show the trace if the assertion accepts a sample', () => {
+  const given = { ...options, requireExhaustive: false }
+  const message = toHold.call({ isNot: false }, dice, given).message()
+  const suggested = JSON.parse(/add the options (\{.*\})/.exec(message)?.[1] ?? '')
+  expect(() => assertHolds(dice, { ...given, ...suggested })).toThrow('low: violated')
+})
+
 it('fails a negated matcher whose check is violated with a warning', () => {
   expect(toHold.call({ isNot: true }, dice, { ...options, constants: { sides: 3 }, seed: 2 }).pass).toBe(true)
 })

@@ -77,7 +77,10 @@ function evaluateCheck(
   const beyond = listProbeFindings(result.probes ?? [])
   const warnings = result.warnings.map((warning) => {
     const finding = beyond.find((candidate) => candidate.warning === warning)
-    return finding === undefined ? warning : `${warning} To see the trace, add the options ${JSON.stringify(finding.options)}.`
+    if (finding === undefined) return warning
+    // The options of a finding name a strategy, which a sample does not allow.
+    const options = { ...finding.options, ...(given.requireExhaustive === false && { requireExhaustive: true }) }
+    return `${warning} To see the trace, add the options ${JSON.stringify(options)}.`
   })
   const isSampled = result.sample?.isAccepted === true
   const pass = passes(isNegated, isSampled ? 'holds' : verdictOf(result), wanted)
