@@ -27,7 +27,7 @@ it('suggests options that also show the trace if the assertion accepts a sample'
 })
 
 it('fails a negated matcher whose check is violated with a warning', () => {
-  expect(toHold.call({ isNot: true }, dice, { ...options, constants: { sides: 3 }, seed: 2 }).pass).toBe(true)
+  expect(toHold.call({ isNot: true }, dice, { ...options, constants: { sides: 3 }, bugDepth: 2 }).pass).toBe(true)
 })
 
 it('prints the cases that a passing assertion did not test, and does not fail for them', () => {
