@@ -236,6 +236,8 @@ export function planCompanion({ model, constants }: Program, options: CheckOptio
   const hooks = model.spec.searchHooks?.(constants)
   // A list of several violations is ordered by depth.
   if (strategy !== undefined || maxViolations > 1 || (hooks !== undefined && !hooks.allowsWalks)) return null
+  // Walks ignore a VIEW, and so could fail a specification that TLC passes.
+  if (hooks !== undefined && model.spec.equivalence !== undefined && options.requireExhaustive !== false) return null
   return {
     ...swarmDefaults,
     seed: requireWhole('seed', seed, Number.MIN_SAFE_INTEGER),

@@ -44,6 +44,12 @@ describe('the default search of a specification', () => {
     expect(search(defineLamp('TRUE', '<>done', 'POSTCONDITION Post'), 500).swarm).toBeUndefined()
   })
 
+  it('takes walks under a view only for a sample', () => {
+    const model = defineLamp('SF_vars(Finish)', '<>done', 'VIEW vars')
+    expect(search(model, 500).swarm).toBeUndefined()
+    expect(check(model, smallSample).swarm?.walks).toBeGreaterThan(0)
+  })
+
   it('accepts no sample whose steps always draw the same random element', () => {
     const model = specification("VARIABLE x\nInit == x = 0\nNext == x' = x + RandomElement(1..5)", 'INIT Init NEXT Next')
     expect(check(model, { ...smallSample, maxDepth: 100_000 })).toMatchObject({
