@@ -35,7 +35,8 @@ export interface IoUsage {
 /** The settings of a `SteppedRun`. */
 export interface SteppedRunSettings {
   readonly io: IoUsage
-  readonly adapters: AdapterSet
+  /** Brings client libraries under control. Without it, their traffic is real I/O. */
+  readonly adapters?: AdapterSet
   /** Chooses the steps of tasks that start together. Without it, they start in one tick and advance in lockstep. */
   readonly strategy?: SchedulingStrategy | undefined
   /** Whether to record source locations, which is slow. */
@@ -65,7 +66,7 @@ export class SteppedRun {
   failure: Error | undefined
   readonly #run: ManagedRun
   readonly #io: IoUsage
-  readonly #adapters: AdapterSet
+  readonly #adapters: AdapterSet | undefined
   readonly #strategy: SchedulingStrategy | undefined
   readonly #locator: SourceLocator | undefined
   readonly #clients: Map<string, RunCall> = new Map()
@@ -105,6 +106,11 @@ export class SteppedRun {
     return this.#io.hasRealClock === true || this.#io.remote !== undefined
   }
 
+  /** Whether the tasks have used I/O with a real clock, or may be waiting for I/O whose end cannot be observed. */
+  get hasRealIo(): boolean {
+    return this.isRealTime || this.#run.mayAwaitUnknownIo
+  }
+
   get hasReachedServer(): boolean {
     return this.#run.reached.has('server')
   }
@@ -120,13 +126,13 @@ export class SteppedRun {
 
   /** Starts the run. It requires `withSchedulerRuntime`, and `end` must follow. */
   async begin(): Promise<void> {
-    await this.#guard(() => this.#adapters.beginRun(this.#run))
+    await this.#guard(async () => this.#adapters?.beginRun(this.#run))
     this.#run.begin()
   }
 
   /** Brings the client libraries that have been loaded meanwhile under control. */
-  patchNewModules(): Promise<void> {
-    return this.#adapters.patchNewModules()
+  async patchNewModules(): Promise<void> {
+    await this.#adapters?.patchNewModules()
   }
 
   /**
@@ -137,9 +143,15 @@ export class SteppedRun {
     this.#locator?.close()
     if (stopsTasks) this.#run.abort()
     await this.#guard(async () => {
+      if (this.#adapters === undefined) return this.#run.end()
       await this.#adapters.endRun(this.#run)
       await this.#adapters.restore()
     }).catch(() => {})
+  }
+
+  /** Ends the control of a run without adapters. Its tasks and timers go on in real time. */
+  release(): void {
+    this.#run.release()
   }
 
   /** Calls `task` as work of a client. */
@@ -176,7 +188,7 @@ export class SteppedRun {
     call.hasCrashed = true
     this.#counters.delete(call)
     await this.runUntil(() => true, 0)
-    await this.#guard(() => this.#adapters.forEachSession((session) => session.endAttempt?.(call)))
+    await this.#guard(async () => this.#adapters?.forEachSession((session) => session.endAttempt?.(call)))
   }
 
   /** Advances the clock at once, even if time is real. */

@@ -49,8 +49,7 @@ class RunLoop extends RunRecord implements ManagedRun {
   pollingSinceMs: number | undefined
   readonly callClock: RaceClock
   clock: RaceClock | undefined
-  /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
-  #mayAwaitUnknownIo = false
+  mayAwaitUnknownIo = false
   hasSkippedTimer = false
   earlyPolls = 0
   hasPollingWorker = false
@@ -67,7 +66,7 @@ class RunLoop extends RunRecord implements ManagedRun {
   #executed: PendingStep[] = []
   readonly #holds: Map<{ readonly isPending: () => boolean; readonly isRealIo?: boolean }, string> = new Map()
   readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
-  readonly #listeners: Record<RunEvent, (() => void)[]> = { start: [], fault: [], idle: [], end: [] }
+  readonly #listeners: Record<RunEvent, (() => void)[]> = { start: [], fault: [], idle: [], end: [], release: [] }
   /** The index from which calls get no faults, which is that of `finalCall`. */
   #faultFreeIndex = 0
   /** The background jobs that have started, each as a function that returns whether it has finished. */
@@ -150,7 +149,7 @@ class RunLoop extends RunRecord implements ManagedRun {
   }
 
   mayAwaitRealIo(): boolean {
-    return this.#mayAwaitUnknownIo || [...this.#holds.keys()].some(({ isRealIo, isPending }) => isRealIo && isPending())
+    return this.mayAwaitUnknownIo || [...this.#holds.keys()].some(({ isRealIo, isPending }) => isRealIo && isPending())
   }
 
   setInFlight(operation: ServerOperation, isInFlight: boolean): void {
@@ -168,7 +167,7 @@ class RunLoop extends RunRecord implements ManagedRun {
   }
 
   expectUnknownIo(): void {
-    this.#mayAwaitUnknownIo = true
+    this.mayAwaitUnknownIo = true
   }
 
   addUncontrolled(what: string): void {
@@ -321,12 +320,16 @@ class RunLoop extends RunRecord implements ManagedRun {
     this.#endAs('aborted')
   }
 
-  #endAs(phase: RunPhase): void {
+  release(): void {
+    this.#endAs('finished', 'release')
+  }
+
+  #endAs(phase: RunPhase, event: RunEvent = 'end'): void {
     if (this.phase === 'finished' || this.phase === 'aborted') return
     this.phase = phase
     this.#pending = []
     this.clock = undefined
-    for (const listener of this.#listeners.end) listener()
+    for (const listener of this.#listeners[event]) listener()
     this.wake()
   }
 
@@ -395,7 +398,7 @@ class RunLoop extends RunRecord implements ManagedRun {
         if (!this.#isOutOfSteps) for (const listener of this.#listeners.idle) listener()
         this.#isOutOfSteps = true
         idleSince ??= elapsedMs()
-        if (elapsedMs() - idleSince < (this.#mayAwaitUnknownIo ? ioTimeoutMs / 6 : this.settings.idleTimeoutMs))
+        if (elapsedMs() - idleSince < (this.mayAwaitUnknownIo ? ioTimeoutMs / 6 : this.settings.idleTimeoutMs))
           await this.#sleep(pollMs.max)
         else if (overlap === undefined) return
         else {
@@ -578,7 +581,7 @@ class RunLoop extends RunRecord implements ManagedRun {
     if (!isUnfinished && (marginMs === 0 || !this.hasStartedJob)) return false
     const isWork = ({ call, startsJob, isOptional, dueMs = this.nowMs }: PendingStep): boolean =>
       call === this.background && !startsJob && !isOptional?.() && (isUnfinished || dueMs - this.nowMs <= marginMs)
-    return (isUnfinished && this.#mayAwaitUnknownIo) || this.#pending.some(isWork)
+    return (isUnfinished && this.mayAwaitUnknownIo) || this.#pending.some(isWork)
   }
 
   /** Lists the calls that have started and not finished. */

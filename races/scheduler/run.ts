@@ -141,7 +141,7 @@ export interface LockMonitor {
 
 export type CallBody = readonly [name: string, body: (call: RunCall) => Promise<unknown>]
 
-export type RunEvent = 'start' | 'fault' | 'idle' | 'end'
+export type RunEvent = 'start' | 'fault' | 'idle' | 'end' | 'release'
 
 /** The stage of a run. It ends as `finished` if every call has returned or thrown, and as `aborted` otherwise. */
 export type RunPhase = 'setup' | 'running' | 'finished' | 'aborted'
@@ -197,7 +197,7 @@ interface RunState {
 
 /** The methods that affect which step runs next, and when. */
 interface RunScheduler {
-  /** Registers a listener for the start of the calls, the injection of a fault, each time that the run becomes idle, or any end of the run. */
+  /** Registers a listener for the start of the calls, the injection of a fault, each time that the run becomes idle, any end of the run, or its `release`. */
   on(event: RunEvent, listener: () => void): void
   /** Adds a pending step. The run calls its `fire` when the strategy chooses it. */
   addStep(call: RunCall, spec: StepSpec): PendingStep
@@ -337,10 +337,14 @@ export interface ManagedRun extends Run, RunFindings {
   takeChosenStep(enabled: readonly PendingStep[], strategy: DelegatingStrategy, onChoice?: (step: PendingStep) => void): Promise<void>
   /** Advances the clock without firing the timers that become due. */
   advanceBy(ms: number): void
+  /** Finishes the run without the event `end`, and lets its code go on with the real clocks. Pending timers keep their remaining time. */
+  release(): void
   /** Ends the run as `aborted`, so that adapters stop the code that is still waiting. */
   abort(): void
   /** Advances the clock to the earliest timer without firing it, provided that only timers and the starts of calls are pending. */
   advanceToNextTimer(): void
+  /** Whether a call may be waiting for real I/O whose completion cannot be observed, such as a reply on an unknown socket. */
+  readonly mayAwaitUnknownIo: boolean
   /** Whether the application may be waiting for I/O that is not a step, and so continue after the run has ended. */
   mayAwaitRealIo(): boolean
   /** Makes adapters refuse all further requests of the run; see `isFenced`. */

@@ -4,7 +4,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { listCallerFiles } from '../../runtime/caller-files.ts'
 import type { AnyFunction } from '../../runtime/patches.ts'
 import type { TimerResource } from '../../runtime/real-io.ts'
-import { startTimer } from '../../runtime/real-time.ts'
+import { realTimers, startTimer } from '../../runtime/real-time.ts'
 import { type TimerRequest, type TimerStarter, VirtualTimer } from '../../runtime/timers.ts'
 import { isInfrastructure, isRetryBackoff } from './call-sites.ts'
 import { rawContext, runInContext, runOutside } from './context.ts'
@@ -51,6 +51,10 @@ class RaceTimer extends VirtualTimer {
   /** Whether the timer belongs to no call or job, or is an interval, and so may be a poller's. */
   readonly #isBackground: boolean
   readonly #location: string | undefined
+  /** The virtual time at which the timer is next due. */
+  #dueMs = 0
+  /** The real time until the timer next fires. It is present only once the run has been released. */
+  #realDelayMs: number | undefined
 
   constructor(call: RunCall, request: TimerRequest) {
     super(request)
@@ -60,6 +64,10 @@ class RaceTimer extends VirtualTimer {
     this.#isOptional = this.#isBackground || request.isLingering === true
     this.#location = run.settings.locate?.()
     if (run.phase === 'setup') run.on('start', () => this.isPending && this.refresh())
+    run.on('release', () => {
+      this.#realDelayMs = this.isPending ? this.#dueMs - run.nowMs : request.delayMs
+      if (this.isPending) this.refresh()
+    })
     run.on('end', () => {
       if (this.isPending && this.#isBackground && !request.repeats) getOrMake(finalSleeps, run, () => []).push(request.callback.bind(this))
       this.close()
@@ -70,11 +78,18 @@ class RaceTimer extends VirtualTimer {
   protected schedule(requestedMs: number, fire: () => void): (() => void) | undefined {
     const { run } = this.#call
     const delayMs = Math.trunc(requestedMs)
+    if (this.#realDelayMs !== undefined) {
+      const timer = runOutside(() => realTimers.setTimeout(fire, this.#realDelayMs))
+      this.#realDelayMs = delayMs
+      if (!this.hasRef()) timer.unref()
+      return () => realTimers.clearTimeout(timer)
+    }
     if (run.phase === 'setup') return runOutside(() => startTimer(delayMs, fire))
     if (run.phase !== 'running') return undefined
+    this.#dueMs = run.nowMs + delayMs
     const step = run.addStep(this.#call, {
       kind: 'timer',
-      dueMs: run.nowMs + delayMs,
+      dueMs: this.#dueMs,
       isOptional: () => this.#isOptional,
       periodMs: this.#isBackground ? delayMs : undefined,
       footprint: () => everything,

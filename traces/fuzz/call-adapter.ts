@@ -9,6 +9,7 @@ import { locateFrameFolders } from '../../core/package-folders.ts'
 import { type Frame, framesOf } from '../../core/stack-frames.ts'
 import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
 import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
+import { VirtualTime } from './virtual-time.ts'
 
 export interface CalledSystem {
   readonly start: () => unknown
@@ -20,22 +21,25 @@ export interface CalledSystem {
   readonly see?: ((system: unknown) => unknown) | undefined
   readonly isRefusal?: ((error: unknown) => boolean) | undefined
   readonly stop?: ((system: unknown) => unknown) | undefined
+  readonly realTime?: boolean | undefined
 }
 
 export class CallAdapter implements Adapter {
   readonly name: string
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
   readonly #called: CalledSystem
+  readonly #time: VirtualTime
   /** The running system, wrapped in an object because `start` may return any value, including null. */
   #running: { readonly system: unknown } | null = null
 
   constructor(name: string, called: CalledSystem) {
     this.name = name
     this.#called = called
+    this.#time = new VirtualTime(called.realTime === true)
   }
 
   async setup(): Promise<void> {
-    this.#running = { system: await callWithLocation(() => this.#called.start()) }
+    this.#running = { system: await this.#callHook(() => this.#called.start()) }
   }
 
   async step(step: RealStep): Promise<StepResult> {
@@ -46,15 +50,28 @@ export class CallAdapter implements Adapter {
 
   /** Stops the system and starts a new one. */
   async reset(): Promise<boolean> {
-    await this.teardown()
+    await this.#stop()
+    await this.#time.endInstance()
     await this.setup()
     return true
   }
 
   async teardown(): Promise<void> {
+    try {
+      await this.#stop()
+    } finally {
+      await this.#time.close()
+    }
+  }
+
+  async #stop(): Promise<void> {
     const running = this.#running
     this.#running = null
-    if (running !== null) await callWithLocation(() => this.#called.stop?.(running.system))
+    if (running !== null) await this.#callHook(() => this.#called.stop?.(running.system))
+  }
+
+  #callHook<T>(hook: () => T | Promise<T>): Promise<T> {
+    return callWithLocation(() => this.#time.call(async () => hook()))
   }
 
   async #call(system: unknown, operation: string, args: readonly never[]): Promise<OperationResult> {
@@ -63,7 +80,7 @@ export class CallAdapter implements Adapter {
     if (call === undefined) throw new Error(`${this.name}: unknown operation "${operation}"`)
     let returned: unknown
     try {
-      returned = await call.do?.(system, ...args)
+      returned = await this.#time.call(async () => call.do?.(system, ...args))
     } catch (error) {
       const { code, name, message } =
         error instanceof Error ? (error as Error & { code?: unknown }) : { code: null, name: 'thrown', message: String(error) }
@@ -75,7 +92,9 @@ export class CallAdapter implements Adapter {
       kind: 'ok',
       value: {
         ...(call.isCompared && { returned: toPlainJson(returned, `${this.name}: the result of ${operation}`) }),
-        ...(see !== undefined && { seen: toPlainJson(await callWithLocation(() => see(system)), `${this.name}: the result of see.real`) }),
+        ...(see !== undefined && {
+          seen: await this.#callHook(async () => toPlainJson(await see(system), `${this.name}: the result of see.real`)),
+        }),
       },
     }
   }

@@ -4,7 +4,7 @@ import { type Json, type Model, type Simulation, type State, UserError } from '.
 import { blameModel } from '../../checker/internal.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { sameJson } from '../../core/json.ts'
-import { validateOptions } from '../../core/options.ts'
+import { booleanRule, validateOptions } from '../../core/options.ts'
 import { type AdaptedTransition, isWalk } from '../document/adapt-trace.ts'
 import { findDecisiveSlots, type Replay } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
@@ -70,6 +70,11 @@ export interface ImplementationSpec<System, State> {
   readonly isRefusal?: (error: unknown) => boolean
   /** Releases the system after a walk. */
   readonly stop?: (system: System) => void | Promise<void>
+  /**
+   * Gives the system real timers and clocks from the start. By default, time is virtual until the system uses a socket, a file or another
+   * process. Set this if it reads a real clock in another way, as SQLite does, or waits in a synchronous loop.
+   */
+  readonly realTime?: boolean
 }
 
 /**
@@ -89,7 +94,7 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
   validateOptions(
     'implementation',
     spec,
-    { name: true, model: true, start: true, actions: true, see: true, isRefusal: true, stop: true },
+    { name: true, model: true, start: true, actions: true, see: true, isRefusal: true, stop: true, realTime: booleanRule },
     badHistoryOption,
   )
   const { name, model } = spec
@@ -113,8 +118,15 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
     plan: (replay) => planOf(spec as UntypedSpec, actions, replay),
     open: async (options, _, { trace }) => ({
       ...openInProcess(name, options, () => {
-        const { see, isRefusal, stop } = spec as UntypedSpec
-        return new CallAdapter(name, { start: () => spec.start(trace.constants), calls: callsOf(actions), see: see?.real, isRefusal, stop })
+        const { see, isRefusal, stop, realTime } = spec as UntypedSpec
+        return new CallAdapter(name, {
+          start: () => spec.start(trace.constants),
+          calls: callsOf(actions),
+          see: see?.real,
+          isRefusal,
+          stop,
+          realTime,
+        })
       }),
       warnings: options.level === undefined ? [] : [`--level has no effect: ${name} has no levels.`],
     }),

@@ -1,0 +1,108 @@
+/**
+ * Runs the calls of an in-process implementation in virtual time, which passes only while a call waits for a timer.
+ *
+ * Servers, files and other processes have real clocks, which virtual time must not outrun. The first sign of real I/O therefore ends
+ * virtual time for good, and so does a call that no timer can finish.
+ */
+import childProcess from 'node:child_process'
+import fs from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { Server, Socket } from 'node:net'
+import { type OpenScope, openScope } from '../../core/open-scope.ts'
+import { currentContext } from '../../races/scheduler/context.ts'
+import { withSchedulerRuntime } from '../../races/scheduler/runtime.ts'
+import { SteppedRun } from '../../races/stepped-run.ts'
+import { type AnyFunction, Patches } from '../../runtime/patches.ts'
+import { nextTurn } from '../../runtime/real-time.ts'
+
+/** The virtual time and the number of timers after which a call counts as waiting for something else. A heartbeat alone never ends. */
+const waitLimits = { ms: 2 ** 31, advances: 100_000 } as const
+
+/** The functions that involve a real clock, but that the scheduler does not report, because it has no order to control for them. */
+const unreportedIo: readonly (readonly [owner: object, names: readonly string[]])[] = [
+  [fs, ['openSync', 'writeFileSync', 'appendFileSync', 'mkdirSync', 'mkdtempSync', 'statSync', 'lstatSync', 'fstatSync']],
+  [childProcess, ['execSync', 'execFileSync', 'spawnSync']],
+  [Server.prototype, ['listen']],
+  [Socket.prototype, ['connect']],
+]
+
+/** The time of successive instances of one implementation. */
+export class VirtualTime {
+  /** The patches of timers and clocks, from the first call until `close`. */
+  #runtime: OpenScope<void> | undefined
+  /** The run of the current instance. */
+  #run: SteppedRun | undefined
+  #isReal: boolean
+
+  /** @param isReal whether time is real from the start */
+  constructor(isReal: boolean) {
+    this.#isReal = isReal
+  }
+
+  /**
+   * Calls the implementation, and lets time pass until the call has settled.
+   * @throws whatever `task` or the callback of a timer throws
+   */
+  async call<T>(task: () => Promise<T>): Promise<T> {
+    if (this.#isReal) return task()
+    const run = this.#run ?? (await this.#beginRun())
+    let isDone = false
+    const result = run.enter('implementation', task)
+    const finish = (): void => {
+      isDone = true
+    }
+    // A call that needs only microtasks gives the event loop no turn, so the work that it has deferred stays pending.
+    await Promise.race([result.then(finish, finish), nextTurn()])
+    if (!isDone && !run.hasRealIo) await run.runUntil(() => isDone || run.hasRealIo, waitLimits.ms, waitLimits.advances)
+    if (!isDone || run.hasRealIo) {
+      this.#isReal = true
+      run.release()
+    }
+    return result
+  }
+
+  /** Discards the virtual timers of the current instance. The next call starts a new clock. */
+  async endInstance(): Promise<void> {
+    const run = this.#run
+    this.#run = undefined
+    await run?.end(false)
+    if (this.#isReal) await this.#removePatches()
+  }
+
+  async close(): Promise<void> {
+    await this.endInstance()
+    await this.#removePatches()
+  }
+
+  async #beginRun(): Promise<SteppedRun> {
+    this.#runtime ??= await openScope((body) => withSchedulerRuntime(() => withUnreportedIoWatched(body), true))
+    this.#run = new SteppedRun({ io: {} })
+    await this.#run.begin()
+    return this.#run
+  }
+
+  async #removePatches(): Promise<void> {
+    const runtime = this.#runtime
+    this.#runtime = undefined
+    await runtime?.close()
+  }
+}
+
+async function withUnreportedIoWatched(body: () => Promise<void>): Promise<void> {
+  const patches = new Patches()
+  patches.onRestore(syncBuiltinESMExports)
+  for (const [owner, names] of unreportedIo)
+    for (const name of names)
+      patches.interpose(owner as Record<string, AnyFunction>, name, (original) => {
+        return function reportIo(this: unknown, ...args: never[]): unknown {
+          currentContext()?.call.run.expectUnknownIo()
+          return original.apply(this, args)
+        }
+      })
+  syncBuiltinESMExports()
+  try {
+    await body()
+  } finally {
+    patches.restore()
+  }
+}
