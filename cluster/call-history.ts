@@ -67,7 +67,8 @@ export class CallHistory {
     const { calls, linearizable, errors } = this.#options
     const given = calls?.[name] as ClusterCall<unknown> | ClusterCall<unknown>['run']
     const call: ClusterCall<unknown> = typeof given === 'function' ? { run: given } : given
-    const [argument, key] = [call.value === undefined ? unique : call.value(unique), call.key?.(unique)]
+    const { argument = call.value === undefined ? unique : call.value(unique) } = planned
+    const key = call.key?.(unique)
     const ignoresArgument = name === 'read' || linearizable?.signatures?.[name]?.takes === noArgument
     const input = call.value === undefined && ignoresArgument ? null : copyValue(argument)
     const shown = [key ?? null, input].flatMap((value) => (value === null ? [] : [showValue(value)]))

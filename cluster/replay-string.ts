@@ -29,6 +29,20 @@ const faultSchema = z.object({
   isSilent: z.boolean().optional(),
   precedesStart: z.boolean().optional(),
 })
+const steeredStepSchema = z.union([
+  z.object({
+    kind: z.enum(['deliver', 'duplicate', 'drop']),
+    from: count,
+    to: count,
+    sentIn: count,
+    index: count,
+    overlaps: z.boolean().optional(),
+  }),
+  callSchema.omit({ atMs: true }).extend({ argument: z.json().optional() }),
+  z.object({ kind: z.literal('advance'), node: count, maxTimers: count.optional() }),
+  z.object({ kind: z.literal('restart'), node: count }),
+  z.object({ kind: z.literal('release') }),
+])
 const planSchema = z
   .object({
     seed: count,
@@ -36,11 +50,13 @@ const planSchema = z
     latencyMs: amount,
     quietMs: amount.positive(),
     steps: z.array(z.union([callSchema, faultSchema])),
+    schedule: z.array(steeredStepSchema).optional(),
+    focus: z.string().optional(),
     // Strings without a version are older than version 2, or their runs use no sockets.
     sockets: z.literal([1, 2]).default(1),
     isSupervised: z.boolean().default(false),
   })
-  .refine(({ nodes, steps }) => steps.every(({ node }) => node < nodes))
+  .refine(({ nodes, steps, schedule = [] }) => [...steps, ...schedule].every((step) => !('node' in step) || step.node < nodes))
 
 export function encodePlan(plan: ClusterPlan): string {
   // The defaults of the schema are left out, so that an old string is encoded as it was.

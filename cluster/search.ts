@@ -8,6 +8,7 @@ import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
 import { findVacuity, mergeCaveatSets, toWarnings } from '../properties/review/caveat.ts'
 import { describeCountedRefusal } from '../properties/review/returned-refusals.ts'
+import type { Spec } from '../properties/spec.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { type BatchCoverage, type Coverage, createCoverage } from './coverage.ts'
 import { formatMs, type LoggedStep } from './engine/log.ts'
@@ -15,6 +16,7 @@ import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults
 import { addRun, describeSample } from './engine/sample.ts'
 import { shrinkPlan } from './engine/shrink.ts'
 import { ClusterSimulator, type SimulatorSettings } from './engine/simulator.ts'
+import { Steering } from './engine/steering.ts'
 import { type ScaleMeasurements, TimeScales } from './engine/time-scales.ts'
 import type { NodeHost } from './node-host.ts'
 import { type AnyClusterOptions, type ClusterResult, selectNodes } from './options.ts'
@@ -201,7 +203,7 @@ export class ClusterSearch {
   }
 
   async replay(plan: ClusterPlan): Promise<ClusterResult | FailedRun> {
-    const missing = plan.steps.flatMap((step) =>
+    const missing = [...plan.steps, ...(plan.schedule ?? [])].flatMap((step) =>
       step.kind === 'call' && !this.#calls.some(({ name }) => name === step.name) ? [step.name] : [],
     )
     if (plan.nodes !== this.#nodes || missing.length > 0) {
@@ -274,7 +276,7 @@ export class ClusterSearch {
     const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, roles: this.#test.host.roles, ...mode })
     const run = new UserWorkload(this.#test, simulator, { isExact: this.#isExact, ...mode })
     try {
-      await simulator.run(run)
+      await (plan.schedule === undefined ? simulator.run(run) : new Steering(simulator, run).follow(plan.schedule))
     } finally {
       // Node reports unhandled rejections only now.
       await nextTurn()
@@ -285,12 +287,16 @@ export class ClusterSearch {
     // Reading a stack formats it, which must happen while the programs' source maps apply.
     void Object(cause).stack
     if (simulator.roles !== undefined && cause instanceof UserError) throw cause
-    if (linearizable === undefined || simulator.violation !== null) return run
-    const verdict = run.history.checkLinearizability(linearizable)
-    this.#coverage.histories = mergeCaveatSets(this.#coverage.histories, run.history.review)
+    if (linearizable !== undefined && simulator.violation === null) this.#checkHistory(run, linearizable)
+    simulator.violation ??= simulator.otherViolation
+    return run
+  }
+
+  #checkHistory({ history }: UserWorkload, spec: Spec): void {
+    const verdict = history.checkLinearizability(spec)
+    this.#coverage.histories = mergeCaveatSets(this.#coverage.histories, history.review)
     if (typeof verdict === 'object') this.#coverage.undecided ??= verdict.undecided
     this.#coverage.hasTestedHistory ||= verdict === 'holds'
-    return run
   }
 
   #count({ simulator, history, hasStoredData, shutdownListeners }: UserWorkload): void {

@@ -232,11 +232,11 @@ export class UserWorkload implements ClusterWorkload {
     const channel = isFifo ? getOrMake(this.#channels, from * nodes + to, () => ({ lastArrivalMs: 0, retransmits: false })) : undefined
     const deliver = (): void => {
       const { handlers, backlog } = this.#nodes[to] as RunningNode
-      const copy = isDuplicated ? copyValue(content) : content
+      const copy = mayRecur ? copyValue(content) : content
       if (handlers.length === 0) backlog.push([copy, from])
       for (const handler of handlers) handler(copy, from)
     }
-    const isDuplicated = this.simulator.transmit({ from, to, content, channel, deliver })
+    const mayRecur = this.simulator.transmit({ from, to, content, channel, deliver })
   }
 
   readonly #checkInvariants = (): void => {

@@ -21,6 +21,11 @@ export class Heap {
     items[at] = item
   }
 
+  /** Returns the least item, or -1 if the heap is empty. */
+  peek(): number {
+    return this.#items[0] ?? -1
+  }
+
   /** Removes and returns the least item, or -1 if the heap is empty. */
   pop(): number {
     const items = this.#items

@@ -5,6 +5,7 @@
  * coincidences, so most steps are placed near another step, and half of the faults begin at an effect of a node.
  */
 import { sortBy } from '../../core/collections.ts'
+import type { Json } from '../../core/json.ts'
 import type { RandomStream } from '../../core/random-stream.ts'
 
 export const defaultFaults = ['drop', 'duplicate', 'delay', 'partition', 'crash', 'pause'] as const
@@ -19,6 +20,8 @@ export interface PlannedCall {
   readonly atMs: number
   /** A positive integer that no other call of the plan has. */
   readonly value: number
+  /** The argument that a steering has chosen. By default, the call's settings derive it from `value`. */
+  readonly argument?: Json | undefined
 }
 
 export interface PlannedFault {
@@ -51,6 +54,27 @@ export interface PlannedFault {
 
 export type CallOrFault = PlannedCall | PlannedFault
 
+/** The delivery or loss of a message in a steered run. A `duplicate` delivers a copy, and leaves the message in flight. */
+export interface MessageStep {
+  readonly kind: 'deliver' | 'duplicate' | 'drop'
+  readonly from: number
+  readonly to: number
+  /** The number of the step that sent the message, from 1, or 0 for the start. Unlike its content, this survives shrinking. */
+  readonly sentIn: number
+  /** The position of the message among those that its step sent on the same link. */
+  readonly index: number
+  /** Whether the next step begins before the handler's I/O and short timers have finished. */
+  readonly overlaps?: boolean | undefined
+}
+
+/** A step of a steered run; see `Steering`. */
+export type SteeredStep =
+  | MessageStep
+  | Omit<PlannedCall, 'atMs'>
+  | { readonly kind: 'advance'; readonly node: number; readonly maxTimers?: number | undefined }
+  | { readonly kind: 'restart'; readonly node: number }
+  | { readonly kind: 'release' }
+
 export interface ClusterPlan {
   readonly seed: number
   readonly nodes: number
@@ -59,6 +83,10 @@ export interface ClusterPlan {
   /** The minimum time for which the run continues after its last step has ended. */
   readonly quietMs: number
   readonly steps: readonly CallOrFault[]
+  /** The steps of a steered run, which has no other `steps`. */
+  readonly schedule?: readonly SteeredStep[] | undefined
+  /** The property that the run is meant to violate. A violation of another one counts only if the run ends without that. */
+  readonly focus?: string | undefined
   /**
    * The version of the simulated sockets; the latest by default. In version 1, every write is a segment and an effect, even if it is corked
    * or merged, and WebSocket masks come from the node's `entropy`.

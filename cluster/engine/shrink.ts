@@ -1,7 +1,7 @@
-/** Shrinks a failing plan: first to few calls and faults, and then to a short time, which keeps its diagram short. */
+/** Shrinks a failing plan: first to few calls and faults, and then to a short time, which keeps its diagram short. A steered run only loses steps. */
 import { sortBy } from '../../core/collections.ts'
-import { removalCandidates } from '../../core/shrink.ts'
-import type { CallOrFault, ClusterPlan } from './plan.ts'
+import { type RemovalRange, removalCandidates } from '../../core/shrink.ts'
+import type { CallOrFault, ClusterPlan, SteeredStep } from './plan.ts'
 import type { ClusterSimulator } from './simulator.ts'
 
 interface PlanRun {
@@ -23,11 +23,14 @@ export async function shrinkPlan<Run extends PlanRun>(
   let best = failing
   let events = 0
   const currentSteps = (): readonly CallOrFault[] => best.simulator.plan.steps
+  const currentSchedule = (): readonly SteeredStep[] => best.simulator.schedule ?? []
+  const attempt = async (steps: readonly CallOrFault[] | null, seeds: number): Promise<boolean> =>
+    steps !== null && attemptChange({ steps }, seeds)
 
-  async function attempt(steps: readonly CallOrFault[] | null, seeds: number): Promise<boolean> {
+  async function attemptChange(change: Partial<ClusterPlan>, seeds: number): Promise<boolean> {
     const { plan, violation } = best.simulator
-    for (let i = 0; steps !== null && i < seeds && mayContinue(events); i++) {
-      const run = await runPlan({ ...plan, seed: plan.seed + i, steps })
+    for (let i = 0; i < seeds && mayContinue(events); i++) {
+      const run = await runPlan({ ...plan, seed: plan.seed + i, ...change })
       events += run.simulator.eventCount
       if (run.simulator.violation?.property !== violation?.property) continue
       best = run
@@ -36,6 +39,12 @@ export async function shrinkPlan<Run extends PlanRun>(
     return false
   }
 
+  if (failing.simulator.schedule !== undefined) {
+    const ranges = removalCandidates(currentSchedule().length)
+    for (let range = ranges.next(); !range.done; range = ranges.next(currentSchedule().length))
+      await attemptChange({ schedule: removeSteps(currentSchedule(), range.value) }, 1)
+    return best
+  }
   for (const seeds of seedsByPass) {
     await attempt(listEffectiveSteps(best.simulator), 1)
     const ranges = removalCandidates(currentSteps().length)
@@ -49,6 +58,12 @@ export async function shrinkPlan<Run extends PlanRun>(
 
 export function listEffectiveSteps({ effectiveSteps }: ClusterSimulator): CallOrFault[] {
   return sortBy([...effectiveSteps], ({ atMs }) => atMs)
+}
+
+/** Removes a range of a schedule, and renumbers the steps to which later ones refer. */
+function removeSteps(schedule: readonly SteeredStep[], { from, to }: RemovalRange): SteeredStep[] {
+  const renumber = (number: number): number => (number <= from ? number : number > to ? number - (to - from) : -1)
+  return schedule.toSpliced(from, to - from).map((step) => ('sentIn' in step ? { ...step, sentIn: renumber(step.sentIn) } : step))
 }
 
 function announceCrash(steps: readonly CallOrFault[], index: number): CallOrFault[] | null {

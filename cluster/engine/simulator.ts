@@ -3,7 +3,7 @@
  * supplies the nodes, the calls and the properties, so every kind of node runs on this engine.
  *
  * A run executes its plan, waits until every fault has ended, and then polls the workload until it has recovered. Events of the same time
- * run in the order in which they were scheduled.
+ * run in the order in which they were scheduled. A `Steering` can take over the choice of messages and timers.
  */
 import { sortBy } from '../../core/collections.ts'
 import { Heap } from '../../core/heap.ts'
@@ -13,7 +13,15 @@ import type { VirtualClock } from '../../runtime/clocks.ts'
 import type { RandomSource } from '../../runtime/randomness.ts'
 import { describeFault, formatMs, type LoggedMessage, type LoggedSegment, type LoggedStep } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
-import { type CallOrFault, type ClusterFaultKind, type ClusterPlan, endOf, type PlannedCall, type PlannedFault } from './plan.ts'
+import {
+  type CallOrFault,
+  type ClusterFaultKind,
+  type ClusterPlan,
+  endOf,
+  type PlannedCall,
+  type PlannedFault,
+  type SteeredStep,
+} from './plan.ts'
 import { RecoveryWatch } from './recovery.ts'
 import { snapshotValue } from './values.ts'
 import type { ClusterViolation } from './violation.ts'
@@ -65,6 +73,23 @@ export interface Transmission {
   readonly lose?: () => void
   /** Called instead if the fault `halfOpen` strikes. Without this function, that fault spares the message. */
   readonly vanish?: () => void
+}
+
+export interface PendingTimer {
+  readonly delayMs: number
+  /** The description of the timer in the log. */
+  readonly text: string
+  readonly fire: () => void
+  /** Returns whether the timer keeps its node's process running. Without this function, it does. */
+  readonly hasRef?: (() => boolean) | undefined
+}
+
+/** Receives the messages and timers of the nodes instead of the event queue, and decides when they take effect. */
+export interface EventHolder {
+  /** @param arrive schedules the arrival of a copy of the message, or its loss */
+  holdMessage(transmission: Transmission, arrive: (outcome: 'deliver' | 'duplicate' | 'drop') => void): void
+  /** Returns a function that cancels the timer. */
+  holdTimer(node: Incarnation, timer: PendingTimer): () => void
 }
 
 interface ScheduledEvent {
@@ -147,9 +172,10 @@ export class Incarnation implements VirtualClock, RandomSource {
   }
 
   /** Returns a function that cancels the timer. */
-  startTimer(delayMs: number, fire: () => void, hasRef?: () => boolean): () => void {
+  startTimer(delayMs: number, fire: () => void, hasRef?: () => boolean, name?: string): () => void {
     this.simulator.observeTimer(delayMs)
-    return this.schedule(delayMs, this.simulator.log === null ? '' : `timeout of ${formatMs(delayMs)}`, fire, hasRef)
+    const text = this.simulator.log === null ? '' : `timeout ${name ?? `of ${formatMs(delayMs)}`}`
+    return this.#scheduleTimer({ delayMs, text, fire, hasRef })
   }
 
   /**
@@ -165,7 +191,7 @@ export class Incarnation implements VirtualClock, RandomSource {
       hasFired = true
       fire()
     }
-    const cancel = this.schedule(delayMs, text, run, () => false)
+    const cancel = this.#scheduleTimer({ delayMs, text, fire: run, hasRef: () => false })
     if (this.id !== environment) systemTimers.add(timer)
     return () => {
       if (!hasFired) systemTimers.delete(timer)
@@ -205,6 +231,12 @@ export class Incarnation implements VirtualClock, RandomSource {
     this.isAlive = false
     for (const listener of this.#stopListeners.splice(0)) listener()
   }
+
+  #scheduleTimer(timer: PendingTimer): () => void {
+    const { holder } = this.simulator
+    if (holder !== undefined && this.id !== environment) return holder.holdTimer(this, timer)
+    return this.schedule(timer.delayMs, timer.text, timer.fire, timer.hasRef)
+  }
 }
 
 interface Machine {
@@ -226,6 +258,12 @@ export class ClusterSimulator {
   readonly observer: Incarnation
   nowMs = 0
   violation: ClusterViolation | null = null
+  /** The first violation that has not ended the run, because the plan has another `focus`. */
+  otherViolation: ClusterViolation | null = null
+  /** The steering of the run, as long as it chooses the events. */
+  holder: EventHolder | undefined
+  /** The steps that a steering has taken. Absent if the run is not steered. */
+  schedule: SteeredStep[] | undefined
   /** Whether the run reached `maxEvents` before the cluster had recovered. */
   isCutShort = false
   eventCount = 0
@@ -298,7 +336,13 @@ export class ClusterSimulator {
 
   /** The plan to store in a replay string. It names the versions of the simulation on which the run depends. */
   get replayPlan(): ClusterPlan {
-    return { ...this.plan, ...(this.#usesSockets && { sockets: this.useSockets() }), isSupervised: this.isSupervised }
+    const { plan, schedule, isSupervised } = this
+    return { ...plan, ...(schedule && { schedule }), ...(this.#usesSockets && { sockets: this.useSockets() }), isSupervised }
+  }
+
+  /** Whether a violation or the limit on events has ended the run. */
+  get isOver(): boolean {
+    return this.violation !== null || this.isCutShort
   }
 
   /** Records that the run depends on `ClusterPlan.sockets`, and returns that version. */
@@ -308,14 +352,25 @@ export class ClusterSimulator {
   }
 
   /** Runs the plan until a property is violated or the cluster has recovered. */
-  async run(workload: ClusterWorkload): Promise<void> {
+  run(workload: ClusterWorkload): Promise<void> {
+    this.begin(workload)
+    // A fault is armed before a call of the same time, so that it can strike at that call's effects.
+    for (const step of sortBy(this.plan.steps, ({ kind }) => kind === 'call')) this.scheduleStep(step)
+    this.recovery.awaitQuiet()
+    return this.runEvents()
+  }
+
+  /** Schedules the start of every node. */
+  begin(workload: ClusterWorkload): void {
     this.#workload = workload
     for (const { incarnation } of this.#machines) this.#boot(incarnation)
-    // A fault is armed before a call of the same time, so that it can strike at that call's effects.
-    for (const step of sortBy(this.plan.steps, ({ kind }) => kind === 'call')) this.#scheduleStep(step)
-    this.recovery.awaitQuiet()
-    while (this.violation === null && !this.recovery.isComplete && !this.isCutShort) {
-      const event = this.#released.pop() ?? this.#dequeue()
+  }
+
+  /** Runs the scheduled events that are due by `endMs`, until there are none, the run is over or the cluster has recovered. */
+  async runEvents(endMs: number = Number.POSITIVE_INFINITY): Promise<void> {
+    while (!this.isOver && !this.recovery.isComplete) {
+      const event = this.#released.pop() ?? this.#dequeue(endMs)
+      if (event === undefined) return
       const { run, owner } = event
       if (run === null || owner?.isAlive === false) continue
       const machine = event.node === environment ? undefined : this.#machines[event.node]
@@ -324,7 +379,7 @@ export class ClusterSimulator {
         continue
       }
       const node = machine?.incarnation.isAlive ? machine.incarnation : undefined
-      await workload.execute(node ?? this.observer, () => run(node))
+      await this.#workload.execute(node ?? this.observer, () => run(node))
       if (2 * ++this.eventCount <= this.#settings.maxEvents) this.#halfLimitMs = this.nowMs
       if (this.eventCount >= this.#settings.maxEvents && !this.recovery.isComplete) this.#stopAtEventLimit()
     }
@@ -341,7 +396,10 @@ export class ClusterSimulator {
 
   /** Ends the run after the current event. The first violation is the one that counts. */
   fail(violation: ClusterViolation): void {
-    this.violation ??= violation
+    const { focus = violation.property } = this.plan
+    // A node that has thrown cannot go on.
+    if (violation.property === focus || violation.property === 'noFailure') this.violation ??= violation
+    else this.otherViolation ??= violation
   }
 
   /** Ends the life of a program that has exited, and restarts it after `downtimeMs` unless that is `null`. */
@@ -368,14 +426,30 @@ export class ClusterSimulator {
     return [held, this.#released, this.#events].some((events: readonly (ScheduledEvent | null)[]) => events.findLastIndex(isWork) >= 0)
   }
 
-  /** Puts a message on the network, and returns whether it is duplicated. */
+  /** Puts a message on the network, and returns whether it may arrive more than once. */
   transmit(transmission: Transmission): boolean {
     const { from, to, channel, vanish } = transmission
+    if (this.holder !== undefined && from !== environment && to !== environment) {
+      this.#hold(transmission, this.holder)
+      return true
+    }
     const { arrivalMs, duplicateMs, lostTo, isDisturbed } = this.#links.decide(from, to, this.nowMs, channel, vanish !== undefined)
     if (isDisturbed) this.recovery.postponeUntil(Math.max(arrivalMs, duplicateMs ?? 0))
-    this.#scheduleArrival(transmission, arrivalMs, lostTo)
-    if (duplicateMs !== null) this.#scheduleArrival(transmission, duplicateMs, null)
+    this.#scheduleArrival(transmission, this.#logSend(transmission), arrivalMs, lostTo)
+    if (duplicateMs !== null) this.#scheduleArrival(transmission, this.#logSend(transmission), duplicateMs, null)
     return duplicateMs !== null
+  }
+
+  scheduleStep(step: CallOrFault): void {
+    if (step.kind === 'call')
+      this.enqueue(step.atMs, step.node, sources.client, null, (node) => {
+        if (node === undefined || node.isStopping) return
+        this.effectiveSteps.add(step)
+        this.#workload.call(node, step)
+      })
+    else if (step.precedesStart && step.atMs === 0) this.#armed.set(step, step.effects)
+    else if (step.effects > 0) this.#at(step.atMs, () => this.#armed.set(step, this.#earlierEffects + step.effects))
+    else this.#at(step.atMs, () => this.#beginFault(step))
   }
 
   /** Adds output to the current step of the log. */
@@ -447,13 +521,15 @@ export class ClusterSimulator {
       this.#armed.delete(fault)
       // In this form, the fault strikes at the same effect even if shrinking removes earlier ones.
       if (fault.lagMs === 0) this.#beginFault({ ...fault, node, atMs: this.nowMs, effects: this.#effectCount - this.#earlierEffects })
-      else this.#scheduleStep({ ...fault, node, atMs: this.nowMs + fault.lagMs, effects: 0, lagMs: 0 })
+      else this.scheduleStep({ ...fault, node, atMs: this.nowMs + fault.lagMs, effects: 0, lagMs: 0 })
       this.recovery.postponeUntil(this.nowMs + fault.lagMs + fault.durationMs)
     }
   }
 
-  /** The queue is never empty, because it holds the next poll for recovery. */
-  #dequeue(): ScheduledEvent {
+  /** Removes the next event and advances the time to it, unless it is due after `endMs`. */
+  #dequeue(endMs: number): ScheduledEvent | undefined {
+    const next = this.#queue.peek()
+    if (next < 0 || (this.#times[next] as number) > endMs) return undefined
     const number = this.#queue.pop()
     const event = this.#events[number] as ScheduledEvent
     this.#events[number] = null
@@ -481,25 +557,28 @@ export class ClusterSimulator {
     this.#boot(machine.incarnation)
   }
 
-  #scheduleStep(step: CallOrFault): void {
-    if (step.kind === 'call')
-      this.enqueue(step.atMs, step.node, sources.client, null, (node) => {
-        if (node === undefined || node.isStopping) return
-        this.effectiveSteps.add(step)
-        this.#workload.call(node, step)
-      })
-    else if (step.precedesStart && step.atMs === 0) this.#armed.set(step, step.effects)
-    else if (step.effects > 0) this.#at(step.atMs, () => this.#armed.set(step, this.#earlierEffects + step.effects))
-    else this.#at(step.atMs, () => this.#beginFault(step))
+  #hold(transmission: Transmission, holder: EventHolder): void {
+    const [step, logged] = [this.log?.at(-1), this.#logSend(transmission)]
+    holder.holdMessage(transmission, (outcome) => {
+      const copy = outcome === 'duplicate' && logged !== null ? { ...logged } : logged
+      if (copy !== logged) step?.sent.push(copy as LoggedMessage)
+      this.#scheduleArrival(transmission, copy, this.nowMs, outcome === 'drop' ? 'drop' : null)
+    })
+  }
+
+  /** Adds a message to the current step of the log, if there is one. */
+  #logSend({ from, to, content, segment }: Transmission): LoggedMessage | null {
+    const logged = this.log && { from, to, content: snapshotValue(content), segment }
+    if (logged !== null) this.log?.at(-1)?.sent.push(logged)
+    return logged
   }
 
   #scheduleArrival(
-    { from, to, content, segment, deliver, lose, vanish }: Transmission,
+    { from, to, deliver, lose, vanish }: Transmission,
+    logged: LoggedMessage | null,
     atMs: number,
     lostTo: ClusterFaultKind | null,
   ): void {
-    const logged: LoggedMessage | null = this.log && { from, to, content: snapshotValue(content), segment }
-    if (logged !== null) this.log?.at(-1)?.sent.push(logged)
     this.enqueue(atMs, to, from, null, (node) => {
       const receiver = to === environment ? this.observer : node
       if (lostTo !== null || receiver === undefined) {

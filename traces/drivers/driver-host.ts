@@ -89,12 +89,8 @@ export class DriverHost implements NodeHost {
       for (const [name, cancel] of timers) if (!output.timers.includes(name) && timers.delete(name)) cancel()
       for (const name of output.timers.filter((offered) => !timers.has(offered))) {
         this.#offeredTimers.add(name)
-        const delayMs = this.#drawDelay(name, node)
-        node.simulator.observeTimer(delayMs)
-        timers.set(
-          name,
-          node.schedule(delayMs, `timeout ${name}`, () => timers.delete(name) && give({ do: 'timer', name })),
-        )
+        const fire = (): unknown => timers.delete(name) && give({ do: 'timer', name })
+        timers.set(name, node.startTimer(this.#drawDelay(name, node), fire, undefined, name))
       }
     }
     onMessage((message, from) => give({ do: 'receive', from, message }))
