@@ -12,6 +12,8 @@ export interface Coverage {
   readonly errors: Record<string, unknown>
   /** Sentences for the summary about how the programs have exited. */
   readonly notes: string[]
+  /** The properties of the host's monitor that some run has exercised. */
+  readonly exercised: string[]
   hasTestedHistory: boolean
   /** The merged caveats of the histories that were checked. */
   histories: CaveatSet
@@ -34,7 +36,16 @@ export interface BatchCoverage extends Coverage {
 
 export function createCoverage(faults: readonly ClusterFaultKind[]): Coverage {
   const activity = { hasTestedHistory: false, hasStoredData: false, hasStartedTimer: false }
-  return { sample: createSample(faults), acceptedCalls: [], errors: {}, notes: [], histories: noCaveats, runsCutShort: 0, ...activity }
+  return {
+    sample: createSample(faults),
+    acceptedCalls: [],
+    errors: {},
+    notes: [],
+    exercised: [],
+    histories: noCaveats,
+    runsCutShort: 0,
+    ...activity,
+  }
 }
 
 export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCoverage {
@@ -46,6 +57,7 @@ export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCo
     acceptedCalls: [...new Set([...one.acceptedCalls, ...other.acceptedCalls])],
     errors: { ...one.errors, ...other.errors },
     notes: [...new Set([...one.notes, ...other.notes])],
+    exercised: [...new Set([...one.exercised, ...other.exercised])],
     hasTestedHistory: one.hasTestedHistory || other.hasTestedHistory,
     histories: mergeCaveatSets(one.histories, other.histories),
     hasStoredData: one.hasStoredData || other.hasStoredData,

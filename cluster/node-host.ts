@@ -17,6 +17,23 @@ export interface HostFiles {
   hasStoredData(simulator: ClusterSimulator): boolean
 }
 
+/** The properties of a protocol, such as Raft, which follow the state of each node through a run. */
+export interface ProtocolMonitor {
+  /** Maps each property to the reason why it is untested if no run exercises it, or to `null` if it then goes unmentioned. */
+  readonly properties: Readonly<Record<string, string | null>>
+  createRun(simulator: ClusterSimulator): MonitoredRun
+}
+
+export interface MonitoredRun {
+  /** The properties that the states so far could have violated. */
+  readonly exercised: ReadonlySet<string>
+  /**
+   * Reads a node's state after one of its events, and reports violations to the simulator.
+   * @throws UserError if the state is malformed
+   */
+  observe(node: Incarnation, instance: unknown): void
+}
+
 export interface NodeHost {
   readonly defaultRuns: number
   /** The order that the nodes assume, unless the user overrides it. */
@@ -24,6 +41,7 @@ export interface NodeHost {
   /** The role of each node, indexed by its ID, if the nodes are programs. */
   readonly roles?: readonly NodeRole[]
   readonly files?: HostFiles
+  readonly monitor?: ProtocolMonitor
   /** Whether starts that are not exact reuse evaluated packages. */
   readonly sharesPackages?: boolean
   /**

@@ -50,6 +50,25 @@ export interface CallEvent extends HistoryEvent<Untyped> {
 /** Receives the nodes that are up. Returns `true` if it holds; otherwise returns `false` or an explanation, or throws. */
 export type ClusterProperty<Node, Result> = (nodes: Node[], history: readonly CallEvent[]) => Result
 
+/** The state of a Raft node, as the option `raft` shows it. */
+export interface RaftState {
+  /** `follower`, `precandidate`, `candidate`, `leader` or `learner`, in any letter case. */
+  readonly role: string
+  readonly term: number
+  /** The node that has this node's vote in `term`, or `null`. Without it, `voteStays` is not checked. */
+  readonly vote?: unknown
+  /** Each entry as `[term, value]`, including no-ops. */
+  readonly log: readonly (readonly unknown[])[]
+  /** The number of entries that precede `log`, because a snapshot has replaced them; 0 by default. */
+  readonly compacted?: number
+  /** The number of committed entries, which is the commit index if the first entry has the index 1. */
+  readonly committed: number
+  /** A leader's match index for each peer, in a fixed order. Without it, `matchGrows` is not checked. */
+  readonly match?: readonly (number | null)[]
+  /** A leader's next index for each peer, in the same order. Without it, `nextBeyondMatch` is not checked. */
+  readonly next?: readonly (number | null)[]
+}
+
 /** The options for every kind of node. */
 export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'errors'>, SharedCheckOptions {
   /** The number of nodes, from 1 to 64; 3 by default. */
@@ -62,6 +81,10 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly eventually?: Readonly<Record<string, ClusterProperty<Node, boolean | string | Promise<boolean | string>>>>
   /** The specification for the calls that have the names of its operations. */
   readonly linearizable?: Spec<Untyped>
+  /** Shows a node's Raft state, or returns `null` while it has none. The safety properties of Raft are then checked after every event. */
+  readonly raft?: (node: Node) => RaftState | null | undefined
+  /** The properties of `raft` that are not checked, so that they hide no others. */
+  readonly skipProperties?: readonly string[]
   /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` and `stop` only for programs. */
   readonly faults?: readonly (typeof selectableFaults)[number][]
   /** With `fifo`, the messages that one node sends to another are never reordered or duplicated. They can still be lost. */
@@ -154,6 +177,7 @@ export type AnyClusterOptions = Partial<Omit<ClusterOptions<unknown>, 'calls'> &
 const maxNodes = 64
 const isRecord = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
 const isFunction = functionRule.fits
+const namesRule: OptionRule = { expected: 'a list of names', fits: (value) => Array.isArray(value) && value.every(stringRule.fits) }
 const propertiesRule: OptionRule = {
   expected: 'an object of named functions',
   fits: (value) => isRecord(value) && Object.values(value).every(isFunction),
@@ -175,8 +199,10 @@ const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly 
   always: propertiesRule,
   eventually: propertiesRule,
   linearizable: { expected: 'a specification, such as register from counterpoint/properties', fits: isSpec },
+  raft: functionRule,
+  skipProperties: namesRule,
   errors: functionRule,
-  faults: { expected: 'a list of names', fits: (value) => Array.isArray(value) && value.every(stringRule.fits) },
+  faults: namesRule,
   network: { expected: '"unordered" or "fifo"', fits: (value) => value === 'unordered' || value === 'fifo' },
   runs: countRule,
   seed: { expected: 'an integer', fits: Number.isSafeInteger },
@@ -206,6 +232,7 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
     if (!selectableFaults.includes(fault))
       fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, selectableFaults)}`)
   if (programs === undefined && faults?.includes('stop')) fail('the fault "stop" sends SIGTERM, which only programs can receive; remove it')
+  if (options.skipProperties !== undefined && options.raft === undefined) fail('skipProperties applies only to raft; remove it')
   if (loseUnsyncedWrites && faults?.includes('crash') === false) fail('loseUnsyncedWrites needs crashes; add "crash" to faults')
   for (const name of programs ? (['load', 'network'] as const) : (['load', 'clockSkewMs', 'loseUnsyncedWrites'] as const))
     if (options.start === undefined && options[name] !== undefined) fail(`${name} applies only to nodes that start creates; remove it`)
@@ -229,7 +256,7 @@ export function selectNodes({ programs, nodes = 3 }: AnyClusterOptions, call: st
   const roles = listRoles(programs ?? {})
   const all = [...new Array(roles.length || nodes).keys()]
   if (selection === undefined) {
-    const clients = roles.flatMap(({ program }, id) => (programs?.[program]?.entry === undefined ? [id] : []))
+    const clients = roles.flatMap(({ isClient }, id) => (isClient ? [id] : []))
     return clients.length > 0 ? clients : all
   }
   const list: unknown = typeof selection === 'string' ? [selection] : selection

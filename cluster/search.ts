@@ -62,6 +62,9 @@ interface BatchResult {
   readonly failed: FailedRun | undefined
 }
 
+/** Chooses the steps of a run whose nodes have not been started. */
+export type SteeringPolicy = (steering: Steering, run: UserWorkload) => Promise<void>
+
 /** The error for a run that took a shortcut and differs from its exact execution. The search then starts again without shortcuts. */
 export class UnsafeShortcut extends Error {
   /** The shared package whose state has made the difference, if it is known. */
@@ -85,17 +88,22 @@ export function withClusterTest<T>(options: AnyClusterOptions, host: NodeHost, b
 
 export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promise<ClusterResult | FailedRun> {
   const { replay } = options
+  return withClusterSearch(options, host, (search) => (replay === undefined ? search.sample() : search.replay(decodePlan(replay))))
+}
+
+/** Calls `body` with a new search, and again with one of exact runs if a shortcut proves unsafe. */
+export function withClusterSearch<T>(options: AnyClusterOptions, host: NodeHost, body: (search: ClusterSearch) => Promise<T>): Promise<T> {
   return withClusterTest(options, host, async (test) => {
     const startedMs = clock.now()
     const search = new ClusterSearch(test, { deadlines: createDeadlines(options, startedMs), isExact: false })
     try {
-      return await (replay === undefined ? search.sample() : search.replay(decodePlan(replay)))
+      return await body(search)
     } catch (error) {
       if (!(error instanceof UnsafeShortcut)) throw error
       // A third of the default time remains however late this happens.
       const earliestMs = options.timeMs === undefined ? clock.now() - (2 / 3) * defaultLimitsMs.search : startedMs
       const deadlines = createDeadlines(options, Math.max(startedMs, earliestMs))
-      return new ClusterSearch(test, { deadlines, isExact: true, statefulPackage: error.statefulPackage }).sample()
+      return body(new ClusterSearch(test, { deadlines, isExact: true, statefulPackage: error.statefulPackage }))
     }
   })
 }
@@ -107,7 +115,7 @@ function createDeadlines({ runs, timeMs }: AnyClusterOptions, start: number): De
   return { search: deadline, probing: Number.POSITIVE_INFINITY, shrinking: deadline }
 }
 
-/** One sample, replay or job of a campaign. Call only one public method of an instance. */
+/** One sample, replay, job of a campaign or series of steered runs. */
 export class ClusterSearch {
   readonly #test: ClusterTest
   readonly #nodes: number
@@ -152,9 +160,22 @@ export class ClusterSearch {
     if (outside.length > 0) this.#warnings.add(`linearizable ignores ${outside.join(', ')}, which ${linearizable?.name} does not define.`)
   }
 
+  /** The number of nodes. */
+  get size(): number {
+    return this.#nodes
+  }
+
+  get faults(): readonly ClusterFaultKind[] {
+    return this.#faults
+  }
+
+  get isOverdue(): boolean {
+    return clock.now() >= this.#deadlines.search
+  }
+
   async sample(): Promise<ClusterResult | FailedRun> {
     for (let [index, events] = [0, 0]; this.#isWithinBudget(index, events); index++) {
-      if (index > 0 && clock.now() >= this.#deadlines.search) {
+      if (index > 0 && this.isOverdue) {
         if (this.#test.options.timeMs === undefined) this.#hasReachedDefaultLimit = true
         else this.#warnings.add(`The time limit ended the check after ${plural(index, 'run')}.`)
         break
@@ -185,7 +206,23 @@ export class ClusterSearch {
     return { coverage, scales: this.#scales.measured, failed }
   }
 
-  /** Shrinks a violation that `runBatch` has found in the run with the given index. */
+  /** Makes, counts and audits a run whose steps a policy chooses. It does not shrink a violation. */
+  steerRun(index: number, plan: ClusterPlan, policy: SteeringPolicy): Promise<UserWorkload> {
+    this.#index = index
+    return this.#checkRun(index, plan, policy)
+  }
+
+  /** Returns the properties that the runs of `steerRun` have tested, the others with their reasons, and the warnings. */
+  concludeSteering(): { readonly tested: string[]; readonly untested: ReadonlyMap<string, string>; readonly warnings: readonly string[] } {
+    const untested = this.#explainUntested([])
+    return {
+      tested: this.#listProperties().filter((name) => !untested.has(name)),
+      untested,
+      warnings: this.#createResult(untested).warnings,
+    }
+  }
+
+  /** Shrinks a violation that `runBatch` or `steerRun` has found in the run with the given index. */
   async shrinkRun(index: number, plan: ClusterPlan): Promise<FailedRun> {
     this.#index = index
     return this.#shrink(await this.#confirm(await this.#run(plan, { turnsAfterEvents: true })))
@@ -219,16 +256,15 @@ export class ClusterSearch {
   }
 
   /** Makes, counts and audits one run of the sample. */
-  async #checkRun(index: number): Promise<UserWorkload> {
-    const plan = this.#drawPlan(index)
+  async #checkRun(index: number, plan: ClusterPlan = this.#drawPlan(index), policy?: SteeringPolicy): Promise<UserWorkload> {
     // Runs 0, 1, 2, 4, 8 and so on are executed twice. A crash can corrupt a shared package at any time, so those need regular audits.
     const isAudited = (index & (index - 1)) === 0 || (index % turningInterval === 0 && this.#test.host.sharesPackages === true)
     const mode = { keepsLog: isAudited, turnsAfterEvents: index % turningInterval === 0 }
-    const run = await this.#run(plan, mode)
+    const run = await this.#run(plan, mode, policy)
     this.#count(run)
     if (run.simulator.violation !== null) return this.#confirm(run)
     if (isAudited) {
-      const exact = await this.#run(plan, { ...mode, isExact: true })
+      const exact = await this.#run(run.simulator.replayPlan, { ...mode, isExact: true })
       if (run.tookShortcut && exact.simulator.violation !== null) return this.#abandonShortcuts(exact)
       await this.#requireRepeat(run, exact)
     }
@@ -264,7 +300,7 @@ export class ClusterSearch {
     return drawPlan(choices, { ...drawn, durationMs, latencyMs }, random)
   }
 
-  async #run(plan: ClusterPlan, mode: RunMode & Partial<SimulatorSettings>): Promise<UserWorkload> {
+  async #run(plan: ClusterPlan, mode: RunMode & Partial<SimulatorSettings>, policy?: SteeringPolicy): Promise<UserWorkload> {
     const { signal, onProgress, beforeRun, linearizable, settleMs, maxEvents = 200_000 } = this.#test.options
     const shrinking = this.#attempts === 0 ? '' : `; shrinking a violation, attempt ${this.#attempts}`
     onProgress?.(`${plural(this.#coverage.sample.runs, 'run')}${shrinking}`)
@@ -276,7 +312,9 @@ export class ClusterSearch {
     const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, roles: this.#test.host.roles, ...mode })
     const run = new UserWorkload(this.#test, simulator, { isExact: this.#isExact, ...mode })
     try {
-      await (plan.schedule === undefined ? simulator.run(run) : new Steering(simulator, run).follow(plan.schedule))
+      if (policy !== undefined) await policy(new Steering(simulator, run), run)
+      else if (plan.schedule !== undefined) await new Steering(simulator, run).follow(plan.schedule)
+      else await simulator.run(run)
     } finally {
       // Node reports unhandled rejections only now.
       await nextTurn()
@@ -299,7 +337,7 @@ export class ClusterSearch {
     this.#coverage.hasTestedHistory ||= verdict === 'holds'
   }
 
-  #count({ simulator, history, hasStoredData, shutdownListeners }: UserWorkload): void {
+  #count({ simulator, history, monitor, hasStoredData, shutdownListeners }: UserWorkload): void {
     const unstopped = shutdownListeners
       .filter(({ spared }) => spared.includes('stop') || !this.#faults.includes('stop'))
       .map(({ program }) => `${program} listens for SIGTERM, but no fault sent it; list 'stop' in faults to test its shutdown.`)
@@ -308,7 +346,8 @@ export class ClusterSearch {
     this.#coverage.hasStartedTimer ||= simulator.timersMs.length > 0
     if (simulator.isCutShort) this.#coverage.runsCutShort++
     addRun(this.#coverage.sample, simulator, history.records.values())
-    const { errors, acceptedCalls } = this.#coverage
+    const { errors, acceptedCalls, exercised } = this.#coverage
+    for (const name of monitor?.exercised ?? []) if (!exercised.includes(name)) exercised.push(name)
     for (const { name, error, outcome, isRefused } of history.records.values()) {
       if (error !== undefined) errors[name] = error
       if (outcome === 'ok' && !isRefused && !acceptedCalls.includes(name)) acceptedCalls.push(name)
@@ -320,14 +359,14 @@ export class ClusterSearch {
     const refused = [...history.records.values()].find(({ isRefused }) => isRefused)
     if (refused === undefined) return []
     // This run goes on past the violation, and an error that it meets there must not replace the report.
-    const run = await this.#run(simulator.plan, { ...reporting, doubtsRefusals: true }).catch(() => undefined)
+    const run = await this.#run(simulator.replayPlan, { ...reporting, doubtsRefusals: true }).catch(() => undefined)
     return run?.simulator.violation === null ? [describeCountedRefusal(`${refused.text} ${refused.describeEnd?.()}`)] : []
   }
 
   /** Returns the run to shrink for a violation: the given one, or its exact execution if a shortcut has changed the outcome. */
   async #confirm(found: UserWorkload): Promise<UserWorkload> {
     if (!found.tookShortcut) return found
-    const exact = await this.#run(found.simulator.plan, reporting)
+    const exact = await this.#run(found.simulator.replayPlan, reporting)
     if (exact.simulator.violation === null) throw new UnsafeShortcut(await this.#findStatefulPackage(exact))
     return exact.simulator.violation.property === found.simulator.violation?.property ? found : this.#abandonShortcuts(exact)
   }
@@ -348,9 +387,9 @@ export class ClusterSearch {
   async #report(found: UserWorkload, shrunk: UserWorkload = found): Promise<FailedRun> {
     const { property = 'a property', message } = found.simulator.violation ?? {}
     for (const { simulator } of [shrunk, found]) {
-      const run = await this.#run(simulator.plan, reporting)
+      const run = await this.#run(simulator.replayPlan, reporting)
       if (run.simulator.violation === null) continue
-      await this.#requireRepeat(run, await this.#run(simulator.plan, reporting))
+      await this.#requireRepeat(run, await this.#run(simulator.replayPlan, reporting))
       return { run, runs: this.#index + 1, notes: [...this.#warnings, ...run.history.warnings, ...(await this.#explainRefusals(run))] }
     }
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
@@ -377,7 +416,7 @@ export class ClusterSearch {
     const ofValues = findDifference(({ sent, outputs }) => JSON.stringify([sent, outputs.filter(([kind]) => kind !== 'console')]))
     const [one, other] = [first, second].map(({ simulator }) => simulator.violation?.property)
     if (first.tookShortcut && ((ofEvents ?? ofValues) !== null || one !== other))
-      throw new UnsafeShortcut(await this.#findStatefulPackage(await this.#run(first.simulator.plan, reporting)))
+      throw new UnsafeShortcut(await this.#findStatefulPackage(await this.#run(first.simulator.replayPlan, reporting)))
     if (ofEvents !== null) throw this.#createRepeatError(ofEvents)
     if (one !== other) throw this.#createRepeatError(`${one ?? other} was violated in only one of two executions`)
     if (ofValues !== null)
@@ -390,7 +429,7 @@ export class ClusterSearch {
   async #findStatefulPackage(exact: UserWorkload): Promise<string | undefined> {
     return this.#test.host.findStatefulPackage?.(async () => {
       if (clock.now() >= this.#deadlines.search) return undefined
-      return describeOutcome(await this.#run(exact.simulator.plan, { ...reporting, isExact: false })) !== describeOutcome(exact)
+      return describeOutcome(await this.#run(exact.simulator.replayPlan, { ...reporting, isExact: false })) !== describeOutcome(exact)
     })
   }
 
@@ -420,7 +459,7 @@ export class ClusterSearch {
 
   /** Untested properties alone do not make a check empty: one that reads a flag such as `isCorrupt` never sees a change in correct nodes. */
   #requireActivity(untested: ReadonlyMap<string, string>): void {
-    const properties = listProperties(this.#test.options)
+    const properties = this.#listProperties()
     const hasLocalWork =
       this.#calls.length > 0 || this.#coverage.hasStartedTimer || (this.#test.host.roles !== undefined && this.#coverage.hasStoredData)
     const needsNoNetwork = this.#nodes === 1 || this.#coverage.hasStoredData || properties.length === 0
@@ -458,7 +497,17 @@ export class ClusterSearch {
       reasons.set('linearizable', `some histories could not be decided (${this.#coverage.undecided})`)
     if (this.#coverage.runsCutShort === this.#coverage.sample.runs)
       for (const name in eventually) reasons.set(name, 'every run reached maxEvents')
+    for (const [name, reason] of Object.entries(this.#test.host.monitor?.properties ?? {}))
+      if (reason !== null && !this.#coverage.exercised.includes(name)) reasons.set(name, reason)
     return reasons
+  }
+
+  #listProperties(): string[] {
+    const { always, eventually, linearizable } = this.#test.options
+    const monitored = Object.entries(this.#test.host.monitor?.properties ?? {}).filter(
+      ([name, reason]) => reason !== null || this.#coverage.exercised.includes(name),
+    )
+    return Object.keys({ ...Object.fromEntries(monitored), ...always, ...eventually, ...(linearizable && { linearizable }) })
   }
 
   #createResult(
@@ -467,7 +516,7 @@ export class ClusterSearch {
   ): ClusterResult {
     if (this.#coverage.runsCutShort > 0)
       this.#warnings.add(`${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
-    const names = [...listProperties(this.#test.options), 'noFailure']
+    const names = [...this.#listProperties(), 'noFailure']
     const warnings = [
       ...this.#warnings,
       ...toWarnings(this.#coverage.histories.caveats),
@@ -497,8 +546,4 @@ function describeStatefulPackage(name: string | undefined): string {
 function describeOutcome({ simulator: { log, violation } }: UserWorkload): string {
   const steps = log?.map(({ node, text, atMs, sent, outputs }) => [node, text, atMs, sent, outputs.filter(([kind]) => kind !== 'console')])
   return JSON.stringify([violation?.property, steps])
-}
-
-function listProperties({ always, eventually, linearizable }: AnyClusterOptions): string[] {
-  return Object.keys({ ...always, ...eventually, ...(linearizable && { linearizable }) })
 }

@@ -11,7 +11,7 @@ import type { ClusterSimulator, ClusterWorkload, Incarnation, NodeRole } from '.
 import { copyValue, snapshotValue } from './engine/values.ts'
 import type { ClusterViolation } from './engine/violation.ts'
 import { interceptReads } from './intercept-reads.ts'
-import type { NodeHost, RunOutside } from './node-host.ts'
+import type { MonitoredRun, NodeHost, RunOutside } from './node-host.ts'
 import { createProgramView } from './node-view.ts'
 import { type AnyClusterOptions, type ClusterNodeContext, type ClusterProperty, selectNodes } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
@@ -56,6 +56,7 @@ type NamedProperty = readonly [
 export class UserWorkload implements ClusterWorkload {
   readonly simulator: ClusterSimulator
   readonly history: CallHistory
+  readonly monitor: MonitoredRun | undefined
   readonly #test: ClusterTest
   readonly #mode: RunMode
   readonly #nodes: RunningNode[] = []
@@ -73,11 +74,14 @@ export class UserWorkload implements ClusterWorkload {
   readonly #outsideWork: (() => Promise<void>)[] = []
   /** A mistake in the options that was noticed inside a node, where an exception would be blamed on the node. */
   #misuse: unknown
+  /** The ID of the node whose event is running. */
+  #actor = -1
 
   constructor(test: ClusterTest, simulator: ClusterSimulator, mode: RunMode) {
     const { always = {}, eventually = {}, loseUnsyncedWrites = false } = test.options
     this.simulator = simulator
     this.history = new CallHistory(test.options, simulator, mode.doubtsRefusals)
+    this.monitor = mode.probe === undefined ? test.host.monitor?.createRun(simulator) : undefined
     this.#test = test
     this.#mode = mode
     this.#disks = Array.from({ length: simulator.plan.nodes }, () => new DiskDevice(loseUnsyncedWrites, this.#frozenReads))
@@ -154,6 +158,7 @@ export class UserWorkload implements ClusterWorkload {
 
   execute(node: Incarnation, event: () => void): Promise<void> {
     this.#test.onEvent?.()
+    this.#actor = node.id
     if (this.#mode.probe !== undefined) return this.#executeWithProbe(node, event, this.#mode.probe)
     const idle = this.#test.sandbox.run(node, event, this.#checkInvariants)
     // Every promise is costly while the sandbox watches for I/O, so the common case creates no further one.
@@ -205,11 +210,10 @@ export class UserWorkload implements ClusterWorkload {
 
   #findNeed({ id }: Incarnation, exports: unknown): ProgramProcess['need'] {
     const { options } = this.#test
-    const isClient = options.programs?.[this.simulator.roles?.[id]?.program ?? '']?.entry === undefined
     const getsCalls = Object.entries(options.calls ?? {}).some(([name, call]) =>
       selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes).includes(id),
     )
-    if (isClient || getsCalls) return 'calls'
+    if (this.simulator.roles?.[id]?.isClient || getsCalls) return 'calls'
     return hasExports(exports) ? 'exports' : 'nothing'
   }
 
@@ -242,6 +246,8 @@ export class UserWorkload implements ClusterWorkload {
   readonly #checkInvariants = (): void => {
     const { simulator } = this
     const { probe } = this.#mode
+    const actor = this.monitor && this.#nodes[this.#actor]
+    if (actor !== undefined && isServing(actor)) this.monitor?.observe(actor.node, actor.started?.instance)
     if (simulator.log !== null) this.#logState()
     // Until every node has had its first event, the cluster does not exist yet.
     if (this.#invariants.length > 0 && this.#nodes.length === simulator.plan.nodes && this.#nodes.some(isUp))
@@ -316,8 +322,9 @@ export class UserWorkload implements ClusterWorkload {
   }
 
   #logState(): void {
-    const { inspect = this.#test.host.inspect } = this.#test.options
     const step = this.simulator.log?.at(-1)
+    const { options, host } = this.#test
+    const inspect = options.inspect ?? (host.roles?.[step?.node ?? -1]?.isClient ? undefined : options.raft) ?? host.inspect
     const running = this.#nodes[step?.node ?? -1]
     if (inspect !== undefined && step?.atMs === this.simulator.nowMs && running !== undefined && isServing(running))
       step.state = snapshotValue(runAsNode(running.node, () => inspect(running.started?.instance)))

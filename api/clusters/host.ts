@@ -21,6 +21,14 @@ export type GivenOptions = AnyClusterOptions & Partial<DriverOption & MaelstromO
 
 /** @param callerFiles the paths or URLs of the files that entries are relative to */
 export async function createHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
+  const { raft, skipProperties } = options
+  if (raft === undefined) return createNodeHost(options, callerFiles)
+  const { createRaftMonitor } = await import('../../traces/steering/raft-monitor.ts')
+  const monitor = createRaftMonitor(raft, skipProperties)
+  return Object.assign(await createNodeHost(options, callerFiles), { monitor })
+}
+
+async function createNodeHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
   const { programs, start, driver, maelstrom, loseUnsyncedWrites = false } = options
   if ([programs, start, driver, maelstrom].filter(Boolean).length !== 1)
     throw badOption('checkCluster: the kind of node is unclear; give exactly one of programs, start, driver and maelstrom')

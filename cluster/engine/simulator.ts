@@ -45,6 +45,8 @@ export interface NodeRole {
   readonly program: string
   /** The node's own host name: that of its program, or `orders-0`, `orders-1` and so on if the program has several nodes. */
   readonly host: string
+  /** Whether the node has no code of its own, and only makes calls. */
+  readonly isClient: boolean
   /** The faults that affect neither the node nor its links. */
   readonly spared: readonly ClusterFaultKind[]
   /** The time from SIGTERM to SIGKILL, if the user has given one. */
@@ -135,6 +137,8 @@ export class Incarnation implements VirtualClock, RandomSource {
   hasExited = false
   /** Whether the node has crashed without closing its connections. */
   hasVanished = false
+  /** The number of asynchronous file operations in progress. */
+  pendingFileCalls = 0
   readonly #stopListeners: (() => void)[] = []
 
   constructor(simulator: ClusterSimulator, id: number, restarts: number) {

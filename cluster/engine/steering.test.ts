@@ -138,7 +138,7 @@ describe('a steered run', () => {
       await steering.call(0, 'send')
       await steering.deliver(await sendValue(steering))
     })
-    expect(violation.property).toBe('ordered')
+    expect(violation?.property).toBe('ordered')
     const replay = encodePlan(replayPlan)
     await expect(checkCluster({ ...options, replay, quiet: true })).rejects.toMatchObject({ property: 'ordered', replay })
   })

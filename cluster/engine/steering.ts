@@ -84,6 +84,11 @@ export class Steering implements EventHolder {
     return this.#messages
   }
 
+  /** Returns the timer that `advance` would fire first. */
+  peekTimer(node: number): HeldTimer | undefined {
+    return sortBy([...this.#queueOf(this.simulator.incarnationOf(node)).timers], ({ rankMs }) => rankMs)[0]
+  }
+
   /** Starts the nodes. It must be the first operation. */
   start(): Promise<HeldMessage[]> {
     return this.#takeStep(null, () => this.simulator.begin(this.#workload))
@@ -112,7 +117,7 @@ export class Steering implements EventHolder {
       for (let left = maxTimers ?? defaultMaxTimers; left > 0 && this.#sendCount === sendCount && !simulator.isOver; left--) {
         const incarnation = simulator.incarnationOf(node)
         const queue = this.#queueOf(incarnation)
-        const [timer] = sortBy([...queue.timers], ({ rankMs }) => rankMs)
+        const timer = this.peekTimer(node)
         if (timer === undefined) return
         queue.elapsedMs = timer.rankMs
         ;[this.#waitedMs, this.#periodMs] = [0, timer.delayMs]

@@ -58,7 +58,12 @@ export class Mount {
 
   /** Runs an asynchronous system call as a later event. As in Node's thread pool, concurrent calls finish in any order. */
   schedule(name: string, run: () => void): void {
-    this.node.schedule(((1 + this.#latencies.below(16)) / 16) * this.#maxLatencyMs, `fs.${name}`, run)
+    const { node } = this
+    node.pendingFileCalls++
+    node.schedule(((1 + this.#latencies.below(16)) / 16) * this.#maxLatencyMs, `fs.${name}`, () => {
+      node.pendingFileCalls--
+      run()
+    })
   }
 
   sync(fd: number): void {

@@ -87,6 +87,7 @@ export function listRoles(programs: ClusterPrograms, listedFaults: readonly Clus
     // A node without code has no state to lose, and a program that cannot survive a crash rarely survives any other restart.
     if (entry === undefined) spared.push('crash', 'stop')
     else if (spare.includes('crash') && !listedFaults.includes('stop')) spared.push('stop')
-    return Array.from({ length: count }, (_, index) => ({ program, host: count === 1 ? program : `${program}-${index}`, spared, graceMs }))
+    const role = { program, isClient: entry === undefined, spared, graceMs }
+    return Array.from({ length: count }, (_, index) => ({ ...role, host: count === 1 ? program : `${program}-${index}` }))
   })
 }

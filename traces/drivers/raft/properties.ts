@@ -4,7 +4,7 @@
  * Unlike the model's, they must allow for everything that a correct library may do. A restart may reset the commit index, and may lose
  * committed entries that only other nodes had stored (Ongaro's dissertation, section 10.2.1). So each node remembers what it has reported.
  */
-import { ids, type PredicateResult, type Property } from '../../../checker/index.ts'
+import { ids, type PredicateResult } from '../../../checker/index.ts'
 import { literal } from '../../drawing/literal.ts'
 import { bookkeeping } from '../cluster.ts'
 import {
@@ -23,14 +23,14 @@ interface NodesView {
   readonly node: ArrayLike<RaftCell>
 }
 
-interface NodePropertyBuilder {
+interface NodePropertyBuilder<Property> {
   always(sentence: string, parts: Readonly<Record<string, (s: NodesView) => PredicateResult>>): Property
   step(sentence: string, slot: 'node', check: (before: RaftCell, after: RaftCell) => PredicateResult): Property
 }
 
 type PairCheck = (a: RaftCell, b: RaftCell, i: number, j: number) => PredicateResult
 
-export function declareNodeProperties(on: NodePropertyBuilder, servers: number): Record<string, Property> {
+export function declareNodeProperties<Property>(on: NodePropertyBuilder<Property>, servers: number): Record<string, Property> {
   const at = (s: NodesView, i: number): RaftCell => s.node[i] as RaftCell
   const forParts = (sentence: string, parts: readonly (readonly [number, number])[], check: PairCheck): Property => {
     const nameOf = (i: number, j: number): string => (i === j ? `node ${i}` : `nodes ${i} and ${j}`)
