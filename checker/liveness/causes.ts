@@ -2,6 +2,7 @@
  * Finds out why a counterexample makes no progress: which steps it could take in its loop or last state, and which steps a bound prevents.
  * The results are facts about one execution. They do not show that the property would hold with more fairness or a higher bound.
  */
+import { uniqBy } from '../../core/collections.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import { fairnessViolation, unitsOf } from '../interpreter/check-lasso.ts'
 import { generatedInfoOf, type ProgramAction } from '../language/actions.ts'
@@ -33,6 +34,8 @@ export interface LoopCauses {
   readonly isRuledOut: boolean
   /** The actions that the loop could take but never does. Each has the fairness that the model declares, even if the check ignored it. */
   readonly untaken: readonly UntakenAction[]
+  /** The handlers that the loop takes for some messages, although it never delivers another that they could handle. */
+  readonly starving: readonly Pick<UntakenAction, 'name' | 'each'>[]
   /** The bounds that disable a fair action in every state of the loop. */
   readonly exhausted: readonly ExhaustedBounds[]
 }
@@ -49,7 +52,7 @@ export function findLoopCauses(run: InterpretedRun): LoopCauses | null {
     const isRuledOut = fair !== run && fairnessViolation(fair.sim, fair) !== null
     const untaken = findUntaken(fair)
     const exhausted = isRuledOut ? [] : findExhaustedBounds(fair, (key, { fairness }) => fairness !== null && !untaken.has(key))
-    return { isRuledOut, untaken: [...untaken.values()], exhausted }
+    return { isRuledOut, untaken: [...untaken.values()], starving: findStarving(fair, untaken), exhausted }
   })
 }
 
@@ -131,6 +134,18 @@ function findUntaken(run: InterpretedRun): UntakenActions {
     }
   }
   return untaken
+}
+
+/** Returns the handlers that could take a message which the loop never delivers, although they take others. */
+function findStarving(run: InterpretedRun, untaken: UntakenActions): LoopCauses['starving'] {
+  // The arguments of a delivery are the receiver and the message, followed by any choices. Several actions may handle the same network.
+  const identifyMessage = (step: Step): string => canonicalKey([actionOf(run, step).receives ?? null, step.args.slice(0, 2)])
+  const delivered = new Set(run.steps.slice(run.loop).map(identifyMessage))
+  const waiting = run.states
+    .slice(run.loop, run.steps.length)
+    .flatMap((state) => run.sim.transitions(state).filter(({ after }) => !sameJson(state, after)))
+    .filter((step) => actionOf(run, step).receives !== undefined && !untaken.has(keyOf(run, step)) && !delivered.has(identifyMessage(step)))
+  return uniqBy(waiting, (step) => keyOf(run, step)).map(({ action, args }) => ({ name: action, each: args[0] }))
 }
 
 /** Identifies the action of a step together with its element of `each`. */

@@ -228,6 +228,40 @@ describe('the explanation of a loop', () => {
   })
 })
 
+describe('the explanation of a loop that starves one message', () => {
+  /** A request is in flight from the start, and heartbeats to the same node overtake it. */
+  const overtaking = (fair: Fairness): Model =>
+    defineModel({
+      name: 'overtaking',
+      about: '',
+      state: () => ({ isSent: false, isDone: false, net: network<'request' | 'beat'>({ nodes: 2 }) }),
+      actions: (on) => ({
+        send: on.action({
+          fair: 'weak',
+          when: (s) => s.net.size < 2,
+          then: (s) => {
+            s.net.send(0, 1, s.isSent ? 'beat' : 'request')
+            s.isSent = true
+          },
+        }),
+        receive: on.receive('net', {
+          fair,
+          then: (s, _, message) => {
+            s.isDone ||= message === 'request'
+          },
+        }),
+      }),
+      properties: (on) => ({ answered: on.eventually('', (s) => s.isDone) }),
+    })
+
+  it.each(['weak', 'strong'] as const)('suggests fairness for each message if delivery is %s, which removes the violation', (fair) => {
+    expect(explain(overtaking(fair))).toBe(
+      "The action receive(1) is taken for some messages, but never for another that is waiting. If the real network delivers every message, declare `fair: 'each'`.",
+    )
+    expect(check(overtaking('each')).verdict).toBe('holds')
+  })
+})
+
 describe('a saved lasso', () => {
   const model = retrying((s) => s.left > 0)
   const save = (): TraceDocument => readTrace(writeTrace(selfContained(replay(model, findTrace(model)))), 'trace.json')

@@ -40,6 +40,8 @@ export function explainRun(run: InterpretedRun, kind: PropertyKind): string[] {
   return causes === null ? [] : describeLoop(program, causes, run.loop === run.steps.length).map(visible)
 }
 
+type NamedAction = Pick<UntakenAction, 'name' | 'each'>
+
 /** The remedies in the terms of each language. */
 const remedies = {
   typescript: {
@@ -60,8 +62,8 @@ function remediesFor({ tlc }: Program): (typeof remedies)[keyof typeof remedies]
   return tlc === null ? remedies.typescript : remedies.tla
 }
 
-function describeLoop(program: Program, { isRuledOut, untaken, exhausted }: LoopCauses, isStuttering: boolean): string[] {
-  const describe = (actions: readonly UntakenAction[], write: (subject: string) => string): string[] =>
+function describeLoop(program: Program, { isRuledOut, untaken, starving, exhausted }: LoopCauses, isStuttering: boolean): string[] {
+  const describe = (actions: readonly NamedAction[], write: (subject: string) => string): string[] =>
     actions.length === 0 ? [] : [write(formatSubject(program, actions))]
   if (isRuledOut) {
     const starved = untaken.filter(({ fairness, isAlwaysEnabled }) => fairness === 'strong' || (fairness === 'weak' && isAlwaysEnabled))
@@ -87,6 +89,11 @@ function describeLoop(program: Program, { isRuledOut, untaken, exhausted }: Loop
       (subject) =>
         `${subject} enabled in only a part of the loop, so weak fairness does not apply. If the real system cannot starve such a step, ${strong}.`,
     ),
+    ...describe(
+      starving,
+      (subject) =>
+        `${subject} taken for some messages, but never for another that is waiting. If the real network delivers every message, declare \`fair: 'each'\`.`,
+    ),
     ...(untaken.some(({ kind, isAlwaysEnabled }) => kind === 'heal' && isAlwaysEnabled)
       ? ['The network stays partitioned. If every real partition ends, give the network `heals: true`.']
       : []),
@@ -110,7 +117,7 @@ function describeBounds(program: Program, exhausted: readonly ExhaustedBounds[],
 }
 
 /** Returns the start of a sentence, such as `The actions ask and enter(1) are`. */
-function formatSubject(program: Program, actions: readonly UntakenAction[]): string {
+function formatSubject(program: Program, actions: readonly NamedAction[]): string {
   const names = listNames(program, actions)
   return names.length === 1 ? `The action ${names[0]} is` : `The actions ${joinWithAnd(names)} are`
 }
@@ -119,7 +126,7 @@ function formatSubject(program: Program, actions: readonly UntakenAction[]): str
 const argumentWidthMax = 30
 
 /** Names each action once, with its element of `each` if only one is concerned. */
-function listNames({ tlc }: Program, actions: readonly UntakenAction[]): string[] {
+function listNames({ tlc }: Program, actions: readonly NamedAction[]): string[] {
   return [...groupsOf(actions, ({ name }) => name)].map(([name, instances]) => {
     const each = instances.length === 1 ? instances[0]?.each : undefined
     if (each === undefined) return name
