@@ -34,6 +34,8 @@ export const noResult = 'ended without a result'
 export interface ThreadOptions {
   /** If this is set, the thread is the main thread of a child process, whose output is piped to stderr or ignored. */
   readonly processOutput?: 'pipe' | 'ignore'
+  /** Whether to discard the standard error of a worker thread, which receives all of a model's output. */
+  readonly isSilent?: boolean
   /** The number of threads that may die on a task before it fails; 1 by default. */
   readonly tries?: number
   /** Receives the activity in each heartbeat of a task. */
@@ -109,9 +111,13 @@ export class TaskThread {
   }
 
   #start(): Worker | ChildProcess {
-    const { processOutput } = this.#options
+    const { processOutput, isSilent = false } = this.#options
     const entry = new URL('./thread.js', import.meta.url)
-    if (processOutput === undefined) return new Worker(entry)
+    if (processOutput === undefined) {
+      const worker = new Worker(entry, { stderr: isSilent })
+      if (isSilent) worker.stderr.resume()
+      return worker
+    }
     const child = fork(entry, { stdio: ['ignore', processOutput, processOutput, 'ipc'], serialization: 'advanced' })
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => process.stderr.write(chunk))
     const { pid } = child

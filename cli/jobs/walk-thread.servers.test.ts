@@ -30,9 +30,14 @@ export default defineModel({
   }),
 })`
 
-it('the default search finds the same counterexample with and without a thread for its walks', async () => {
+function createFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-walk-thread-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
+  return folder
+}
+
+it('the default search finds the same counterexample with and without a thread for its walks', async () => {
+  const folder = createFolder()
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(root, join(folder, 'node_modules/counterpoint'))
   writeFileSync(join(folder, 'digits.mjs'), source)
@@ -46,4 +51,18 @@ it('the default search finds the same counterexample with and without a thread f
   expect(existsSync(join(folder, 'walked'))).toBe(false)
   expect(await checkWith(2)).toEqual(alone)
   expect(existsSync(join(folder, 'walked'))).toBe(usableCores() > 1)
+})
+
+it('the thread does not repeat the lines that a specification prints', async () => {
+  const folder = createFolder()
+  const definitions = String.raw`EXTENDS Naturals, Sequences, TLC
+VARIABLE log
+ASSUME PrintT("loaded")
+Init == log = <<>>
+Short == Len(log) <= 20
+Next == Len(log) < 20 /\ PrintT("step") /\ \E i \in 1..3 : log' = Append(log, i)`
+  writeFileSync(join(folder, 'Log.tla'), `---- MODULE Log ----\n${definitions}\n====\n`)
+  writeFileSync(join(folder, 'Log.cfg'), 'INIT Init NEXT Next INVARIANT Short CHECK_DEADLOCK FALSE\n')
+  const { stderr } = await start(['check', 'Log.tla', '--workers', '2', '--max-states', '200000', '--json'], folder)
+  expect(stderr.match(/^"\w+"$/gm)).toEqual(['"loaded"', '"step"'])
 })

@@ -13,7 +13,8 @@ const waitMs = 20
 
 /** A failure is not reported, because the main thread then takes the walks itself, and meets any error of the model. */
 export class SpareWalkThread implements WalkThread {
-  readonly #thread: TaskThread = new TaskThread()
+  /** The thread is silent, because it loads the model again and visits states for which the main thread has already printed. */
+  readonly #thread: TaskThread = new TaskThread({ isSilent: true })
   readonly #ending: AbortController = new AbortController()
   readonly #request: CheckRequest
   readonly #io: Io
