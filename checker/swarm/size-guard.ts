@@ -5,11 +5,15 @@ import { computeDigest } from './digest.ts'
 const growthMax = 2 ** 16
 const growthFactor = 16
 
-/** The binary logarithm of the size that a state can gain before it is measured again, if the part that has grown quadruples in each step. */
-const unmeasuredBits = 22
+/**
+ * The binary logarithms of the factor by which one step is assumed to multiply the part of a state that has grown, and of the size that the
+ * state can then gain before it is measured again. A step in which every replica appends the logs of all others multiplies by their number.
+ */
+const bitsPerStep = 4
+const unmeasuredBits = 24
 
 /** The most steps between two measurements. */
-const intervalMax = 8
+const intervalMax = 4
 
 /**
  * Ends a walk whose state explodes, as when replicas merge their logs by concatenation. The memory limit cannot do so, because a few steps
@@ -44,7 +48,7 @@ export class SizeGuard {
     this.measured += size
     this.#firstSize ??= size
     const growth = Math.max(0, size - this.#firstSize)
-    this.#stepsLeft = Math.min(intervalMax, (unmeasuredBits - (32 - Math.clz32(growth))) >> 1)
+    this.#stepsLeft = Math.min(intervalMax, Math.floor((unmeasuredBits - (32 - Math.clz32(growth))) / bitsPerStep))
     if (growth > growthMax && size > growthFactor * this.#firstSize) {
       const sizes = values.map((value) => computeDigest([value], registry.classes, root).size)
       this.oversized = shape.slots[sizes.indexOf(Math.max(...sizes))]?.family ?? null

@@ -281,6 +281,16 @@ describe('a walk whose state explodes', () => {
       actions: (on) => ({ merge: on.action({ then: (s) => { if (++s.n > 100) s.log = ${grown} } }) })`)
     expect(walk(model, { walks: 4 })).toMatchObject({ verdict: 'inconclusive', limit: 'walks', growing: ['log'] })
   })
+
+  it.each([
+    [5, '({ ...entry })'],
+    [16, '1'],
+  ])('ends long before the heap is full, if each of %i replicas appends the logs of all', { tags: 'slow' }, (replicas, copy) => {
+    const model = compileDefinition(`state: () => ({ logs: ids(${replicas}).map((by) => [{ by }]) }),
+      actions: (on) => ({ sync: on.action({ then: (s) => { s.logs = s.logs.map(() => [].concat(...s.logs).map((entry) => ${copy})) } }) }),
+      properties: (on) => ({ p: on.always((s) => s.logs[0].length < 2 ** 17) })`)
+    expect(walk(model, { walks: 1 })).toMatchObject({ verdict: 'inconclusive', limit: 'walks', growing: ['logs'] })
+  })
 })
 
 describe('the limits of swarm walks', () => {

@@ -100,7 +100,7 @@ export class Swarm {
   readonly #random: Fractions = () => this.#stream.next()
   /** The walker on ordinary objects. It is `undefined` before `#tryOrdinaryObjects` has run, and `null` if the walks run on the engine. */
   #live: LiveWalker | null | undefined
-  /** What walks on the simulator's current machine need. `branch` is `null` if there is no liveness property. */
+  /** The guide and the fair phase for the simulator's current machine. `branch` is `null` if there is no liveness property. */
   #onMachine: { readonly guide: PolicyGuide; readonly branch: MachineBranch | null } | null = null
 
   constructor(search: Search, options: WalkSearchOptions) {
@@ -230,13 +230,16 @@ export class Swarm {
     const walker = new PathWalker(this.#search)
     const live = new LiveWalker(given, this.#random)
     const [idle, taken] = [new Float64Array(given.actions.length), new Float64Array(given.actions.length)]
+    let hasCompared = false
     for (let number = 0; number < trialWalks; number++) {
       const { initial, length } = this.#startWalk(number)
       const walk = live.walk(this.#recordInitial(initial), Math.min(length, usualLength))
       for (const member of walk.idle) increment(idle, (live.members[member] as Member).action)
       for (const { member } of walk.steps) increment(taken, (live.members[member] as Member).action)
       const isSuspect = walk.end === 'suspect'
-      if (number > 0 && !isSuspect) continue
+      // The engine could take minutes to encode an oversized state.
+      if (!isSuspect && (hasCompared || walk.size.oversized !== null)) continue
+      hasCompared = true
       const script = tryLabel(live, walk, walk.steps.length)
       if (script === null || !agrees(walker, initial, script, isSuspect)) return null
     }
