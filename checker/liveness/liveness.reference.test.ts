@@ -188,10 +188,10 @@ describe('on random graphs', () => {
     })
   })
 
-  it('swarm walks report no false violation, and find most of the others', () => {
+  it('swarm walks report no false violation, and find nearly all of the others', () => {
     const tally = { expected: 0, found: 0, loops: 0 }
     forRandomGraphs((model) => compareSwarmWalks(model, spaceOf(model, true), tally))
-    expect(tally.found / tally.expected).toBeGreaterThan(0.75)
+    expect(tally.found / tally.expected).toBeGreaterThan(0.9)
     expect(tally.loops).toBeGreaterThan(tally.found / 10)
   })
 
@@ -264,7 +264,9 @@ describe('on random models that use the whole modelling language', () => {
 function compareSwarmWalks(model: Model, space: PlainSpace, tally: Record<'expected' | 'found' | 'loops', number>): void {
   for (const name of space.program.properties.keys()) {
     const isViolated = findViolation(space, name) !== null
-    const { properties } = check(model, { properties: [name], strategy: 'swarm', walks: 30, maxDepth: 30, checkPurity: false })
+    // In a dense graph, a fair loop that avoids the goal can need several particular choices in order, which few schedules make.
+    const walks = isViolated ? 1000 : 30
+    const { properties } = check(model, { properties: [name], strategy: 'swarm', walks, maxDepth: 30, checkPurity: false })
     const { verdict, trace } = properties[name] ?? {}
     expect(isViolated ? ['violated', 'inconclusive'] : ['inconclusive'], name).toContain(verdict)
     if (isViolated) tally.expected++

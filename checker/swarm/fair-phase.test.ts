@@ -67,6 +67,20 @@ describe.each([
   })
 })
 
+it.each([1, 2, 3])('the fair phase finds a livelock that needs five processes to move in step, with seed %i', (seed) => {
+  // Each philosopher takes the left fork, and puts it back if the right one is taken.
+  const model = compileDefinition(`state: () => ({ at: ids(5).map(() => 'thinking') }),
+    actions: (on) => ({
+      step: on.action({ each: ids(5), fair: 'weak', then: ({ at }, i) => {
+        if (at[i] === 'thinking') at[i] = at[(i + 4) % 5] === 'eating' ? 'thinking' : 'holding'
+        else if (at[i] === 'holding') at[i] = at[(i + 1) % 5] === 'thinking' ? 'eating' : 'yielding'
+        else at[i] = 'thinking'
+      } }),
+    }),
+    properties: (on) => ({ p: on.alwaysEventually('', (s) => s.at.includes('eating')) })`)
+  expect(check(model, { ...options, seed }).violations).toMatchObject([{ property: 'p' }])
+})
+
 it.each(['always((s) => s.n < 120)', "step('', (before, after) => before.n + after.n !== 239)"])('the fair phase checks %s', (property) => {
   const model = compileDefinition(`state: () => ({ n: 0 }), actions: (on) => ({ up: on.action({ fair: 'weak', then: (s) => { s.n++ } }) }),
     properties: (on) => ({ live: on.eventually('', () => false), safe: on.${property} })`)
