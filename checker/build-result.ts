@@ -208,10 +208,10 @@ function explainNoFairExecution(staying: boolean): string {
 function explainUndecided({ reduction }: Search, strategy: Strategy, limit: Limit | null): string {
   if (isWalkStrategy(strategy)) return 'undecided: the walks found no counterexample; use bfs or dfs to decide liveness'
   if (limit === budgetLimit) return 'undecided: the sample has no counterexample'
-  if (limit === 'interrupted') return 'undecided: liveness needs the full state space, and the search was interrupted'
-  if (limit !== null) return `undecided: liveness needs the full state space, and the search reached its limit on ${limit}`
+  if (limit === 'interrupted') return 'undecided: proving liveness needs the full state space, and the search was interrupted'
+  if (limit !== null) return `undecided: proving liveness needs the full state space, and the search reached its limit on ${limit}`
   if (reduction !== undefined) return 'undecided: symmetry cannot decide liveness; check without symmetry'
-  return 'undecided: liveness needs the full state space, and the search stopped at a violation'
+  return 'undecided: proving liveness needs the full state space, and the search stopped at a violation'
 }
 
 /** Orders violations round-robin by property, so that truncating the list drops repeats first. */

@@ -53,7 +53,7 @@ class Place {
   /** Whether the value may also occur elsewhere on the other side of a step. */
   mayHaveMoved = false
   members: Map<string, Place> | null = null
-  /** What the call has got for this place. */
+  /** The primitive, view or decoded copy that every read of this place returns. It is `noView` until the first read. */
   value: unknown = noView
 
   constructor(side: Side, field: number, path: AccessPath, term: number) {

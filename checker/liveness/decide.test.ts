@@ -332,7 +332,7 @@ describe('each kind of property', () => {
     expect(whole).toBe('inconclusive')
     expect(properties['reaches']).toMatchObject({
       verdict: 'inconclusive',
-      message: 'undecided: liveness needs the full state space, and the search reached its limit on states',
+      message: 'undecided: proving liveness needs the full state space, and the search reached its limit on states',
     })
   })
 })

@@ -10,7 +10,7 @@ export interface Claim<State> {
   readonly check: (state: State) => unknown
 }
 
-/** What is known about the claims at each position of a walk. */
+/** The record of which claims are owed at each position of a walk. */
 export interface ClaimHistory {
   /** Whether the model also has liveness properties that are not followed, such as general temporal formulas. */
   readonly isPartial: boolean
