@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest'
-import { type CheckOptions, cell, check, defineModel, type Model } from './index.ts'
+import { describe, expect, it } from 'vitest'
+import { type CheckOptions, cell, check, defineModel, explore, type Model } from './index.ts'
 import { withSettings } from './settings.ts'
+import { compileDefinition } from './testing/live-walks.ts'
 import { MemoryJournal } from './testing/memory-journal.ts'
 import { counters, smallSample } from './testing/samples.ts'
 import { createSteppingClock } from './testing/settings.ts'
@@ -59,6 +60,44 @@ it('accepts no sample whose final search for lassos is interrupted', () => {
   }
   const result = check(counters, withSettings({ clock: createSteppingClock(70) }, { ...smallSample, signal, onProgress }))
   expect(result).toMatchObject({ distinct, limit: 'interrupted', sample: { isAccepted: false } })
+})
+
+it('reports its progress through the budget', () => {
+  const reports = [...explore(counters, withSettings({ clock: createSteppingClock(70) }, smallSample))]
+  const shares = reports.flatMap(({ budgetSpent }) => budgetSpent ?? [])
+  expect(shares).toEqual(shares.toSorted((a, b) => a - b))
+  expect([(shares[0] as number) < 0.5, (shares.at(-1) as number) > 0.5]).toEqual([true, true])
+})
+
+describe('a sample with a liveness property', () => {
+  /** Appends up to `length` digits, and then stops. */
+  const defineDigits = (length: number, members: string): Model =>
+    compileDefinition(`state: () => ({ digits: '' }), ${members},
+      actions: (on) => ({ add: on.action({ each: ids(3), fair: 'weak', when: (s) => s.digits.length < ${length}, then: (s, i) => { s.digits += i } }) }),
+      properties: (on) => ({ safe: on.always(() => true), full: on.eventually('', (s) => s.digits.length === ${length}) })`)
+  const impossible = 'fair: () => ({ undo: { weak: () => false, enabled: () => true } })'
+
+  it.each([
+    ['a fairness condition cannot be met', defineDigits(30, impossible)],
+    ['every fair execution leaves the boundary', defineDigits(30, 'boundary: (s) => s.digits.length < 30')],
+    [
+      'every fair execution leaves a boundary that is ignored',
+      defineDigits(30, "boundary: (s) => s.digits.length < 30, ignoreOutside: 'why'"),
+    ],
+    ['every fair execution leaves a boundary that is explored completely', defineDigits(30, 'boundary: (s) => s.digits.length < 3')],
+  ])('is rejected if %s', (_, model) => {
+    const { sample: judged, reason, summary } = sample({}, model)
+    expect([judged?.isAccepted, reason]).toEqual([false, expect.stringContaining('no fair execution was found')])
+    expect(summary).toContain(reason)
+    expect(sample({ properties: ['safe'] }, model).sample?.isAccepted).not.toBe(false)
+  })
+
+  it.each([
+    ['a fairness condition', 'fair: () => ({ undo: { weak: () => false, enabled: (s) => s.digits.length < 30 } })'],
+    ['a boundary', "boundary: (s) => !s.digits.endsWith('000')"],
+  ])('is accepted if only a walk reaches a fair execution under %s', (_, members) => {
+    expect(sample({}, defineDigits(30, members))).toMatchObject({ violations: [], limit: 'walks', sample: { isAccepted: true } })
+  })
 })
 
 it('rejects a sample of a model without properties', () => {

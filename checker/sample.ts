@@ -1,18 +1,19 @@
 /**
- * Ends a check with `requireExhaustive: false`. Its sample is what the default search covers within a counted budget. `judgeSample` alone
+ * Ends a check with `requireExhaustive: false`. Its sample is what the default search covers within a counted budget. This file alone
  * decides whether a sample is accepted, and exit statuses and assertions read that decision from the result.
  */
 import { clamp } from '../core/collections.ts'
 import { formatSteps, plural } from '../core/text/quantities.ts'
 import type { ResultBeforeWarnings } from './conclude.ts'
 import { describeBuiltInChecks, nothingChecked } from './coverage.ts'
+import type { Program } from './language/program.ts'
 import { isLiveness, type Property } from './language/properties.ts'
-import type { Liveness } from './liveness/decide.ts'
+import { type Liveness, unsatisfiable } from './liveness/decide.ts'
 import { findLassosInPart, hasLivenessProperty } from './liveness/partial.ts'
 import { describeStop } from './search/caveats.ts'
-import type { Limit, Progress } from './search/result.ts'
+import type { CheckResult, Limit, Progress } from './search/result.ts'
 import type { Exploration, Search, SearchLimits } from './search/search.ts'
-import { triggerNameOf } from './triggers.ts'
+import { replaceProperties, triggerNameOf } from './triggers.ts'
 
 /** The limit with which the default search reports that its budget is spent. */
 export const budgetLimit: Limit = 'walks'
@@ -64,8 +65,39 @@ export function judgeSample(result: ResultBeforeWarnings, search: Search, livene
   return {
     ...result,
     sample: { isAccepted: objection === null, depth, walks: swarm?.walks ?? 0 },
-    reason: objection === null ? `sample accepted, with no violation ${extent}` : `sample not accepted, because ${objection}`,
+    reason: objection === null ? `sample accepted, with no violation ${extent}` : formatRejection(objection),
   }
+}
+
+function formatRejection(objection: string): string {
+  return `sample not accepted, because ${objection}`
+}
+
+/**
+ * Withdraws the acceptance of a sample if its liveness properties may be vacuous. Unless a fair execution is certain to exist, a second search
+ * must find one, as the counterexample to a property that no execution satisfies. Any other result is returned unchanged.
+ * @param search takes a sample of the given compiled model
+ */
+export function* requireFairExecution(
+  result: CheckResult,
+  instance: Program,
+  search: (instance: Program) => Generator<Progress, CheckResult, void>,
+): Generator<Progress, CheckResult, void> {
+  const { sample } = result
+  if (!sample?.isAccepted || ![...instance.properties.values()].some(isLiveness) || isMachineClosed(instance)) return result
+  const { violations, limit } = yield* search({ ...replaceProperties(instance, () => [['fairness', unsatisfiable]]), done: null })
+  if (violations.length > 0) return result
+  const isCutShort = limit !== null && limit !== budgetLimit
+  const where = instance.boundary === null ? '' : ' within the boundary'
+  const objection = isCutShort
+    ? `${describeStop(limit)} before it found a fair execution`
+    : `no fair execution was found${where}, so the liveness properties may hold vacuously`
+  return { ...result, ...(isCutShort && { limit }), sample: { ...sample, isAccepted: false }, reason: formatRejection(objection) }
+}
+
+/** Whether every path has a fair continuation that stays inside the boundary (Lamport, Specifying Systems, 2002, section 8.9.2). */
+function isMachineClosed({ boundary, premises, fairSteps }: Program): boolean {
+  return boundary === null && premises.size === 0 && fairSteps.every(({ strength, enabled }) => strength !== 'last' && enabled === null)
 }
 
 /** Returns why a sample without a violation cannot be accepted, as a clause, or `null` if it can. */

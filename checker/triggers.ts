@@ -19,12 +19,16 @@ export function isTriggerName(name: string): boolean {
 
 /** Returns the compiled model with a hidden property for each trigger. */
 export function addTriggers(instance: Program): Program {
+  const extended = replaceProperties(instance, appendTriggers)
+  return extended.properties.size === instance.properties.size ? instance : extended
+}
+
+/** Returns the compiled model with the properties that `replace` derives from its own. */
+export function replaceProperties(instance: Program, replace: (properties: readonly NamedProperty[]) => NamedProperty[]): Program {
   const { model } = instance
-  const properties = new Map(appendTriggers([...instance.properties]))
-  if (properties.size === instance.properties.size) return instance
   // Walks and the audit declare the properties again, to evaluate them on ordinary objects.
-  const declare: typeof model.spec.properties = (...args) =>
-    Object.fromEntries(appendTriggers(Object.entries(model.spec.properties(...args))))
+  const declare: typeof model.spec.properties = (...args) => Object.fromEntries(replace(Object.entries(model.spec.properties(...args))))
+  const properties = new Map(replace([...instance.properties]))
   return { ...instance, properties, model: { ...model, spec: { ...model.spec, properties: declare } } }
 }
 

@@ -59,6 +59,14 @@ describe('the default search of a specification', () => {
     })
   })
 
+  it.each([
+    ['SF_vars(Finish) /\\ []<>done', true],
+    ['SF_vars(Finish) /\\ <>[]~done', false],
+    ["WF_vars(log' = <<>> /\\ UNCHANGED <<lamp, done>>)", false],
+  ])('accepts a sample under %s only if some execution is fair', (fairness, isAccepted) => {
+    expect(check(defineLamp(fairness, '<>done'), withSettings({ sampleSeconds: 0.2 }, smallSample)).sample).toMatchObject({ isAccepted })
+  })
+
   it('keeps its counts while the walks release their values', () => {
     const model = defineLamp('SF_vars(Finish)', '<>done')
     const { levels, generated } = check(model, { strategy: 'bfs', maxStates: 3000 })

@@ -170,6 +170,9 @@ interface LivenessClaim {
 /** The name of a synthetic claim that every fair execution violates. It detects whether one exists. */
 const fairExecutionClaim = ''
 
+/** The property that every fair execution violates. */
+export const unsatisfiable: LivenessProperty = { kind: 'alwaysEventually', sentence: '', from: null, check: () => false, step: null }
+
 /** Caches the liveness claims of each machine, so that repeated analyses of a growing graph share their memoized predicates. */
 const claimsByMachine = new WeakMap<Machine, readonly LivenessClaim[]>()
 
@@ -191,8 +194,7 @@ export function claimsOf({ space: { machine } }: Search): readonly LivenessClaim
 function fairExecutionClaimOf({ space: { machine, prunedCount } }: Search): LivenessClaim[] {
   const { fairSteps, premises, ignoreOutside } = machine.program
   const mayBeVacuous = fairSteps.length > 0 || premises.size > 0 || (ignoreOutside !== null && prunedCount > 0)
-  const never = { kind: 'alwaysEventually', sentence: '', from: null, check: () => false, step: null } as const
-  return mayBeVacuous ? [compileClaim(machine, fairExecutionClaim, never)] : []
+  return mayBeVacuous ? [compileClaim(machine, fairExecutionClaim, unsatisfiable)] : []
 }
 
 /** Returns a predicate for each kind of step that a fair execution takes only finitely often. */

@@ -15,7 +15,7 @@ import { ThreadExpander } from '../threads/thread-expander.ts'
 import { limitWorkers } from '../wasm/worker-pool.ts'
 import { CallCounter } from './call-counter.ts'
 import { Checkpointer } from './checkpointer.ts'
-import type { Companion, TurnOutcome } from './companion.ts'
+import type { Companion, SearchPosition, TurnOutcome } from './companion.ts'
 import { JavaScriptExpander, TieredExpander } from './expanders.ts'
 import { GrowthWatch } from './growth.ts'
 import { LassoWatch } from './lasso-watch.ts'
@@ -64,6 +64,14 @@ export function* bfs(search: Search, companion: Companion | null = null): Search
   const generated = (): number => (saved?.generated ?? 0) + expander.generated
   const terminal = (): number => (saved?.terminal ?? 0) + expander.terminal
 
+  const locate = (): SearchPosition => ({
+    progress: { ...progressOf(search, { generated: generated(), frontier: space.table.size - head, depth: levels.length }), earlier },
+    levels,
+    counted,
+    hasLiveness: Number.isFinite(lassoWatch.dueAt),
+    isLast: limit !== null,
+  })
+
   const saveCheckpoint = (): void => {
     if (recorder === undefined) return
     storage.compiled?.flushCounts()
@@ -104,15 +112,14 @@ export function* bfs(search: Search, companion: Companion | null = null): Search
         const share = 1 - (levelEnd - head) / (levels.at(-1) ?? 1)
         const expected = estimateStateCount({ levels, share, next: size - levelEnd, found: size })
         const growing = companion?.seemsFinite ? [] : growth.at(limits.seconds())
-        yield { ...progressOf(search, { generated: generated(), frontier: size - head, depth }), earlier, expected, growing }
+        const position = locate()
+        yield { ...(companion?.addBudget(position) ?? position.progress), expected, growing }
         caches.review()
         limit = limits.exceeded() ?? limit
         if (limit === null && recorder?.isDue) saveCheckpoint()
       }
       if (companion !== null && (limit === null ? size >= companion.dueAt : limit === 'states' || limit === 'depth')) {
-        const progress = { ...progressOf(search, { generated: generated(), frontier: size - head, depth }), earlier }
-        const hasLiveness = Number.isFinite(lassoWatch.dueAt)
-        const outcome: TurnOutcome = yield* companion.takeTurn({ progress, levels, counted, hasLiveness, isLast: limit !== null })
+        const outcome: TurnOutcome = yield* companion.takeTurn(locate())
         lassos = outcome.lassos
         if (findings.enough || lassos.length > 0) {
           limit = null

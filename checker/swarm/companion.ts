@@ -71,6 +71,12 @@ export class SwarmCompanion implements Companion {
     return haveEnded ? counts.depth : Number.POSITIVE_INFINITY
   }
 
+  addBudget(position: SearchPosition): Progress {
+    const { maxWork } = this.#settings
+    if (maxWork === undefined) return position.progress
+    return { ...position.progress, budgetSpent: Math.min(1, (estimateWork(position) + (this.#walks?.swarm.work ?? 0)) / maxWork) }
+  }
+
   *takeTurn(position: SearchPosition): Generator<Progress, TurnOutcome, void> {
     const { limits, findings } = this.#search
     const { maxWork = Number.POSITIVE_INFINITY } = this.#settings
@@ -86,7 +92,7 @@ export class SwarmCompanion implements Companion {
     if (walks !== null) {
       const { simulator } = walks.swarm
       for (const _ of this.#completeOrder(walks))
-        yield { ...position.progress, seconds: limits.seconds(), memoryBytes: limits.memoryBytes() }
+        yield { ...this.addBudget(position), seconds: limits.seconds(), memoryBytes: limits.memoryBytes() }
       if (simulator.hasEnough) walks.copyFindings(findings, (kind) => kind !== 'sometimes' || findings.witness !== null)
       if (simulator.hasEnough || simulator.limit !== null) return { limit: simulator.limit, lassos: simulator.lassos }
     }

@@ -17,8 +17,11 @@ export default defineModel({
   name: 'count',
   constants: { from: { default: 1 } },
   state: () => ({ x: 0 }),
-  actions: (on) => ({ next: on.action({ fair: 'weak', then: (s) => { s.x++ } }) }),
-  properties: (on, c) => ({ grows: on.leadsTo('it grows', (s) => s.x === c.from, (s) => s.x === 9) }),
+  actions: (on) => ({
+    next: on.action({ fair: 'weak', when: (s) => s.x >= 0, then: (s) => { s.x++ } }),
+    stop: on.action({ fair: 'weak', then: (s) => { s.x = -1 } }),
+  }),
+  properties: (on, c) => ({ stops: on.leadsTo('it stops', (s) => s.x === c.from, (s) => s.x < 0) }),
   boundary: (s) => s.x < 5,
 })`
 writeFileSync(join(cwd, 'count.mjs'), model)

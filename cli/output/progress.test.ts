@@ -41,6 +41,10 @@ describe('progress', () => {
     expect(progressText({ ...progress, expected: null, growing: [] })).toBe(progressText(progress))
   })
 
+  it('starts with the part of the budget that a sample has spent', () => {
+    expect(progressText({ ...progress, budgetSpent: 0.429 })).toMatch(/^42% of the sample: 1,234,567 states/)
+  })
+
   it('excludes resumed states from the rate', () => {
     expect(progressText({ ...progress, earlier: 1_000_000 })).toMatch(/^1,234,567 states \(117,284\/s\)/)
   })

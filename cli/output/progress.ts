@@ -66,7 +66,7 @@ export function createCommandProgress(json: boolean, io: Io, isWalking = false):
 }
 
 export function progressText(progress: Progress, isWalking = false): string {
-  const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [] } = progress
+  const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [], budgetSpent } = progress
   if (progress.isProbing) return `${formatCount(distinct)} states; searching beyond the bounds`
   const all = expected
     ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}`
@@ -75,7 +75,8 @@ export function progressText(progress: Progress, isWalking = false): string {
   const grown = growing[0] === undefined ? '' : `, still growing: ${growing[0]}`
   // Walks that only the time limit ends have no meaningful remainder.
   const left = frontier > unlimitedWalks / 2 ? '' : `, ${isWalking ? 'walks left' : 'frontier'} ${formatCount(frontier)}`
-  return `${formatCount(distinct)}${all} states${rate}${grown}, ${formatCount(generated)} generated${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
+  const budget = budgetSpent === undefined ? '' : `${Math.floor(100 * budgetSpent)}% of the sample: `
+  return `${budget}${formatCount(distinct)}${all} states${rate}${grown}, ${formatCount(generated)} generated${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
 }
 
 /** Formats an estimate, rounded up to two significant digits. */
