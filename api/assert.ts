@@ -19,6 +19,7 @@ import type { InvariantOptions } from '../histories/verdicts/invariant.ts'
 import type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
 import type { EventList } from '../properties/history.ts'
 import type { History, IsolationLevel, Spec, Value, WorkloadName } from '../properties/index.ts'
+import { listCallerFiles } from '../runtime/caller-files.ts'
 import type { FuzzOptions } from '../traces/fuzz/fuzz.ts'
 import type { Target } from '../traces/replay/target.ts'
 import type { LogEvent } from '../traces/validation/log.ts'
@@ -35,6 +36,7 @@ import {
   evaluateIsolation,
   type ModelAssertionOptions,
 } from './assertions/evaluate.ts'
+import type { ClusterTargetOptions } from './clusters/targets.ts'
 
 export type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts/consistency.ts'
 export type { InvariantOptions } from '../histories/verdicts/invariant.ts'
@@ -88,13 +90,13 @@ export function assertExplainedBy(log: readonly LogEvent[], model: Model, option
 }
 
 /**
- * Asserts that an implementation follows the model on the random walks of `fuzz`. Requires the peer dependency `fast-check`.
+ * Asserts that an implementation, or the options of `checkCluster`, follow the model on the random walks of `fuzz`. Requires the peer dependency `fast-check`.
  *
  * @example
  * await assertConforms(lock, myLock, { runs: 200 })
  */
-export async function assertConforms(model: Model, target: Target, options?: FuzzOptions): Promise<void> {
-  requirePass(assertConforms, await evaluateConforms(model, target, options))
+export async function assertConforms(model: Model, target: Target | ClusterTargetOptions, options?: FuzzOptions): Promise<void> {
+  requirePass(assertConforms, await evaluateConforms(model, target, listCallerFiles(assertConforms, 1), options))
 }
 
 /**

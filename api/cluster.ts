@@ -34,7 +34,7 @@ import { withPrintedProgress } from '../core/progress.ts'
 import type { MaelstromNode } from '../maelstrom/maelstrom-host.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 import type { DriverNode } from '../traces/drivers/driver-host.ts'
-import { drawDiagram, drawHtmlReport } from './clusters/drawing.ts'
+import { createStepLocator, drawDiagram, drawHtmlReport } from './clusters/drawing.ts'
 import { createHost, type DriverOption, type GivenOptions, type MaelstromOption } from './clusters/host.ts'
 
 export type { ClusterNodeContext, ClusterOptions, ClusterProgramOptions, ClusterResult } from '../cluster/options.ts'
@@ -60,9 +60,10 @@ export function checkCluster<Node>(options: ClusterOptions<Node>): Promise<Clust
 export async function checkCluster(given: object): Promise<ClusterResult> {
   const options: GivenOptions = { ...given }
   validateClusterOptions(options)
+  const locateStep = options.breakAt === undefined ? undefined : await createStepLocator(options.breakAt)
   const host = await createHost(options, listCallerFiles(checkCluster, 1))
   const searchOptions = options.quiet ? options : withPrintedProgress('checkCluster', options)
-  const result = await searchCluster(searchOptions, host).finally(() => host.close?.())
+  const result = await searchCluster(searchOptions, host, locateStep).finally(() => host.close?.())
   if ('run' in result) throw await createError(result, options.html)
   enforceFailOnWarning('checkCluster', result, options)
   if (!options.quiet) console.log(result.summary)

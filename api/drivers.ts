@@ -38,16 +38,17 @@ export type { AnomalyResult } from '../traces/systems/system-check.ts'
 
 // Fuzzing
 
-export { type Divergence, type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../traces/fuzz/fuzz.ts'
+export { type Divergence, type FuzzOptions, type FuzzProgress, type FuzzResult } from '../traces/fuzz/fuzz.ts'
 export { type ImplementationSpec, type ImplementationStep, implementation } from '../traces/fuzz/implementation.ts'
 export { type FuzzTextOptions, showFuzz } from '../traces/fuzz/show-fuzz.ts'
+export { fuzz } from './clusters/targets.ts'
 
 // Replay
 
 export { readTrace } from '../traces/document/read-trace.ts'
 export type { RealVerdict } from '../traces/document/recorded-run.ts'
 export { type Replay, replay } from '../traces/document/replay.ts'
-export { replayOnTarget, type TargetReplayOptions } from '../traces/fuzz/walked-target.ts'
+export type { TargetReplayOptions } from '../traces/fuzz/walked-target.ts'
 export {
   type QuorumAnswer,
   type QuorumOperation,
@@ -61,6 +62,7 @@ export type { ReplayedStep, Scenario } from '../traces/replay/scenario.ts'
 export { type RunTextOptions, showRun } from '../traces/replay/show-run.ts'
 export { type OpenTarget, scenarioOf, type Target, type TargetOptions } from '../traces/replay/target.ts'
 export { targetNamed, targets } from '../traces/targets/targets.ts'
+export { replayOnTarget } from './clusters/targets.ts'
 
 // Log validation
 

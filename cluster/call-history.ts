@@ -85,14 +85,14 @@ export class CallHistory {
     }
 
     this.records.set(planned, record)
-    this.#simulator.beginStep(node.id, `call ${record.text}`, { isLandmark: true })
+    const enter = this.#simulator.beginHandler(node.id, `call ${record.text}`, { isLandmark: true })
     append('invoke', input)
     node.onStop(() => {
       const end = this.#simulator.violation === null ? 'never returns' : 'has not returned'
       if (record.describeEnd === undefined) complete('info', null, () => end)
     })
     try {
-      const returned = await call.run(instance, argument, key)
+      const returned = await enter(() => call.run(instance, argument, key))
       const result = copyResult(returned)
       if (!node.beginEffect()) return
       record.isRefused = isRefusalValue(returned) && !this.#expectsRefusalValues(name, input as Value, key as Value)

@@ -14,6 +14,7 @@ import type { ClusterDisk, Untyped } from './disk.ts'
 import { selectableFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
 import type { ClusterFiles } from './files/cluster-files.ts'
+import { type ClusterModelOptions, validateModelOptions } from './model-options.ts'
 import { type ClusterProgram, listRoles, validatePrograms } from './programs/options.ts'
 
 /** The identity, network and storage of a node, passed to each `start`. */
@@ -70,7 +71,7 @@ export interface RaftState {
 }
 
 /** The options for every kind of node. */
-export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'errors'>, SharedCheckOptions {
+export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'errors'>, SharedCheckOptions, ClusterModelOptions<Node[]> {
   /** The number of nodes, from 1 to 64; 3 by default. */
   readonly nodes?: number
   /** The client operations. A call that throws, or whose node crashes, has an unknown outcome. */
@@ -98,6 +99,8 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly seed?: number
   /** The `replay` string of an error. Only that run is executed, in the calling process. */
   readonly replay?: string
+  /** With `replay`, the number of a step in the error's diagram, just before which the run stops in the debugger. A debugger must be attached. */
+  readonly breakAt?: number
   /**
    * The virtual time in which calls and faults begin. By default it varies between runs, from 100 ms to 40 times the longest timer, and in
    * a few runs up to two minutes if that is longer.
@@ -152,7 +155,8 @@ export type NodeSelection = string | readonly (string | number)[]
 
 /** The options for nodes that are Node.js programs. */
 export interface ClusterProgramOptions<Name extends string = string>
-  extends Omit<ClusterOptions<Untyped>, 'start' | 'load' | 'nodes' | 'network' | 'calls' | 'always' | 'eventually'> {
+  extends Omit<ClusterOptions<Untyped>, 'start' | 'load' | 'nodes' | 'network' | 'calls' | 'always' | 'eventually' | 'see'>,
+    Pick<ClusterModelOptions<ProgramNodes<NoInfer<Name>>>, 'see'> {
   /** The programs, by their host names. */
   readonly programs: Readonly<Record<Name, ClusterProgram>>
   /** The client operations. A call that throws, or whose node crashes, has an unknown outcome. */
@@ -207,6 +211,9 @@ const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly 
   runs: countRule,
   seed: { expected: 'an integer', fits: Number.isSafeInteger },
   replay: stringRule,
+  breakAt: countRule,
+  actions: { expected: 'an object of named actions', fits: isRecord },
+  see: { expected: 'an object with the functions real and model', fits: isRecord },
   durationMs: countRule,
   settleMs: countRule,
   latencyMs: countRule,
@@ -243,6 +250,9 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
     for (const field of ['value', 'key'] as const)
       if (call[field] !== undefined && !isFunction(call[field])) fail(`calls.${name}.${field} must be a function of the unique number`)
   }
+  if (options.breakAt !== undefined && options.replay === undefined)
+    fail('breakAt needs the replay string of a failure; add that, or remove breakAt')
+  validateModelOptions('checkCluster', options, Object.keys(calls))
   const operations = Object.keys(linearizable?.operations ?? {})
   if (linearizable !== undefined && !operations.some((name) => Object.hasOwn(calls, name)))
     fail(`no call is an operation of ${linearizable.name}, so linearizable would check nothing; name the calls ${operations.join(', ')}`)

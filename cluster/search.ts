@@ -23,7 +23,7 @@ import { type AnyClusterOptions, type ClusterResult, selectNodes } from './optio
 import { PropertyProbe } from './property-probe.ts'
 import { decodePlan } from './replay-string.ts'
 import { withSandbox } from './sandbox/sandbox.ts'
-import { type ClusterTest, type RunMode, UserWorkload } from './user-workload.ts'
+import { type ClusterTest, type LocatedBreakpoint, type RunMode, UserWorkload } from './user-workload.ts'
 
 /** A run that violates a property, with its log. */
 export interface FailedRun {
@@ -32,6 +32,9 @@ export interface FailedRun {
   readonly runs: number
   readonly notes: readonly string[]
 }
+
+/** Finds the step at which to stop, in a run that has ended and has a log. */
+export type StepLocator = (simulator: ClusterSimulator) => LocatedBreakpoint
 
 /** The budgets, in events for each of the host's default runs. They are counted so that results do not depend on the machine. */
 const eventsPerRun = { least: 300, most: 2000, shrinking: 100, probing: 20 } as const
@@ -86,9 +89,12 @@ export function withClusterTest<T>(options: AnyClusterOptions, host: NodeHost, b
   })
 }
 
-export function searchCluster(options: AnyClusterOptions, host: NodeHost): Promise<ClusterResult | FailedRun> {
+/** @param locateStep finds the step of a replay before which it stops in the debugger */
+export function searchCluster(options: AnyClusterOptions, host: NodeHost, locateStep?: StepLocator): Promise<ClusterResult | FailedRun> {
   const { replay } = options
-  return withClusterSearch(options, host, (search) => (replay === undefined ? search.sample() : search.replay(decodePlan(replay))))
+  return withClusterSearch(options, host, (search) =>
+    replay === undefined ? search.sample() : search.replay(decodePlan(replay), locateStep),
+  )
 }
 
 /** Calls `body` with a new search, and again with one of exact runs if a shortcut proves unsafe. */
@@ -239,7 +245,7 @@ export class ClusterSearch {
     return this.#conclude(runs, total.unusedOptions)
   }
 
-  async replay(plan: ClusterPlan): Promise<ClusterResult | FailedRun> {
+  async replay(plan: ClusterPlan, locateStep?: StepLocator): Promise<ClusterResult | FailedRun> {
     const missing = [...plan.steps, ...(plan.schedule ?? [])].flatMap((step) =>
       step.kind === 'call' && !this.#calls.some(({ name }) => name === step.name) ? [step.name] : [],
     )
@@ -249,8 +255,10 @@ export class ClusterSearch {
     }
     const run = await this.#run(plan, reporting)
     this.#count(run)
-    if (run.simulator.violation !== null)
-      return { run, runs: 1, notes: [...this.#warnings, ...run.history.warnings, ...(await this.#explainRefusals(run))] }
+    const refusals = run.simulator.violation === null ? [] : await this.#explainRefusals(run)
+    // The steps of the diagram are known only once the run has ended, so the debugger gets a run of its own.
+    if (locateStep !== undefined) await this.#run(plan, { ...reporting, stop: locateStep(run.simulator) })
+    if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings, ...run.history.warnings, ...refusals] }
     this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
     return this.#createResult(this.#explainUntested([]))
   }

@@ -2,6 +2,7 @@
 import { badOption, thrownText } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { formatValue } from '../core/text/format-value.ts'
+import { type Breakpoint, createPause, type StepEntry } from '../runtime/breakpoint.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { CallHistory, isAssertionError } from './call-history.ts'
 import { DiskDevice, FrozenReads } from './disk.ts'
@@ -13,7 +14,7 @@ import type { ClusterViolation } from './engine/violation.ts'
 import { interceptReads } from './intercept-reads.ts'
 import type { MonitoredRun, NodeHost, RunOutside } from './node-host.ts'
 import { createProgramView } from './node-view.ts'
-import { type AnyClusterOptions, type ClusterNodeContext, type ClusterProperty, selectNodes } from './options.ts'
+import { type AnyClusterOptions, type CallEvent, type ClusterNodeContext, type ClusterProperty, selectNodes } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
 import { attributeNestedCalls, runAsNode } from './sandbox/context.ts'
 import { findProcess, type ProgramProcess } from './sandbox/program-process.ts'
@@ -28,6 +29,12 @@ export interface ClusterTest {
   readonly onEvent?: () => void
 }
 
+export interface LocatedBreakpoint {
+  /** The `serial` of the logged step. */
+  readonly serial: number
+  readonly breakpoint: Breakpoint
+}
+
 export interface RunMode {
   /** Whether the run does without the two shortcuts that could change its events: shared packages, and frozen reads of `disk`. */
   readonly isExact?: boolean
@@ -37,6 +44,8 @@ export interface RunMode {
   readonly doubtsRefusals?: boolean
   /** Records what the properties read. In a run with a probe, their verdicts are ignored. */
   readonly probe?: PropertyProbe
+  /** The logged step before which the run stops in the debugger. */
+  readonly stop?: LocatedBreakpoint
 }
 
 interface RunningNode {
@@ -90,6 +99,7 @@ export class UserWorkload implements ClusterWorkload {
     this.#awaited = new Map(
       Object.entries(eventually).map((entry) => [entry, { property: entry[0], message: 'its promise never settles' }]),
     )
+    if (mode.stop !== undefined) this.pauseAt(mode.stop.serial, mode.stop.breakpoint)
     // Inspecting the stack is slow, and a property cannot call into programs that export nothing.
     if (test.host.findCaller !== undefined)
       attributeNestedCalls(simulator.observer, () =>
@@ -181,6 +191,22 @@ export class UserWorkload implements ClusterWorkload {
     return this.#awaited.values().next().value ?? null
   }
 
+  /** Calls a synchronous function with the arguments of a property. */
+  observe<T>(read: (nodes: unknown[], history: readonly CallEvent[], files: object | undefined) => T): T {
+    return runAsNode(this.simulator.observer, () => read(this.#listViews('', isUp), this.history.events, this.#files))
+  }
+
+  /** Makes the run stop in the debugger before the logged step with this `serial`, with the nodes in scope. */
+  pauseAt(serial: number, breakpoint: Breakpoint): void {
+    const nodes: unknown[] = []
+    const pause = createPause(breakpoint, { nodes })
+    const enter: StepEntry = (proceed) => {
+      nodes.push(...this.#nodes.map((running) => (isUp(running) ? running.started?.instance : undefined)))
+      return pause(proceed)
+    }
+    this.simulator.breakpoint = { serial, pause: enter }
+  }
+
   /** Also evaluates `eventually` during the run, since a protocol that always recovers to the same state still exercises it. */
   async #executeWithProbe(node: Incarnation, event: () => void, probe: PropertyProbe): Promise<void> {
     const observe = (): void => {
@@ -236,11 +262,13 @@ export class UserWorkload implements ClusterWorkload {
     const channel = isFifo ? getOrMake(this.#channels, from * nodes + to, () => ({ lastArrivalMs: 0, retransmits: false })) : undefined
     const deliver = (): void => {
       const { handlers, backlog } = this.#nodes[to] as RunningNode
-      const copy = mayRecur ? copyValue(content) : content
       if (handlers.length === 0) backlog.push([copy, from])
       for (const handler of handlers) handler(copy, from)
+      // The next copy is made afterwards, so that a debugger steps straight into the handler.
+      if (mayRecur) copy = copyValue(content)
     }
     const mayRecur = this.simulator.transmit({ from, to, content, channel, deliver })
+    let copy = mayRecur ? copyValue(content) : content
   }
 
   readonly #checkInvariants = (): void => {

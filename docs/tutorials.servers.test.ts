@@ -1,9 +1,10 @@
 /** Follows each tutorial in an empty project that has the build. None needs a server. docs.test.ts compares their whole transcripts. */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { debugProcess } from '../cli/testing/debugger.ts'
 import { binary, createClockFlag, root } from '../cli/testing/process.ts'
 import { applyDiffs, type CodeBlock, readCodeBlocks, replaceInFile, saveFiles } from './testing/code-blocks.ts'
 
@@ -87,7 +88,7 @@ function trimLines(text: string): string {
   return text.replace(/^ +| +$/gm, '')
 }
 
-const tutorials: Readonly<Record<string, (project: TutorialProject) => void>> = {
+const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<void> | void>> = {
   'first-model.md': (project) => {
     project.runSection('Check it', 1)
     expect(project.runSection('Read the counterexample', 0)).toContain('noLostUpdate is violated')
@@ -170,6 +171,36 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => void>> = 
     expect(project.runTests(0)).toContain('pass 1')
   },
 
+  'first-replay.md': async (project) => {
+    expect(project.runSection('Check the model', 1)).toContain('durable is violated')
+    expect(project.runSection('Replay the counterexample', 1)).toContain('✗ reproduced')
+
+    const command = project.readBlock('Stop at the bug').trim().split(' ').slice(1)
+    const variables = [
+      ...readFileSync(join(import.meta.dirname, 'tutorial/first-replay.md'), 'utf8').matchAll(/^\| `(.*)` \| `'?(.*?)'?` \|$/gm),
+    ]
+    expect(variables).toHaveLength(5)
+    const debugged = await debugProcess([binary, ...command], project.pathOf('.'), async ({ evaluate, stepInto }) => {
+      for (const [, expression = '', value] of variables) expect(String(await evaluate(expression))).toBe(value)
+      await stepInto('mirror.mjs')
+      expect(await evaluate('ack')).toEqual({ kind: 'ack' })
+    })
+    expect(debugged).toMatchObject({ status: 1, pauses: 1 })
+
+    const [ofModel, ...halves] = project.listBlocks('Fix it').slice(0, 3)
+    const [code, unfixed] = [project.pathOf('mirror.mjs'), project.readBlock('Write the code')]
+    applyDiffs([ofModel as CodeBlock], project.pathOf('mirror-model.mjs'))
+    applyDiffs(halves, code)
+    expect(project.runSection('Fix it', 0, 0)).toContain('✓ conforms')
+    project.save('mirror.test.mjs', project.readBlock('Keep it as a test'))
+    expect(project.runTests(0)).toContain('pass 1')
+    for (const reverted of [0, 1]) {
+      project.save('mirror.mjs', unfixed)
+      applyDiffs(halves.toSpliced(reverted, 1), code)
+      expect(project.runTests(1)).toContain(project.readBlock('Keep it as a test', 1 + reverted).trim())
+    }
+  },
+
   'first-history.md': (project) => {
     expect(project.runSection('Check it', 1)).toContain('not linearizable')
     project.runSection('Try a weaker level', 0)
@@ -179,7 +210,7 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => void>> = 
   },
 }
 
-it.each(readdirSync(join(import.meta.dirname, 'tutorial')))('%s finds its bug, and passes after its fix', (page) => {
+it.each(readdirSync(join(import.meta.dirname, 'tutorial')))('%s finds its bug, and passes after its fix', async (page) => {
   const follow = tutorials[page] ?? expect.unreachable(`add the steps of ${page} to this test`)
-  follow(new TutorialProject(page))
+  await follow(new TutorialProject(page))
 })

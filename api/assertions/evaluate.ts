@@ -28,7 +28,6 @@ import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
 import { minimizationLimits, minimizeFindings, needsMinimization } from '../../traces/document/minimize.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { FuzzOptions } from '../../traces/fuzz/fuzz.ts'
-import type { Target } from '../../traces/replay/target.ts'
 import type { LogEvent } from '../../traces/validation/log.ts'
 import { showValidation } from '../../traces/validation/show-validation.ts'
 import { type ValidateOptions, validate } from '../../traces/validation/validate.ts'
@@ -93,9 +92,19 @@ function evaluateCheck(
   return applyCaveats(isNegated, model.name, outcome, { ...result, warnings }, given)
 }
 
-export async function evaluateConforms(model: Model, target: Target, options: FuzzOptions = {}): Promise<AssertionOutcome> {
-  const [{ fuzz }, { showFuzz }] = await Promise.all([import('../../traces/fuzz/fuzz.ts'), import('../../traces/fuzz/show-fuzz.ts')])
-  const result = await fuzz(model, target, toCheckOptions('fuzz', options))
+/** @param callerFiles the files that the entries of programs are relative to */
+export async function evaluateConforms(
+  model: Model,
+  target: object,
+  callerFiles: readonly string[],
+  options: FuzzOptions = {},
+): Promise<AssertionOutcome> {
+  const [{ resolveTarget }, { fuzz }, { showFuzz }] = await Promise.all([
+    import('../clusters/targets.ts'),
+    import('../../traces/fuzz/fuzz.ts'),
+    import('../../traces/fuzz/show-fuzz.ts'),
+  ])
+  const result = await fuzz(model, await resolveTarget(model, target, callerFiles), toCheckOptions('fuzz', options))
   const repeat = result.divergence === null ? '' : `To repeat the walk, add the options { seed: ${result.divergence.seed}, runs: 1 }.`
   const outcome = { pass: result.verdict === 'conforms', message: () => `${showFuzz(result)}${repeat}` }
   return applyCaveats(false, 'fuzz', outcome, result, options)

@@ -1,11 +1,11 @@
 /** Draws a failing run of a cluster. The renderers are loaded on demand, since a pass does not need them. */
+import type { LoggedStep } from '../../cluster/engine/log.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
-import type { FailedRun } from '../../cluster/search.ts'
-
-const maxDrawnSteps = { text: 50, html: 1000 } as const
+import type { FailedRun, StepLocator } from '../../cluster/search.ts'
+import { requireInspector, requireStep } from '../../runtime/breakpoint.ts'
 
 export async function drawDiagram({ run: { simulator } }: FailedRun): Promise<string> {
-  const [{ drawClusterLog }, { showReplay }] = await Promise.all([
+  const [{ drawClusterLog, maxDrawnSteps }, { showReplay }] = await Promise.all([
     import('../../traces/drawing/cluster-log.ts'),
     import('../../traces/drawing/show.ts'),
   ])
@@ -13,11 +13,29 @@ export async function drawDiagram({ run: { simulator } }: FailedRun): Promise<st
 }
 
 export async function drawHtmlReport({ run: { simulator } }: FailedRun): Promise<string> {
-  const [{ drawClusterLog }, { traceReport }, { reportHtml }] = await Promise.all([
+  const [{ drawClusterLog, maxDrawnSteps }, { traceReport }, { reportHtml }] = await Promise.all([
     import('../../traces/drawing/cluster-log.ts'),
     import('../../reports/html/trace-report.ts'),
     import('../../reports/html/report.ts'),
   ])
   const next = [{ what: 'Repeat this run with the option', command: `replay: '${encodePlan(simulator.replayPlan)}'` }]
   return reportHtml(traceReport(drawClusterLog(simulator, maxDrawnSteps.html), { next }))
+}
+
+/**
+ * Returns the function that finds step `number` of a run's text diagram.
+ * @throws UserError `bad-option` if no debugger is attached
+ */
+export async function createStepLocator(number: number): Promise<StepLocator> {
+  await requireInspector('checkCluster')
+  const { drawClusterLog, maxDrawnSteps } = await import('../../traces/drawing/cluster-log.ts')
+  return (simulator) => {
+    const { serials } = drawClusterLog(simulator, maxDrawnSteps.text)
+    requireStep(number, serials.length, 'the diagram of the replayed run')
+    const { serial, node, atMs, text, received, lost, sent, outputs, state } = simulator.log?.find(
+      (logged) => logged.serial === serials[number - 1],
+    ) as LoggedStep
+    const step = { number, node, atMs, text: text || (lost ? 'a message is lost' : 'a message arrives'), message: received ?? lost }
+    return { serial, breakpoint: { number, locals: { step, expected: { state, sent, outputs } } } }
+  }
 }

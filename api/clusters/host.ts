@@ -19,6 +19,11 @@ export interface MaelstromOption {
 
 export type GivenOptions = AnyClusterOptions & Partial<DriverOption & MaelstromOption>
 
+/** Tests structurally whether a value is meant as the options of `checkCluster`. */
+export function isClusterOptions(value: unknown): value is GivenOptions {
+  return ['programs', 'start', 'driver', 'maelstrom'].some((name) => name in Object(value))
+}
+
 /** @param callerFiles the paths or URLs of the files that entries are relative to */
 export async function createHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
   const { raft, skipProperties } = options

@@ -4,6 +4,8 @@ import { UserError } from '../../core/errors.ts'
 import { fuzzProcess } from '../../traces/drivers/implementation/run-implementation.ts'
 import { describeFuzzProgress, type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../../traces/fuzz/fuzz.ts'
 import { showFuzz } from '../../traces/fuzz/show-fuzz.ts'
+import { requireDebuggable } from '../../traces/replay/break-at.ts'
+import { createClusterTarget } from '../../traces/steering/cluster-target.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { loadModel } from '../loading/load-model.ts'
@@ -14,10 +16,11 @@ import type { DriverFlags } from '../output/reproduce.ts'
 import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
+import { attachDebugger, breakAtOption } from './attach-debugger.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
-import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
+import { isCluster, isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
 import { targetOptions } from './replay-on.ts'
 import { saveTrace } from './trace-file.ts'
 
@@ -28,6 +31,7 @@ interface Flags extends TargetChoice, DriverFlags, WarningFlags {
   readonly runs?: number
   readonly steps?: number
   readonly seed?: number
+  readonly breakAt?: number
   readonly out?: string
   readonly json?: boolean
 }
@@ -44,6 +48,7 @@ export const defineFuzz: Command = (command, io, end) => {
     .option('--runs <n>', 'number of walks (default: 100)', integerAtLeast(1))
     .option('--steps <n>', 'maximum number of steps per walk (default: 30)', integerAtLeast(1))
     .option('--seed <n>', 'seed of the first walk, incremented for each later walk (default: 1)', integerAtLeast(0))
+    .option(...breakAtOption, integerAtLeast(1))
     .optionsGroup('Output:')
     .option('--out <file>', 'save the minimized diverging walk for `replay`')
     .option('--json', 'print the result as a single JSON document')
@@ -51,7 +56,8 @@ export const defineFuzz: Command = (command, io, end) => {
   addSpecificationOptions(command, 'argument')
     .addHelpText('after', help)
     .action(async (name: string, flags: Flags) => {
-      if (flags.driver !== undefined) rejectOptions(command, Object.keys(targetChoiceOptions), 'cannot be combined with --driver')
+      if (flags.driver !== undefined)
+        rejectOptions(command, [...Object.keys(targetChoiceOptions), 'breakAt'], 'cannot be combined with --driver')
       end(await runFuzz(name, flags, io))
     })
 }
@@ -67,14 +73,15 @@ Exit status: 0 no divergence, 1 diverged, 2 bad usage or input, 3 inconclusive,
 130 interrupted.`
 
 async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> {
-  const { on, level, target: url, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, json = false } = flags
+  const { on, level, target: url, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, breakAt, json = false } = flags
   const writes: readonly OutputFile[] = [['--out', out]]
   const io = redirectForOutputs(baseIo, writes, json)
   if (on === undefined && flags.driver === undefined)
     throw new UserError('bad-option', 'no implementation given; add --on TARGET, --on ./my-lock.ts or --driver COMMAND')
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }) }
   const loaded = await loadModel(name, io.cwd)
-  const target = on === undefined ? null : await loadTarget(on, options, io.cwd)
+  const found = on === undefined ? null : await loadTarget(on, options, io.cwd)
+  const target = found !== null && isCluster(found) ? createClusterTarget(loaded.model, found) : found
   if (isSystem(target))
     throw new UserError(
       'bad-option',
@@ -88,6 +95,10 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
     ],
     io.cwd,
   )
+  if (breakAt !== undefined && target !== null) {
+    requireDebuggable(target)
+    await attachDebugger(io)
+  }
   const walkOptions = { constants: parseAssignments(set), bugs: [...new Set(bug)], skipActions: flags.skipAction ?? [], runs, steps, seed }
   const runWalks = (run: (options: FuzzOptions) => Promise<FuzzResult>): Promise<FuzzResult> =>
     withProgress(io, json && !io.stderr.isTTY, ({ signal, showProgress }) =>
@@ -96,7 +107,7 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
   const result =
     target === null
       ? await withDriver(flags, io, (process) => runWalks((all) => fuzzProcess(loaded.model, process, all)))
-      : await runWalks((all) => fuzz(loaded.model, target, all))
+      : await runWalks((all) => fuzz(loaded.model, target, { ...all, ...(breakAt !== undefined && { breakAt }) }))
   const { divergence } = result
   if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)

@@ -2,11 +2,14 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { describeCluster } from '../../api/clusters/description.ts'
+import { type GivenOptions, isClusterOptions } from '../../api/clusters/host.ts'
 import { UserError } from '../../core/errors.ts'
 import { redactUrl } from '../../core/redact.ts'
 import { requirePosix } from '../../io/posix.ts'
 import { isTarget } from '../../traces/fuzz/implementation.ts'
 import type { Target, TargetOptions } from '../../traces/replay/target.ts'
+import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import type { DefinedSystem } from '../../traces/systems/define-system.ts'
 import { targetNamed, targets } from '../../traces/targets/targets.ts'
 import { type ExportKind, loadDefaultExport, looksLikeFile } from '../loading/default-export.ts'
@@ -23,7 +26,7 @@ const option = optionGroup('On a real system:')
 export const targetChoiceOptions: OptionTable<TargetChoice> = {
   on: option(
     '--on <target>',
-    `system to run on: ${targets.map(({ name }) => name).join(', ')}, or a module that default-exports an adapter`,
+    `system to run on: ${targets.map(({ name }) => name).join(', ')}, or a module that default-exports an adapter or the options of checkCluster`,
     text,
   ),
   level: option('--level <level>', "target configuration, such as the isolation level 'repeatable read'", text),
@@ -35,16 +38,17 @@ export const targetChoiceOptions: OptionTable<TargetChoice> = {
 }
 
 /**
- * Returns a bundled target by its name, or the target or system that a file exports.
+ * Returns a bundled target by its name, or the target, system or cluster that a file exports.
  * @throws UserError if the target is unknown or not installed, or does not support the level
  */
-export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target | DefinedSystem> {
+export async function loadTarget(name: string, options: TargetOptions, cwd: string): Promise<Target | DefinedSystem | ClusterDescription> {
   if (isOtherProgram(name, cwd))
     throw new UserError(
       'bad-option',
       `--on ${name}: not a built-in target or a JavaScript or TypeScript file; for a program in another language, give the command that starts it with --driver (docs/reference/drivers.md)`,
     )
   const target = looksLikeFile(name) ? await loadDefaultExport(name, cwd, targetKind) : targetNamed(name, options)
+  if (isClusterOptions(target)) return describeCluster(name, target, [resolve(cwd, name)])
   if (isSystem(target)) {
     if (options.url === undefined && !options.keep) return target
     throw new UserError('bad-option', `${name} starts and stops its own system; remove ${options.keep ? '--keep' : '--target'}`)
@@ -74,8 +78,12 @@ export function isSystem(value: unknown): value is DefinedSystem {
   return typeof model === 'string' && typeof check === 'function'
 }
 
-const targetKind: ExportKind<Target | DefinedSystem> = {
-  is: (value) => isTarget(value) || isSystem(value),
+export function isCluster(value: Target | DefinedSystem | ClusterDescription): value is ClusterDescription {
+  return 'createHost' in value
+}
+
+const targetKind: ExportKind<Target | DefinedSystem | GivenOptions> = {
+  is: (value) => isTarget(value) || isSystem(value) || isClusterOptions(value),
   noun: 'implementation',
   factory: 'implementation',
 }

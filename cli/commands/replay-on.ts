@@ -8,22 +8,28 @@ import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { writeHistory } from '../../histories/formats/write.ts'
 import { saveHistory } from '../../histories/recording/save-history.ts'
+import { nodesView } from '../../reports/html/nodes-view.ts'
 import { reportHtml } from '../../reports/html/report.ts'
 import { traceReport } from '../../reports/html/trace-report.ts'
+import { requireStep } from '../../runtime/breakpoint.ts'
 import { adaptTrace } from '../../traces/document/adapt-trace.ts'
 import { writeTrace } from '../../traces/document/format.ts'
 import type { RealVerdict, RecordedRun } from '../../traces/document/recorded-run.ts'
 import { type Replay, replay } from '../../traces/document/replay.ts'
+import { drawClusterComparison } from '../../traces/drawing/cluster-comparison.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
-import { replayWalk, withMappingNote } from '../../traces/fuzz/walked-target.ts'
+import { runTrace } from '../../traces/fuzz/walked-target.ts'
 import type { Adapter } from '../../traces/replay/adapter.ts'
+import { requireDebuggable, warnOfMissedBreakpoint } from '../../traces/replay/break-at.ts'
 import { recordedRun } from '../../traces/replay/recorded-run.ts'
-import { type RealRun, replayOn } from '../../traces/replay/replayer.ts'
+import type { RealRun } from '../../traces/replay/replayer.ts'
 import { ReusableTarget } from '../../traces/replay/reusable-target.ts'
 import type { Scenario } from '../../traces/replay/scenario.ts'
 import { showRun } from '../../traces/replay/show-run.ts'
 import { scenarioOf, type Target } from '../../traces/replay/target.ts'
+import { ClusterAdapter, type SteeredLog } from '../../traces/steering/cluster-adapter.ts'
+import { createClusterTarget } from '../../traces/steering/cluster-target.ts'
 import type { DefinedSystem } from '../../traces/systems/define-system.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
@@ -35,7 +41,8 @@ import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
-import { isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
+import { attachDebugger } from './attach-debugger.ts'
+import { isCluster, isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
 import { type LoadedTrace, linkModel, type OpenedTrace, replayLoaded, saveTrace } from './trace-file.ts'
 
@@ -46,6 +53,7 @@ export interface TargetFlags extends TargetChoice, DriverFlags, WarningFlags {
   readonly record?: string
   readonly html?: string
   readonly runs?: number
+  readonly breakAt?: number
 }
 
 const statuses: Readonly<Record<RealVerdict, number>> = {
@@ -74,16 +82,20 @@ interface ReplayOutcome {
   readonly warnings: readonly string[]
   /** Further fields of the JSON document. */
   readonly details?: object
+  /** The events of the last run, if the target is a cluster. */
+  readonly log?: SteeredLog | undefined
 }
 
 export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, printing: TextOutputOptions, baseIo: Io): Promise<number> {
   const { loaded, flags, json, process } = given
-  const { level, target: url, keep, on = '' } = flags
+  const { level, target: url, keep, on = '', breakAt } = flags
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
   const io = redirectForOutputs(baseIo, writes, json)
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
   const driver = process === undefined ? null : new DriverTarget(process, modelForTrace(loaded.model, loaded.trace))
-  const target = driver ?? (await loadTarget(on, options, io.cwd))
+  const found = driver ?? (await loadTarget(on, options, io.cwd))
+  // The options of a cluster have not become a target yet, so a trace that needs another kind of replay branches off here.
+  const target = isCluster(found) ? createClusterTarget(loaded.model, found) : found
   const replayed = replayLoaded(loaded, !isSystem(target) && target.isImplementation ? adaptTrace : replay)
   const request: TargetReplayRequest = { ...given, replayed }
   if (!isSystem(target) && !target.models.includes(replayed.trace.model))
@@ -92,6 +104,11 @@ export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, 
       `--on ${target.name} supports only traces of ${target.models.join(', ')}; this is a trace of ${replayed.trace.model}`,
     )
   validateOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
+  if (breakAt !== undefined) {
+    requireDebuggable(isSystem(target) ? { name: on } : target)
+    requireStep(breakAt, replayed.transitions.length, 'the trace')
+    await attachDebugger(io)
+  }
   const interrupted = handleInterrupts(io, silentProgress(), 'after this step', looksLikeFile(on))
   const { signal } = interrupted
   const finish = (outcome: ReplayOutcome): number => {
@@ -99,11 +116,13 @@ export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, 
     return signal.aborted ? exitStatus.interrupted : applyFailOnWarning(status, outcome, flags, io)
   }
   if (isSystem(target)) return finish(await replayOnSystem(target, request, signal).finally(() => interrupted.end()))
-  const supervise = (adapter: Adapter): Adapter => (looksLikeFile(on) ? superviseSteps(adapter, signal, io) : adapter)
+  // A step that waits in the debugger is not slow.
+  const supervise = (adapter: Adapter): Adapter =>
+    looksLikeFile(on) && breakAt === undefined ? superviseSteps(adapter, signal, io) : adapter
   const ready = new ReusableTarget(target, options, driver === null ? `--on ${target.name}` : target.name)
   try {
     const scenario = scenarioOf(target, replayed)
-    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise }, signal)
+    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise, breakAt }, signal)
     // Ctrl-C also reaches a server that is still starting, and stops it.
     if (runs.length === 0) return exitStatus.interrupted
     const { warnings = [], ...details } = driver?.conclude() ?? {}
@@ -112,8 +131,9 @@ export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, 
       // A walk may take a different branch than the trace, so its remaining steps are omitted.
       scenario: replayed.trace.kind === 'path' ? { steps: [] } : scenario,
       kept: keep ? ready.where : null,
-      warnings: [...ready.warnings, ...warnings],
+      warnings: [...ready.warnings, ...warnings, ...warnOfMissedBreakpoint(runs.at(-1)?.steps ?? [], breakAt)],
       details,
+      log: ready.adapter instanceof ClusterAdapter ? ready.adapter.log : undefined,
     })
   } finally {
     await ready.close()
@@ -148,7 +168,7 @@ function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, printi
   const recorded = recordedRun(run, scenario)
   const notes = [
     ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
-    ...saveOutputs(request, run, recorded, warnings, io),
+    ...saveOutputs(request, run, recorded, outcome, io),
     ...(kept === null ? [] : [`kept: ${kept}`]),
   ]
   io.stdout.write(
@@ -166,21 +186,18 @@ interface ReplayPlan {
   readonly replayed: Replay
   readonly count: number
   readonly supervise: (adapter: Adapter) => Adapter
+  readonly breakAt: number | undefined
 }
 
 /** Replays the scenario up to `count` times. Returns no runs if Ctrl-C arrives before the target is ready. */
 async function runReplays(plan: ReplayPlan, signal: AbortSignal): Promise<readonly RealRun[]> {
-  const { target, ready, scenario, replayed, count, supervise } = plan
+  const { target, ready, scenario, replayed, count, supervise, breakAt } = plan
   const runs: RealRun[] = []
   while (runs.length < count && !(signal.aborted && runs.length > 0)) {
     try {
-      const { adapter: opened, begin } = await ready.ready(scenario, replayed)
-      const adapter = supervise(opened)
-      const run =
-        replayed.trace.kind === 'path' || target instanceof DriverTarget
-          ? await replayWalk(target, { adapter, begin }, replayed, signal)
-          : await replayOn(adapter, scenario, { signal, begin })
-      runs.push(withMappingNote(run))
+      const { adapter, begin } = await ready.ready(scenario, replayed)
+      const run = await runTrace(target, { adapter: supervise(adapter), begin }, scenario, replayed, { signal, breakAt })
+      runs.push(run)
       // The cause, such as a server that has died, would also affect the remaining runs.
       if (run.verdict === 'inconclusive') break
     } catch (error) {
@@ -241,7 +258,7 @@ function saveOutputs(
   { loaded: { file }, replayed, flags }: TargetReplayRequest,
   run: RealRun,
   recorded: RecordedRun,
-  warnings: readonly string[],
+  { warnings, log }: ReplayOutcome,
   io: Io,
 ): string[] {
   const { out, record, html } = flags
@@ -263,7 +280,9 @@ function saveOutputs(
     const command = commandText('replay', [file], targetOptions(flags))
     const next = commandsAfterReplay({ file, model: flags.model, target: targetOptions(flags), html })
     const report = traceReport({ ...replayed, trace }, { command, next })
-    saveText(reportHtml({ ...report, header: { ...report.header, warnings } }), html, io, '--html')
+    const nodes = log === undefined ? null : drawClusterComparison(log, run)
+    const views = [...(nodes === null ? [] : [nodesView(nodes)]), ...report.views]
+    saveText(reportHtml({ header: { ...report.header, warnings }, views }), html, io, '--html')
     notes.push(`open ${shellQuote(html)} in a browser`)
   }
   return notes

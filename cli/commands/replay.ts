@@ -16,6 +16,7 @@ import { addOptions } from '../options.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { failOnWarningOption } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
+import { breakAtOption } from './attach-debugger.ts'
 import { type Command, collect } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
@@ -44,6 +45,7 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--out <file>', 'save the client history for `verify` (.edn or .json); with a node driver, save the counterexample')
     .option('--record <file>', 'save the trace with the observed outcome of every step, for `show` and `replay`')
     .option('--html <file>', 'write an HTML report that compares the model with the real system')
+    .option(...breakAtOption, integerAtLeast(1))
     .optionsGroup('On your own system, without a trace:')
     .option('--only <anomaly>', 'replay only this anomaly (repeatable)', collect)
     .option('--skip <anomaly>', 'leave out this anomaly (repeatable)', collect)
@@ -70,6 +72,8 @@ export const defineReplay: Command = (command, io, end) => {
         return end(await replayCatalogue(flags, io))
       }
       rejectOptions(command, catalogueOptions, 'cannot be combined with a trace')
+      if (flags.on === undefined) rejectOptions(command, ['breakAt'], 'requires --on with an adapter or the options of checkCluster')
+      if (flags.breakAt !== undefined) rejectOptions(command, ['runs'], 'cannot be combined with --break-at')
       if (flags.driver !== undefined) return end(await replayWithDriver(command, file, flags, io))
       rejectOptions(command, guidedSearchOptions, 'requires a node driver (--driver)')
       const loaded = await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model)

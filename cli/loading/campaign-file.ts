@@ -1,5 +1,5 @@
 /** The file of a campaign, which default-exports the options of `checkCluster`. */
-import type { GivenOptions } from '../../api/clusters/host.ts'
+import { type GivenOptions, isClusterOptions } from '../../api/clusters/host.ts'
 import type { ExportKind } from './default-export.ts'
 
 export interface LoadedCampaign {
@@ -10,7 +10,7 @@ export interface LoadedCampaign {
 }
 
 export const campaignKind: ExportKind<GivenOptions> = {
-  is: (value): value is GivenOptions => ['programs', 'start', 'driver', 'maelstrom'].some((name) => name in Object(value)),
+  is: isClusterOptions,
   noun: 'campaign',
   factory: 'the options of checkCluster',
 }

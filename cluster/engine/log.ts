@@ -27,6 +27,8 @@ export interface LoggedMessage {
 
 /** One event, and everything that its node did in response. */
 export interface LoggedStep {
+  /** The number of steps that began before this one. A fault can precede the step that it interrupts, so this is not always the index. */
+  readonly serial: number
   readonly atMs: number
   readonly node: number | null
   /** The description of the event, such as `crashes`. Empty for the arrival or loss of a message. */

@@ -9,6 +9,7 @@ import { sortBy } from '../../core/collections.ts'
 import { Heap } from '../../core/heap.ts'
 import { mixHash, RandomStream } from '../../core/random-stream.ts'
 import { formatCount } from '../../core/text/quantities.ts'
+import { enterDirectly, type StepEntry } from '../../runtime/breakpoint.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import type { RandomSource } from '../../runtime/randomness.ts'
 import { describeFault, formatMs, type LoggedMessage, type LoggedSegment, type LoggedStep } from './log.ts'
@@ -116,6 +117,7 @@ const epochMs = 1_704_067_200_000
 const stormEventsPerMs = 100
 /** The time at the beginning of a run whose effects count as those of starting. */
 const startupMs = 20
+const doNothing = (): void => {}
 
 /** One life of a node, from a start to the next crash or exit. */
 export class Incarnation implements VirtualClock, RandomSource {
@@ -207,8 +209,7 @@ export class Incarnation implements VirtualClock, RandomSource {
   schedule(delayMs: number, text: string, run: () => void, hasRef?: () => boolean): () => void {
     const { simulator, id } = this
     const event = simulator.enqueue(simulator.nowMs + delayMs, id, sources.local, this, () => {
-      simulator.beginStep(id, text)
-      run()
+      simulator.beginHandler(id, text)(run)
     })
     event.hasRef = hasRef
     return () => {
@@ -271,6 +272,10 @@ export class ClusterSimulator {
   /** Whether the run reached `maxEvents` before the cluster had recovered. */
   isCutShort = false
   eventCount = 0
+  /** The number of steps that have begun in a run with a log. */
+  stepCount = 0
+  /** The `serial` of a logged step before which the run stops in the debugger, and the function that stops it. */
+  breakpoint: { readonly serial: number; readonly pause: StepEntry } | undefined
   deliveryCount = 0
   /** The number of effects that the nodes made as they first started, before any call or fault. */
   startupEffects = 0
@@ -473,8 +478,17 @@ export class ClusterSimulator {
     for (const line of text.split('\n')) if (line.trim() !== '') this.logOutput('console', line.trimEnd())
   }
 
+  /** Begins a step that runs none of the user's code. */
   beginStep(node: number, text: string, details?: Partial<LoggedStep>): void {
-    this.log?.push({
+    this.beginHandler(node, text, details)(doNothing)
+  }
+
+  /** Begins a step, and returns the function through which the caller must run the step's code. */
+  beginHandler(node: number, text: string, details?: Partial<LoggedStep>): StepEntry {
+    if (this.log === null) return enterDirectly
+    const serial = this.stepCount++
+    this.log.push({
+      serial,
       atMs: this.nowMs,
       node: node === environment ? null : node,
       text,
@@ -483,6 +497,7 @@ export class ClusterSimulator {
       outputs: [],
       ...details,
     })
+    return this.breakpoint?.serial === serial ? this.breakpoint.pause : enterDirectly
   }
 
   enqueue(atMs: number, node: number, source: number, owner: Incarnation | null, run: ScheduledEvent['run']): ScheduledEvent {
@@ -548,8 +563,8 @@ export class ClusterSimulator {
 
   #boot(node: Incarnation): void {
     const run = (): void => {
-      this.beginStep(node.id, node.restarts === 0 ? 'starts' : 'restarts', { isLandmark: node.restarts > 0 })
-      this.#workload.start(node)
+      const enter = this.beginHandler(node.id, node.restarts === 0 ? 'starts' : 'restarts', { isLandmark: node.restarts > 0 })
+      enter(() => this.#workload.start(node))
     }
     // No other event of the same time may reach the node first.
     this.#released.unshift({ node: node.id, source: sources.local, owner: node, run })
@@ -591,9 +606,9 @@ export class ClusterSimulator {
         else lose?.()
         return
       }
-      if (logged !== null) this.beginStep(to, '', { received: logged })
       this.deliveryCount++
-      deliver(receiver)
+      if (logged === null) deliver(receiver)
+      else this.beginHandler(to, '', { received: logged })(deliver.bind(undefined, receiver))
     })
   }
 

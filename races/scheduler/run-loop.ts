@@ -614,9 +614,11 @@ class RunLoop extends RunRecord implements ManagedRun {
 
   /** Waits until JavaScript is idle, nothing holds the run, and every operation at a server has finished or is blocked. */
   async #settle(): Promise<void> {
-    const began = elapsedMs()
-    for (let delayMs = pollMs.first; elapsedMs() - began < ioTimeoutMs; ) {
+    // The step's own code runs in the first turn, where a debugger may pause it.
+    let began: number | undefined
+    for (let delayMs = pollMs.first; began === undefined || elapsedMs() - began < ioTimeoutMs; ) {
       await nextTurn()
+      began ??= elapsedMs()
       for (const [hold, what] of this.#standingHolds) this.#holds.set(hold, what)
       if (this.#isOver()) return
       for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)

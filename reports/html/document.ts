@@ -4,7 +4,7 @@
  */
 
 import type { Json } from '../../core/json.ts'
-import type { ChangeText, Phrase, StepMark } from '../../traces/drawing/phrases.ts'
+import type { ChangeText, Phrase, StepComparison, StepMark } from '../../traces/drawing/phrases.ts'
 
 /**
  * The content of an HTML report, which `reportHtml` turns into a page.
@@ -82,6 +82,8 @@ export interface TraceView {
   readonly loop: number | null
   /** The trace in export formats, by file extension: `mmd` (Mermaid), `itf.json` (Apalache, Quint) and `json` (native). */
   readonly exports: Readonly<Record<string, string>>
+  /** The comparison with a model, by state index. Present only if the diagram shows real nodes that a model has steered. */
+  readonly comparisons?: readonly StepComparison[]
 }
 
 export interface Lane {

@@ -11,13 +11,22 @@ import { type Drawable, storedDrawable } from './drawable.ts'
 
 type DocumentStep = TraceDocument['steps'][number]
 
+/** The most steps that the text diagram and the HTML report draw. */
+export const maxDrawnSteps = { text: 50, html: 1000 } as const
+
+export interface DrawnLog extends Drawable {
+  /** For each drawn step, the `serial` of the first logged step that it stands for. */
+  readonly serials: readonly number[]
+}
+
 /**
- * Converts the log of a failed cluster run to a trace that can be drawn.
+ * Converts the log of a cluster run to a trace that can be drawn.
  * @param maxSteps the most steps to draw. Those farthest from any call, fault or violation are omitted.
+ * @param ending the finding to show instead of the run's violation
  */
-export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): Drawable {
+export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number, ending?: ClusterViolation): DrawnLog {
   const { plan, log, violation, nowMs } = simulator
-  const { property, message } = violation as ClusterViolation
+  const { property = '', message = '' } = ending ?? violation ?? {}
   const endsInViolation = log?.at(-1)?.atMs === nowMs
   const all = listMessageSteps(log ?? [], endsInViolation, plan.nodes)
   const hasPropertyLane = all.some(({ sent }) => sent.some(({ from, to }) => Math.max(from, to) === plan.nodes))
@@ -27,6 +36,7 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): D
   const shown = selectSteps(all, maxSteps, endsInViolation)
   const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : [step.sent, step.taken].flat())))
   const steps: DocumentStep[] = []
+  const serials: number[] = []
   let omitted: MessageStep[] = []
   for (const step of [...all, null]) {
     if (step !== null && !shown.has(step)) {
@@ -38,6 +48,7 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): D
       steps.push(
         createStep(`at ${formatMs(step.atMs)}${step.text && `, ${step.text}`}`, step.node, [step], listOperations(step, undrawn, names)),
       )
+    serials.push(...[omitted[0], step].flatMap((first) => first?.serial ?? []))
     omitted = []
   }
   const accumulators = [...lanes.map((node) => `net.inbox[${node}]`), 'console', 'disk', 'result', 'sent', 'received']
@@ -57,7 +68,7 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number): D
     drawing: { sentence: '', isFair: false, roles, lanes, types: Object.fromEntries(accumulators.map((name) => [name, 'bag'])) },
     steps,
   }) as Drawable
-  return { ...drawn, hidesState: true, spellsOutLanes: roles.length > 0 }
+  return { ...drawn, serials, hidesState: true, spellsOutLanes: roles.length > 0 }
 }
 
 /**

@@ -31,7 +31,16 @@ export function listMessageSteps(log: readonly LoggedStep[], endsInViolation: bo
     if (taken.length + sent.length === 0 && !effective.has(step)) return []
     if (lost !== undefined || received?.segment?.isDiscarded)
       return [
-        ...taken.map((message) => ({ atMs: step.atMs, node: null, text: '', isLandmark: false, outputs: [], sent: [], taken: [message] })),
+        ...taken.map((message) => ({
+          serial: step.serial,
+          atMs: step.atMs,
+          node: null,
+          text: '',
+          isLandmark: false,
+          outputs: [],
+          sent: [],
+          taken: [message],
+        })),
         ...(sent.length > 0 ? [{ ...step, node: sent[0]?.from ?? null, text: 'has no such connection', sent, taken: [] }] : []),
       ]
     const text = describeHandshake(step) ?? (step.text === '' && taken.length === 0 ? 'handles a socket event' : step.text)

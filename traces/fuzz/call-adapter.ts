@@ -2,11 +2,13 @@
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isUserError, type Json, UserError } from '../../checker/index.ts'
+import { blameModel } from '../../checker/internal.ts'
 import { type CanonicalKey, createCanonicalKey, isPlainContainer } from '../../core/canonical-key.ts'
 import { thrownText } from '../../core/errors.ts'
 import { plain } from '../../core/json.ts'
 import { locateFrameFolders } from '../../core/package-folders.ts'
 import { type Frame, framesOf } from '../../core/stack-frames.ts'
+import { type Breakpoint, createPause, enterDirectly } from '../../runtime/breakpoint.ts'
 import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
 import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
 import { VirtualTime } from './virtual-time.ts'
@@ -42,10 +44,10 @@ export class CallAdapter implements Adapter {
     this.#running = { system: await this.#callHook(() => this.#called.start()) }
   }
 
-  async step(step: RealStep): Promise<StepResult> {
+  async step(step: RealStep, breakpoint?: Breakpoint): Promise<StepResult> {
     if (step.kind !== 'operation' || this.#running === null)
       throw new Error(`${this.name} supports only operation steps, and only after setup`)
-    return { outcome: await this.#call(this.#running.system, step.operation, step.argument as readonly never[]), completed: [] }
+    return { outcome: await this.#call(this.#running.system, step.operation, step.argument as readonly never[], breakpoint), completed: [] }
   }
 
   /** Stops the system and starts a new one. */
@@ -74,13 +76,14 @@ export class CallAdapter implements Adapter {
     return callWithLocation(() => this.#time.call(async () => hook()))
   }
 
-  async #call(system: unknown, operation: string, args: readonly never[]): Promise<OperationResult> {
+  async #call(system: unknown, operation: string, args: readonly never[], breakpoint?: Breakpoint): Promise<OperationResult> {
     const { calls, see, isRefusal } = this.#called
     const call = calls.get(operation)
     if (call === undefined) throw new Error(`${this.name}: unknown operation "${operation}"`)
+    const enter = breakpoint === undefined ? enterDirectly : createPause(breakpoint, { system })
     let returned: unknown
     try {
-      returned = await this.#time.call(async () => call.do?.(system, ...args))
+      returned = await this.#time.call(async () => enter(() => call.do?.(system, ...args)))
     } catch (error) {
       const { code, name, message } =
         error instanceof Error ? (error as Error & { code?: unknown }) : { code: null, name: 'thrown', message: String(error) }
@@ -100,6 +103,19 @@ export class CallAdapter implements Adapter {
   }
 }
 
+/**
+ * Calls a user's function and converts its result to JSON.
+ *
+ * @throws UserError naming `where` if the function throws
+ */
+export function callUserFunction(where: string, callback: () => unknown): Json {
+  try {
+    return toPlainJson(callback(), where)
+  } catch (error) {
+    throw blameModel(error, where)
+  }
+}
+
 /** Calls a user's function, and adds the location to the message of its error. */
 async function callWithLocation<T>(call: () => T | Promise<T>): Promise<T> {
   try {
@@ -116,7 +132,7 @@ const ownFolders: readonly string[] = locateFrameFolders('checker').map((url) =>
  * Returns `file:line:column` of the innermost frame of the user's code, or null if there is none. Unlike the error of a model, this one may
  * have been created in a callback, with no frame of this package below it.
  */
-function locateError(error: unknown): string | null {
+export function locateError(error: unknown): string | null {
   const isOwn = ({ file }: Frame): boolean => ownFolders.some((folder) => file.startsWith(folder))
   const frame = (error instanceof Error ? framesOf(error) : []).find((one) => isOwn(one) || !/[\\/]node_modules[\\/]/.test(one.file))
   if (frame === undefined || isOwn(frame)) return null

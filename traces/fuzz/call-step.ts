@@ -6,6 +6,12 @@ import { stepText } from '../document/replay.ts'
 import { findLastStepMismatch, type StepMismatch } from '../replay/replayer.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
 
+export interface ObservedViolation {
+  readonly property: string
+  /** A sentence that names the property. */
+  readonly text: string
+}
+
 export interface CallStep extends PlannedStep {
   /** Whether the step calls the implementation. It is false if the user mapped the step's action to no call. */
   readonly hasCall: boolean
@@ -16,6 +22,8 @@ export interface CallStep extends PlannedStep {
    * is present only if the model now disables this call.
    */
   readonly isDeclined?: (observed: Json) => boolean
+  /** Returns the system's own property that an observed value violates, if the system has such properties. */
+  readonly findViolation?: (observed: Json) => ObservedViolation | undefined
 }
 
 export function isCallStep(planned: PlannedStep | undefined): planned is CallStep {
@@ -44,6 +52,12 @@ function compareValue({ planned, outcome }: ReplayedStep): StepMismatch | null |
 export function wasDeclined({ planned, outcome, isAllowed: isExpected }: ReplayedStep): boolean {
   if (!isCallStep(planned) || planned.isDeclined === undefined) return false
   return outcome.kind === 'ok' ? isExpected && planned.isDeclined(outcome.value) : outcome.kind === 'error' && outcome.definite
+}
+
+/** Returns the violation that the last of the executed steps has shown by itself, whatever the model predicts. */
+export function findObservedViolation(steps: readonly ReplayedStep[]): ObservedViolation | undefined {
+  const { planned, outcome } = steps.at(-1) ?? {}
+  return isCallStep(planned) && outcome?.kind === 'ok' ? planned.findViolation?.(outcome.value) : undefined
 }
 
 /** Formats a step for reports, and marks it if the model now disables it. */

@@ -1,20 +1,19 @@
 /** Turns a user's in-process implementation into a `Target` by mapping model actions to function calls. */
 
 import { type Json, type Model, type Simulation, type State, UserError } from '../../checker/index.ts'
-import { blameModel } from '../../checker/internal.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { sameJson } from '../../core/json.ts'
 import { booleanRule, validateOptions } from '../../core/options.ts'
-import { type AdaptedTransition, isWalk } from '../document/adapt-trace.ts'
-import { findDecisiveSlots, type Replay } from '../document/replay.ts'
+import type { AdaptedTransition } from '../document/adapt-trace.ts'
+import type { Replay } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
 import { removeTags } from '../drawing/tagged-values.ts'
-import { correctStates, findCorrectDesigns } from '../replay/correct-model.ts'
+import { listModelSteps, type ModelStep } from '../replay/correct-model.ts'
 import type { Scenario } from '../replay/scenario.ts'
 import { openInProcess, type Target } from '../replay/target.ts'
-import { CallAdapter, type CalledSystem, toPlainJson } from './call-adapter.ts'
+import { CallAdapter, type CalledSystem, callUserFunction } from './call-adapter.ts'
 import { type CallStep, describeStep } from './call-step.ts'
-import { assessMatchingRun } from './matching-run.ts'
+import { predictCorrectValues } from './correct-values.ts'
 import { findRequiredSteps } from './required-steps.ts'
 
 /** A model step, as passed to `returns`. `before` and `after` have the same form as the states that the model's functions receive. */
@@ -188,48 +187,30 @@ function callsOf(actions: ReadonlyMap<string, ResolvedAction>): CalledSystem['ca
 }
 
 function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>, replayed: Replay): Scenario {
-  const { trace, simulation: sim, states, transitions } = replayed
-  // A system without the bugs may prevent a witness too.
-  const isPreventable = trace.kind === 'sometimes' || !isWalk(replayed)
-  const correct = isPreventable && trace.bugs.length > 0 ? correctStates(spec.model, replayed) : []
-  const designs = isPreventable ? findCorrectDesigns(spec.model, replayed) : []
-  /** The correct designs that the observations cannot tell from the trace. */
-  const lookalikes = new Set(designs)
-  const required = findRequiredSteps(spec.model, replayed)
-  let differs = false
-  const isShown = (): boolean => {
-    if (trace.bugs.length > 0) return differs
-    return designs.length > 0 ? lookalikes.size === 0 : seesViolation(spec, replayed)
+  const { trace, simulation: sim, transitions } = replayed
+  const mapped = transitions.map(({ action, args }) => {
+    const resolvedAction = actions.get(action)
+    if (resolvedAction !== undefined) return { resolvedAction, args: args.map((label) => removeTags(label)) as readonly Json[] }
+    throw new UserError(
+      'bad-option',
+      `${spec.name}: action ${action} of ${trace.model} is missing; add it to "actions", as null if it needs no call`,
+    )
+  })
+  const predict = ({ simulation, before, after }: ModelStep, i: number, isDisabled = false): Json => {
+    const { resolvedAction, args } = mapped[i] as (typeof mapped)[number]
+    const step = { before: viewAt(simulation, before), after: viewAt(simulation, after), args }
+    // The model predicts no result for a call that it disables.
+    return expectedValue(spec, isDisabled ? { ...resolvedAction, returns: null } : resolvedAction, step)
   }
+  const values = listModelSteps(replayed).map((step, i) => predict(step, i, (transitions[i] as AdaptedTransition).disabled !== undefined))
+  const matchesTrace = (value: Json, i: number): boolean => sameJson(value, values[i])
+  const { refusals, judge } = predictCorrectValues(spec.model, replayed, { predict, matchesTrace, see: spec.see?.model })
+  const required = findRequiredSteps(spec.model, replayed)
   return {
     name: `${trace.property} of ${trace.model}`,
     steps: transitions.map(({ action, args: labels, process, disabled }: AdaptedTransition, i): CallStep => {
-      const args: readonly Json[] = labels.map((label) => removeTags(label))
-      const resolvedAction = actions.get(action)
-      if (resolvedAction === undefined)
-        throw new UserError(
-          'bad-option',
-          `${spec.name}: action ${action} of ${trace.model} is missing; add it to "actions", as null if it needs no call`,
-        )
-      const step = { before: viewAt(sim, states[i]), after: viewAt(sim, states[i + 1]), args }
-      // The model predicts no result for a call that it disables.
-      const value = expectedValue(spec, disabled ? { ...resolvedAction, returns: null } : resolvedAction, step)
-      // Compute what a correct implementation could return, both after running the whole prefix without the bugs and from the trace's
-      // current state.
-      const [alone, fromHere] = correct[i] ?? []
-      const refusals = [
-        ...(alone === undefined ? [] : [{ ...step, before: viewAt(sim, correct[i - 1]?.[0] ?? states[0]), after: viewAt(sim, alone) }]),
-        ...(fromHere === undefined ? [] : [{ ...step, after: viewAt(sim, fromHere) }]),
-      ].flatMap((other) => tryExpectedValue(spec, resolvedAction, other))
-      differs ||= refusals.some((other) => !sameJson(other, value))
-      for (const design of lookalikes) {
-        const before = viewAt(design.simulation, design.states[i])
-        const after = viewAt(design.simulation, design.states[i + 1])
-        const [other] = tryExpectedValue(spec, resolvedAction, { before, after, args })
-        if (other !== undefined && sameJson(other, value)) continue
-        lookalikes.delete(design)
-        if (other !== undefined) refusals.push(other)
-      }
+      const { resolvedAction, args } = mapped[i] as (typeof mapped)[number]
+      const value = values[i] as Json
       const argumentList = callUserFunction(
         `${spec.name}: "with" of ${action}`,
         () => resolvedAction.with?.(...(args as readonly never[])) ?? args,
@@ -249,7 +230,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         text,
         of: i + 1,
         allowed: [{ kind: 'ok', value }],
-        refusals: refusals.map((other) => ({ kind: 'ok', value: other })),
+        refusals: (refusals[i] ?? []).map((other) => ({ kind: 'ok', value: other })),
         show: formatObservation,
         hasCall,
         ...required[i],
@@ -257,7 +238,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
       }
     }),
     history: () => [],
-    judge: isWalk(replayed) ? null : () => assessMatchingRun(trace, isShown(), 'expose more state in "see"'),
+    judge,
   }
 }
 
@@ -284,13 +265,6 @@ function expectNoEffect(text: string, expected: Json, former: Json | undefined):
   }
 }
 
-/** Tests whether `see` reads any of the state that decides the violation. */
-function seesViolation({ see }: UntypedSpec, replayed: Replay): boolean {
-  if (see === undefined) return false
-  const { reads } = replayed.simulation.observe(replayed.states.at(-1) as State, 'see.model', (s) => toPlainJson(see.model(s), 'see.model'))
-  return findDecisiveSlots(replayed).some((slot) => reads.includes(slot))
-}
-
 /**
  * Returns the expected value as a list, which is empty if the user's functions throw. They need not be defined for steps that the model
  * never takes.
@@ -312,19 +286,6 @@ function expectedValue({ name, see }: UntypedSpec, { call, returns }: ResolvedAc
   return {
     ...(returns !== null && { returned: callUserFunction(`${name}: "returns" of ${call}`, () => returns(step)) }),
     ...(see !== undefined && { seen: callUserFunction(`${name}: see.model`, () => see.model(step.after)) }),
-  }
-}
-
-/**
- * Calls a user's function and converts its result to JSON.
- *
- * @throws UserError naming `where` if the function throws
- */
-function callUserFunction(where: string, callback: () => unknown): Json {
-  try {
-    return toPlainJson(callback(), where)
-  } catch (error) {
-    throw blameModel(error, where)
   }
 }
 

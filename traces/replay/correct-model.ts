@@ -20,11 +20,28 @@ import { sameJson } from '../../core/json.ts'
 import { propertiesOf } from '../document/format.ts'
 import { findClaim, type Replay } from '../document/replay.ts'
 
+/** A step of a model, with the states around it. If the model cannot take the step, it changes nothing. */
+export interface ModelStep extends Pick<Transition, 'after' | 'effects'> {
+  readonly simulation: Simulation
+  readonly before: State
+}
+
+export function listModelSteps({ simulation: sim, states, transitions }: DesignRun): ModelStep[] {
+  return transitions.map(({ effects }, i) => ({ simulation: sim, before: states[i] ?? [], after: states[i + 1] ?? [], effects }))
+}
+
+/** Returns the states that a correct system may be in after each step; see `listCorrectSteps`. */
+export function correctStates(model: Model, replayed: Replay): readonly (readonly State[])[] {
+  return listCorrectSteps(model, replayed).map((steps) => steps.map(({ after }) => after))
+}
+
 /**
- * Returns the states that a correct system may be in after each step: the independently reached state, then the successor of the trace's
- * state if the step is enabled there. The model's slots must not depend on its bugs.
+ * Returns the ways in which a correct system may take each step: from the independently reached state, and then from the trace's state if
+ * the step is enabled there. The model's slots must not depend on its bugs.
  */
-export function correctStates(model: Model, { trace, states, program: { registry } }: Replay): readonly (readonly State[])[] {
+export function listCorrectSteps(model: Model, replayed: Replay): readonly (readonly ModelStep[])[] {
+  const { trace, states, simulation: sim } = replayed
+  const { registry } = replayed.program
   const { constants, steps } = trace
   const correct = simulation(program(model, { constants, bugs: [], properties: propertiesOf(trace) }))
   // Each program decodes states of the other, which may hold classes and constants that its own steps never store.
@@ -32,14 +49,17 @@ export function correctStates(model: Model, { trace, states, program: { registry
   registry.peer = correct.program.registry
   let independent = states[0] ?? []
   return steps.map((step, i) => {
-    const fromHere = findTransition(correct, states[i] ?? [], step)
-    independent = findTransition(correct, independent, step)?.after ?? takeSimilar(correct, independent, step) ?? independent
-    return fromHere === null ? [independent] : [independent, fromHere.after]
+    const [before, here] = [independent, states[i] ?? []]
+    const fromHere = findTransition(correct, here, step)
+    const { after = before, effects = [] } = findTransition(correct, before, step) ?? takeSimilar(correct, before, step) ?? {}
+    independent = after
+    const alone = { simulation: sim, before, after, effects }
+    return fromHere === null ? [alone] : [alone, { simulation: sim, before: here, after: fromHere.after, effects: fromHere.effects }]
   })
 }
 
-/** The states of a trace's steps in another configuration of its model. */
-export type DesignRun = Pick<Replay, 'simulation' | 'states'>
+/** A trace's steps in another configuration of its model. */
+export type DesignRun = Pick<Replay, 'simulation' | 'states' | 'transitions'>
 
 /**
  * Returns the runs of the designs that take a counterexample's steps without violating its property. Each differs from the trace in one
@@ -113,13 +133,15 @@ function behavesAlike(one: DesignRun, other: DesignRun): boolean {
 
 function runWithoutViolation(sim: Simulation, initial: State, trace: Replay['trace']): DesignRun | null {
   const states = [initial]
+  const transitions: Transition[] = []
   for (const step of trace.steps) {
     const before = states.at(-1) as State
-    const after = findTransition(sim, before, step)?.after
-    if (after === undefined || findClaim(sim, { property: trace.property, part: null }, before, after) !== null) return null
-    states.push(after)
+    const taken = findTransition(sim, before, step)
+    if (taken === null || findClaim(sim, { property: trace.property, part: null }, before, taken.after) !== null) return null
+    states.push(taken.after)
+    transitions.push(taken)
   }
-  return { simulation: sim, states }
+  return { simulation: sim, states, transitions }
 }
 
 /** Returns the transition of exactly this step, or null if the correct model lacks the action or refuses the step. */
@@ -130,9 +152,9 @@ function findTransition(correct: Simulation, before: State, step: TraceStep): Tr
 }
 
 /** Takes the first transition of the same action with the same `deliveryKey`, ignoring message contents. Returns null if there is none. */
-function takeSimilar(correct: Simulation, before: State, { action, args }: TraceStep): State | null {
+function takeSimilar(correct: Simulation, before: State, { action, args }: TraceStep): Transition | null {
   const similar = correct.transitions(before).find((one) => one.action === action && sameJson(deliveryKey(one.args), deliveryKey(args)))
-  return similar?.after ?? null
+  return similar ?? null
 }
 
 /** Returns a delivery's receiver, sender and message kind. */

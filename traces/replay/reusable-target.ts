@@ -46,7 +46,12 @@ export class ReusableTarget {
 
   /** The warnings of every opening so far, without duplicates. */
   get warnings(): readonly string[] {
-    return [...this.#warnings]
+    return [...new Set([...this.#warnings, ...(this.#open?.adapter.listWarnings?.() ?? [])])]
+  }
+
+  /** The adapter of the latest run, until the target is closed. */
+  get adapter(): Adapter | undefined {
+    return this.#open?.adapter
   }
 
   /** A description of where the run's data is stored, or '' if the target is not open. */
@@ -96,6 +101,7 @@ export class ReusableTarget {
    */
   async close(): Promise<void> {
     const open = this.#open
+    for (const warning of this.warnings) this.#warnings.add(warning)
     this.#open = null
     try {
       await open?.adapter.teardown()

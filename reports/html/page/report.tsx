@@ -16,7 +16,9 @@ export function Report({ document: { header, views } }: { readonly document: Rep
   const shown = Math.min(place.view, views.length - 1)
   const view = views[shown]
   const isOfModel = views.some(({ kind }) => kind === 'trace' || kind === 'exploration')
-  const showStep = (step: number): void => go({ view: views.findIndex(({ kind }) => kind === 'trace'), step })
+  const showStep = (step: number): void => go({ view: views.findIndex((one) => one.kind === 'trace' && !isOfNodes(one)), step })
+  // The nodes and their model number their steps differently.
+  const showView = (to: number): void => go({ view: to, ...([view, views[to]].some(isOfNodes) && { step: null, compared: null }) })
   return (
     <>
       <Header header={header} />
@@ -31,12 +33,12 @@ export function Report({ document: { header, views } }: { readonly document: Rep
               aria-selected={i === shown}
               aria-controls="view"
               tabIndex={i === shown ? 0 : -1}
-              onClick={() => go({ view: i })}
+              onClick={() => showView(i)}
               onKeyDown={(event) => {
                 const by = { ArrowRight: 1, ArrowLeft: -1 }[event.key]
                 if (by === undefined) return
                 const next = (i + by + views.length) % views.length
-                go({ view: next })
+                showView(next)
                 document.getElementById(`tab-${next}`)?.focus()
                 event.stopPropagation()
               }}
@@ -49,7 +51,7 @@ export function Report({ document: { header, views } }: { readonly document: Rep
       {view !== undefined && (
         <main>
           <div id="view" {...(views.length > 1 && { role: 'tabpanel', 'aria-labelledby': `tab-${shown}` })}>
-            {view.kind === 'trace' && <TracePage view={view} header={header} />}
+            {view.kind === 'trace' && <TracePage key={shown} view={view} header={header} />}
             {view.kind === 'history' && <HistoryPage key={view.level} view={view} header={header} onStep={showStep} />}
             {view.kind === 'transactions' && <TransactionsPage key={view.level} view={view} header={header} />}
             {view.kind === 'findings' && <FindingsList view={view} />}
@@ -69,8 +71,13 @@ export function Report({ document: { header, views } }: { readonly document: Rep
 /** The views that render the follow-up commands themselves. */
 const viewsWithCommands: ReadonlySet<ReportView['kind']> = new Set(['trace', 'history', 'transactions', 'replay'])
 
+function isOfNodes(view: ReportView | undefined): boolean {
+  return view?.kind === 'trace' && view.comparisons !== undefined
+}
+
 /** Returns a tab's label, which is its level if there are several views of its kind. */
 function tabName(view: ReportView, views: readonly ReportView[]): string {
+  if (isOfNodes(view)) return 'Nodes'
   const isOnly = views.filter(({ kind }) => kind === view.kind).length === 1
   return isOnly || !('level' in view) ? viewNames[view.kind] : view.level
 }

@@ -11,7 +11,7 @@ import { type DriverCommand, type DriverProcess, withDriverProcess } from '../dr
 import type { ComparedVariables } from './driver-adapter.ts'
 import { DriverTarget } from './driver-target.ts'
 
-type WalkOptions = Omit<FuzzOptions, 'level' | 'url'>
+type WalkOptions = Omit<FuzzOptions, 'level' | 'url' | 'breakAt'>
 
 /** The options of `fuzzDriver`. */
 export interface DriverFuzzOptions extends DriverCommand, WalkOptions {}

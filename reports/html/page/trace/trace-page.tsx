@@ -7,6 +7,7 @@ import { usePageLocation } from '../page-location.ts'
 import { useKeys } from '../use-keys.ts'
 import { usePrinting } from '../use-printing.ts'
 import { stepButtons, stepKeys, WalkButtons } from '../walk-buttons.tsx'
+import { ComparisonCard } from './comparison-card.tsx'
 import { DiagramViewport, useDiagram } from './diagram-viewport.tsx'
 import { Exports } from './exports.tsx'
 import { Legend } from './legend.tsx'
@@ -25,7 +26,9 @@ interface Properties {
 export function TracePage({ view, header }: Properties): JSX.Element {
   const [place, go] = usePageLocation()
   const last = view.steps.length
-  const step = Math.min(place.step ?? header.opening?.step ?? 0, last)
+  // The header describes the model's trace, and a run of real nodes ends at its verdict.
+  const step = Math.min(place.step ?? (view.comparisons === undefined ? (header.opening?.step ?? 0) : last), last)
+  const comparison = view.comparisons?.[step]
   const compared = place.compared === null ? null : Math.min(place.compared, last)
   const states = useMemo(() => statesOf(view), [view])
   const drawn = useMemo(() => toDiagramData(view, states), [view, states])
@@ -52,7 +55,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
           onClick={() => firstViolation !== null && toStep(firstViolation)}
           title="v"
         >
-          first violation
+          {comparison === undefined ? 'first violation' : 'first difference'}
         </button>
       </div>
       <div class="side-by-side">
@@ -67,6 +70,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
           <Exports view={view} drawn={drawn} name={header.title} title={`${header.title}: ${header.sentence}`} step={step} />
         </div>
         <div class="side">
+          {comparison !== undefined && <ComparisonCard comparison={comparison} />}
           <StateCard view={drawn} states={states} step={step} compared={compared} compare={(to) => go({ compared: to })} />
           {header.opening !== undefined && <NextCommands next={header.opening.next} />}
         </div>

@@ -1,0 +1,72 @@
+/** The functions that run a model on a target, which may also be the options of `checkCluster`. */
+import type { Model } from '../../checker/index.ts'
+import type { Untyped } from '../../cluster/disk.ts'
+import type { ClusterObservation } from '../../cluster/model-options.ts'
+import type { CallEvent } from '../../cluster/options.ts'
+import { listCallerFiles } from '../../runtime/caller-files.ts'
+import type { TraceDocument } from '../../traces/document/format.ts'
+import { type FuzzOptions, type FuzzResult, fuzz as fuzzTarget } from '../../traces/fuzz/fuzz.ts'
+import { replayOnTarget as replayOnOpenedTarget, type TargetReplayOptions } from '../../traces/fuzz/walked-target.ts'
+import type { RealRun } from '../../traces/replay/replayer.ts'
+import type { Target } from '../../traces/replay/target.ts'
+import { type GivenOptions, isClusterOptions } from './host.ts'
+
+/** A property that gets the nodes as `checkCluster` passes them for their kind. */
+type AnyNodesProperty<Result> = (nodes: Untyped, history: readonly CallEvent[], files: Untyped) => Result
+
+/**
+ * The options of `checkCluster` for any kind of node, as the target of a model. They must have `see`.
+ * @opaque
+ */
+export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eventually' | 'inspect' | 'see'> {
+  readonly always?: Readonly<Record<string, AnyNodesProperty<boolean | string>>>
+  readonly eventually?: Readonly<Record<string, AnyNodesProperty<boolean | string | Promise<boolean | string>>>>
+  readonly inspect?: (node: Untyped) => unknown
+  readonly see?: ClusterObservation<Untyped>
+}
+
+/**
+ * Opens a target, runs a trace on it and closes it, as `counterpoint replay --on` does. On an `implementation` or the options of
+ * `checkCluster`, a counterexample that the edited model no longer has is a walk, to which the code conforms or from which it diverges.
+ *
+ * @throws UserError `bad-trace` if the trace does not fit the model, `bad-option` if the target does not support it
+ * @example
+ * const { verdict, reason } = await replayOnTarget(model, trace, implementation(spec))
+ * expect(verdict, reason).toBe('conforms')
+ */
+export async function replayOnTarget(
+  model: Model,
+  trace: TraceDocument,
+  target: Target | ClusterTargetOptions,
+  options: TargetReplayOptions = {},
+): Promise<RealRun> {
+  const callerFiles = listCallerFiles(replayOnTarget, 1)
+  // The options of a cluster have not become a target yet, so a trace that needs another kind of replay branches off here.
+  return replayOnOpenedTarget(model, trace, await resolveTarget(model, target, callerFiles), options)
+}
+
+/**
+ * Runs random walks of a model on an implementation until one diverges or `runs` walks have finished. Requires the peer dependency
+ * `fast-check`. It resolves with any verdict; in a test, call `assertConforms`.
+ *
+ * @throws UserError if the model, target or options are invalid
+ * @example
+ * const result = await fuzz(lock, myLock, { runs: 200, steps: 20 })
+ * if (result.verdict === 'diverged') console.log(showFuzz(result))
+ */
+export async function fuzz(model: Model, target: Target | ClusterTargetOptions, options: FuzzOptions = {}): Promise<FuzzResult> {
+  return fuzzTarget(model, await resolveTarget(model, target, listCallerFiles(fuzz, 1)), options)
+}
+
+/**
+ * Returns a target as it is, or the target for the options of a cluster. The simulator is loaded only for those.
+ * @param callerFiles the paths or URLs of the files that entries are relative to
+ */
+export async function resolveTarget(model: Model, target: object, callerFiles: readonly string[]): Promise<Target> {
+  if (!isClusterOptions(target)) return target as Target
+  const [{ describeCluster }, { createClusterTarget }] = await Promise.all([
+    import('./description.ts'),
+    import('../../traces/steering/cluster-target.ts'),
+  ])
+  return createClusterTarget(model, describeCluster('the cluster', { ...target } as GivenOptions, callerFiles))
+}

@@ -1,0 +1,20 @@
+/** The option `--break-at`, which needs a debugger that is attached to this process. */
+import type { Io } from '../io.ts'
+
+export const breakAtOption = ['--break-at <step>', 'stop in the debugger just before this step of the final run'] as const
+
+const loopback = '127.0.0.1'
+
+/** Opens an inspector and waits for a debugger, unless the process already has one. */
+export async function attachDebugger(io: Io): Promise<void> {
+  const inspector = await import('node:inspector')
+  if (inspector.url() !== undefined) {
+    io.stderr.write('--break-at stops only if a debugger is attached already. To wait for one, start node without --inspect.\n')
+    return
+  }
+  // Another process may be using the usual port.
+  for (const port of [process.debugPort, 0]) if (inspector.url() === undefined) inspector.open(port, loopback)
+  const { host } = new URL(inspector.url() as string)
+  io.stderr.write(`Waiting for a debugger. Attach your editor to ${host}, open chrome://inspect, or run: node inspect ${host}\n`)
+  inspector.waitForDebugger()
+}

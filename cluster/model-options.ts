@@ -1,0 +1,69 @@
+/** The options that relate a cluster to a model, so that the model's traces can steer it. `checkCluster` only validates them. */
+import { badOption } from '../core/errors.ts'
+import { suggest } from '../core/names.ts'
+import { functionRule, type OptionRule, stringRule, validateOptions } from '../core/options.ts'
+import type { Untyped } from './disk.ts'
+
+/** The long form of a `ClusterAction`. Its functions receive the action's arguments: the `each` value, if any, and then the `over` value. */
+export interface ClusterActionSpec {
+  /** The name of one of `calls`, `timeout` or `restart`. Defaults to the name of the action. */
+  readonly do?: string
+  /** The node's ID or host name, or a function that returns it. Defaults to the action's process, or to the only node that gets the call. */
+  readonly node?: number | string | ((...args: Untyped[]) => number | string)
+  /** Returns the call's argument. By default, that is the action's argument besides its process, if it has one. */
+  readonly value?: (...args: Untyped[]) => unknown
+}
+
+/** What the nodes do for an action of a model: make one of `calls`, reach a `timeout`, `restart`, or nothing if it is `null`. */
+export type ClusterAction = string | ClusterActionSpec | null
+
+/** What is compared with a model after each step. */
+export interface ClusterObservation<Nodes> {
+  /** Returns JSON that must equal the result of `model`. It gets the same arguments as a property in `always`. */
+  readonly real: (nodes: Nodes, history: readonly Untyped[], files: Untyped) => unknown
+  /** Returns JSON from the model's state. */
+  readonly model: (state: Untyped) => unknown
+  /**
+   * Returns a real message in the form of the model's. Defaults to the identity. If it returns `null`, the model leaves the message out, and
+   * it arrives at once.
+   */
+  readonly message?: (message: Untyped, from: number, to: number) => unknown
+}
+
+/** The options with which a model's traces and walks run on the nodes. */
+export interface ClusterModelOptions<Nodes> {
+  /** Maps the actions of a model to the nodes. Those of its networks, and those with the name of one of `calls`, need no entry. */
+  readonly actions?: Readonly<Record<string, ClusterAction>>
+  /** Projects the nodes and a model's state to values that must be equal after each step. */
+  readonly see?: ClusterObservation<Nodes>
+}
+
+const nodeRule: OptionRule = {
+  expected: 'an ID, a host name or a function that returns one',
+  fits: (value) => Number.isInteger(value) || stringRule.fits(value) || functionRule.fits(value),
+}
+
+/**
+ * @param calls the names of the option `calls`
+ * @throws UserError `bad-option`
+ */
+export function validateModelOptions(context: string, { actions = {}, see }: ClusterModelOptions<never>, calls: readonly string[]): void {
+  if (see !== undefined) {
+    validateOptions(context, see, { real: functionRule, model: functionRule, message: functionRule }, badOption, 'see')
+    if (see.real === undefined || see.model === undefined)
+      throw badOption(`${context}: see needs two functions; write see: { real: (nodes) => …, model: (s) => … }`)
+  }
+  const operations = [...calls, 'timeout', 'restart']
+  for (const [name, action] of Object.entries(actions)) {
+    if (action === null) continue
+    const where = `${context}: actions.${name}`
+    if (typeof action !== 'string' && typeof action !== 'object')
+      throw badOption(`${where} must be 'timeout', 'restart', the name of a call, an object or null; put a function in calls`)
+    const spec = typeof action === 'string' ? { do: action } : action
+    validateOptions(context, spec, { do: stringRule, node: nodeRule, value: functionRule }, badOption, `actions.${name}`)
+    const { do: operation = name, value } = spec as ClusterActionSpec
+    if (!operations.includes(operation))
+      throw badOption(`${where}: "${operation}" is not one of calls, timeout or restart${suggest(operation, operations)}`)
+    if (value !== undefined && !calls.includes(operation)) throw badOption(`${where}: a ${operation} takes no value; remove it`)
+  }
+}

@@ -1,0 +1,51 @@
+/** The panel that shows a model's state beside that of the real nodes. */
+import type { JSX } from 'preact'
+import type { StepComparison } from '../../../../traces/drawing/phrases.ts'
+
+export function ComparisonCard({ comparison }: { readonly comparison: StepComparison }): JSX.Element {
+  const { of, text, isAllowed, values, note } = comparison
+  return (
+    <section class="card comparison" aria-label="model and nodes side by side">
+      <h2>
+        {!isAllowed && <mark>first difference</mark>} {of === 0 ? 'At the start' : `After step ${of} of the model`}
+      </h2>
+      {of > 0 && (
+        <p class="faint">
+          <bdi>{text}</bdi>
+        </p>
+      )}
+      {note !== null && (
+        <p>
+          <bdi>{note}</bdi>
+        </p>
+      )}
+      {values.length > 0 && (
+        <table class="replay">
+          <thead>
+            <tr>
+              <td />
+              <th scope="col">model</th>
+              <th scope="col">nodes</th>
+            </tr>
+          </thead>
+          <tbody>
+            {values.map(({ name, model, real, differs }) => (
+              <tr key={name} class={differs ? 'differs' : undefined}>
+                <td>
+                  <bdi>{name}</bdi>
+                </td>
+                <td data-column="model">
+                  <bdi>{model}</bdi>
+                </td>
+                <td data-column="nodes">
+                  {differs && <strong>≠ </strong>}
+                  <bdi>{real}</bdi>
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+    </section>
+  )
+}

@@ -1,0 +1,96 @@
+/** Relates the messages that a steered cluster holds to those of a model. */
+import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
+import { snapshotValue } from '../../cluster/engine/values.ts'
+import { sortBy } from '../../core/collections.ts'
+import type { Json } from '../../core/json.ts'
+import type { MessageRequest } from './model-steps.ts'
+import { countFields, formatMessages, isSameMessage, type SentMessage } from './observation.ts'
+
+/** Returns a real message in the model's form, or null if the model leaves it out. */
+type MessageTranslator = (message: unknown, from: number, to: number) => Json
+
+interface TrackedMessage {
+  /** The model's messages in it. Over TCP, there may be several. */
+  readonly parts: readonly SentMessage[]
+  /** The number of copies that the model has in flight. */
+  copies: number
+}
+
+export class MessagesInFlight {
+  readonly #steering: Steering
+  readonly #translate: MessageTranslator
+  readonly #tracked: WeakMap<HeldMessage, TrackedMessage> = new WeakMap()
+
+  constructor(steering: Steering, translate: MessageTranslator) {
+    this.#steering = steering
+    this.#translate = translate
+  }
+
+  /** Delivers the messages that the model leaves out, and returns the others that have been sent since the last call. */
+  async collect(): Promise<SentMessage[]> {
+    const steering = this.#steering
+    const sent: SentMessage[] = []
+    for (;;) {
+      for (const held of steering.pending.filter((one) => !this.#tracked.has(one))) {
+        const { from, to } = held
+        const messages = listContents(held).map((content) => this.#translate(content, from, to))
+        const parts = messages.flatMap((message) => (message === null ? [] : [{ from, to, message }]))
+        this.#tracked.set(held, { parts, copies: 1 })
+        sent.push(...parts)
+      }
+      const next = steering.pending.find((held) => this.#partsOf(held).length === 0 && !this.#hasPredecessor(held))
+      if (next === undefined || steering.simulator.isOver) return sent
+      await steering.deliver(next)
+    }
+  }
+
+  /** Delivers, drops or duplicates a message. Returns the reason if the real network cannot do that, and otherwise null. */
+  async transfer(request: MessageRequest): Promise<string | null> {
+    const steering = this.#steering
+    const matching = steering.pending.filter((held) => this.#partsOf(held).some((part) => isSameMessage(part, request)))
+    // The model does not distinguish repeatable messages, of which the code is most likely to wait for the latest.
+    const [held] = sortBy(request.isRepeatable ? matching.toReversed() : matching, (one) =>
+      countFields(this.#partsOf(one)[0] as SentMessage),
+    )
+    const subject = formatMessages([request])
+    if (held === undefined)
+      return request.isOptional
+        ? null
+        : `${subject} was sent over TCP, which neither repeats a message nor goes on after a loss; remove drops and duplicates from the model's network`
+    const tracked = this.#tracked.get(held) as TrackedMessage
+    if (tracked.parts.length > 1) return `${subject} shares a TCP segment with another message; make them one message in the model`
+    if (request.do === 'deliver' && this.#hasPredecessor(held))
+      return `${subject} cannot overtake an earlier message on its TCP connection; give the model's network order: 'fifo'`
+    if (request.do === 'duplicate') tracked.copies++
+    else if (request.do === 'deliver') await steering.deliver(held, { keeps: request.isRepeatable || --tracked.copies > 0 })
+    else if (request.isRepeatable) for (const copy of matching) await steering.drop(copy)
+    else if (--tracked.copies === 0) await steering.drop(held)
+    return null
+  }
+
+  #partsOf(held: HeldMessage): readonly SentMessage[] {
+    return this.#tracked.get(held)?.parts ?? []
+  }
+
+  #hasPredecessor(held: HeldMessage): boolean {
+    return held.channel !== undefined && this.#steering.pending.find(({ channel }) => channel === held.channel) !== held
+  }
+}
+
+/** Lists the application's messages in a held one. Bytes become text, and text becomes the JSON values on its lines, if it has such. */
+function listContents({ content, segments }: HeldMessage): unknown[] {
+  if (segments.length === 0) return [content instanceof Uint8Array ? snapshotValue(content) : content]
+  const contents = segments.flatMap(({ messages }) => messages.map((message) => ('text' in message ? message.text : message.data)))
+  return contents.flatMap((text) => (typeof text === 'string' ? parseLines(text) : [text]))
+}
+
+function parseLines(text: string): unknown[] {
+  try {
+    return text
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+  } catch {
+    return [text]
+  }
+}
