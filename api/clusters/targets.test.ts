@@ -162,6 +162,11 @@ describe('actions', () => {
     expect((await fuzz(cache, { ...options, linearizable: register }, { runs: 3 })).reason).toContain('linearizable is violated')
   })
 
+  it('warn if no result could violate linearizable', async () => {
+    const { warnings } = await fuzz(cache, { ...options, linearizable: register }, { runs: 1, skipActions: ['read'] })
+    expect(warnings).toEqual([expect.stringContaining('linearizable was not tested')])
+  })
+
   it('are accepted by checkCluster', async () => {
     await checkCluster({ ...describeMirror(), runs: 5, quiet: true, faults: ['drop'] })
   })
@@ -256,6 +261,12 @@ describe('programs with sockets', { tags: 'slow' }, () => {
     expect((await replayOnTarget(oldFifo, trace, old)).verdict).toBe('reproduced')
     expect((await replayOnTarget(fixedFifo, trace, fixed)).verdict).toBe('conforms')
     expect((await replayOnTarget(fixedFifo, trace, old)).verdict).toBe('diverged')
+  })
+
+  it('are rejected by a replay if an entry is missing', async () => {
+    const programs = { primary: { entry: 'missing.cjs' }, backup: {} }
+    const options = { ...(describePrograms('{}') as object), programs }
+    await expect(replayOnTarget(model, lateAck, options)).rejects.toThrow('missing.cjs')
   })
 
   it.each([

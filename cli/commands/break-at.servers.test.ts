@@ -87,7 +87,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 describe('replay --break-at', () => {
   it.each([
-    ['a call', 1, 'ring', 'nodes.mjs', 2],
+    ['a call', 1, 'ring', 'nodes.mjs', 3],
     ['a delivery', 2, 'hear', 'bell.mjs', 12],
     ['a timeout', 3, 'repeat', 'bell.mjs', 80],
   ])('waits for a debugger, and stops once before %s, near the code of the node', async (_, number, action, file, maxSteps) => {

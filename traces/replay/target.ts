@@ -76,10 +76,15 @@ export function scenarioOf(target: Target, replayed: Replay): Scenario {
  *
  * @throws UserError `bad-option` if `url` or `keep` is set
  */
-export function openInProcess(name: string, { url, keep }: TargetOptions, make: () => Adapter): OpenTarget {
+export function openInProcess(name: string, options: TargetOptions, make: () => Adapter): OpenTarget {
+  rejectServerOptions(name, options)
+  return { adapter: make(), where: 'this process', close: async () => {} }
+}
+
+/** @throws UserError `bad-option` if `url` or `keep` is set for a target that runs in this process */
+export function rejectServerOptions(name: string, { url, keep }: TargetOptions): void {
   const flag = url !== undefined ? '--target' : keep ? '--keep' : null
   if (flag !== null) throw new UserError('bad-option', `${name} runs in this process; remove ${flag}`)
-  return { adapter: make(), where: 'this process', close: async () => {} }
 }
 
 /**

@@ -47,26 +47,25 @@ export class ClusterAdapter implements Adapter {
   /** The record of the latest run. */
   log: SteeredLog | undefined
   readonly #options: SizedCluster['options']
-  readonly #createHost: () => Promise<NodeHost>
+  readonly #host: NodeHost
   /** The number of nodes in the model's networks. The messages of any further nodes are outside the model. */
   readonly #modelNodes: number
-  readonly #warnings: Set<string> = new Set()
-  #host: NodeHost | undefined
+  /** For each run that has checked `linearizable`, whether its history had a result that could violate it. */
+  readonly #testedHistories: boolean[] = []
   #test: OpenScope<ClusterTest> | undefined
   #run: SteeredRun | undefined
 
-  constructor({ name, options }: SizedCluster, createHost: () => Promise<NodeHost>, modelNodes: number) {
+  /** @param host remains the caller's to close */
+  constructor({ name, options }: SizedCluster, host: NodeHost, modelNodes: number) {
     this.name = name
     this.#options = options
-    this.#createHost = createHost
+    this.#host = host
     this.#modelNodes = modelNodes
   }
 
   async setup(): Promise<void> {
-    const host = await this.#createHost()
-    this.#host = host
     // The model decides on the order of messages, and may duplicate them even in a FIFO network.
-    this.#test = await openScope((body) => withClusterTest({ ...this.#options, network: 'unordered' }, host, body))
+    this.#test = await openScope((body) => withClusterTest({ ...this.#options, network: 'unordered' }, this.#host, body))
     await this.#beginRun(this.#test.resource)
   }
 
@@ -95,25 +94,22 @@ export class ClusterAdapter implements Adapter {
   }
 
   async teardown(): Promise<void> {
-    const [test, host] = [this.#test, this.#host]
+    const test = this.#test
+    this.#test = undefined
     try {
       await this.#endRun()
     } finally {
-      this.#collectWarnings()
-      ;[this.#test, this.#host] = [undefined, undefined]
       await test?.close()
-      await host?.close?.()
     }
   }
 
   listWarnings(): string[] {
-    this.#collectWarnings()
-    return [...this.#warnings]
-  }
-
-  #collectWarnings(): void {
-    for (const warning of [...(this.#test?.resource.sandbox.warnings ?? []), ...(this.#host?.listWarnings?.() ?? [])])
-      this.#warnings.add(warning)
+    const isUntested = this.#testedHistories.length > 0 && !this.#testedHistories.includes(true)
+    return [
+      ...(this.#test?.resource.sandbox.warnings ?? []),
+      ...(this.#host.listWarnings?.() ?? []),
+      ...(isUntested ? ['linearizable was not tested, because no call returned a value to check.'] : []),
+    ]
   }
 
   async #beginRun(test: ClusterTest): Promise<void> {
@@ -137,7 +133,7 @@ export class ClusterAdapter implements Adapter {
     if (run === undefined) return
     await nextTurn()
     run.steering.simulator.close()
-    await this.#host?.endRun?.()
+    await this.#host.endRun?.()
   }
 
   async #perform(run: SteeredRun, request: ClusterRequest): Promise<OperationResult> {
@@ -183,6 +179,7 @@ export class ClusterAdapter implements Adapter {
     await steering.release()
     if (linearizable === undefined || steering.simulator.isOver) return null
     const verdict = workload.history.checkLinearizability(linearizable)
+    this.#testedHistories.push(verdict !== 'untested')
     return typeof verdict === 'object' ? `linearizable could not be decided (${verdict.undecided}); take fewer steps` : null
   }
 

@@ -14,7 +14,7 @@ import { type CallStep, describeStep } from '../fuzz/call-step.ts'
 import { predictCorrectValues } from '../fuzz/correct-values.ts'
 import { listModelSteps, type ModelStep } from '../replay/correct-model.ts'
 import type { Scenario } from '../replay/scenario.ts'
-import { openInProcess, type Target } from '../replay/target.ts'
+import { rejectServerOptions, type Target } from '../replay/target.ts'
 import { ClusterAdapter } from './cluster-adapter.ts'
 import { type ClusterRequest, countModelNodes, listInFlight, listSent, mapStep, type SizedCluster } from './model-steps.ts'
 import { type ClusterStepValue, describeDifference, formatStepValue, isSameMessage } from './observation.ts'
@@ -60,17 +60,20 @@ export function createClusterTarget(model: Model, description: ClusterDescriptio
     isImplementation: true,
     missing: () => null,
     plan: (replayed) => planTrace(model, sizeCluster(description, replayed.program), see, replayed),
-    open: async (targetOptions, _, { program }) => ({
-      ...openInProcess(
-        name,
-        targetOptions,
-        () => new ClusterAdapter(sizeCluster(description, program), createHost, countModelNodes(program)),
-      ),
-      warnings: [
-        ...(targetOptions.level === undefined ? [] : [`--level has no effect: ${name} has no levels.`]),
-        ...(unused.length === 0 ? [] : [`These options apply only to checkCluster, and had no effect: ${unused.join(', ')}.`]),
-      ],
-    }),
+    open: async (targetOptions, _, { program }) => {
+      const cluster = sizeCluster(description, program)
+      rejectServerOptions(name, targetOptions)
+      const host = await createHost()
+      return {
+        adapter: new ClusterAdapter(cluster, host, countModelNodes(program)),
+        where: 'this process',
+        close: async () => host.close?.(),
+        warnings: [
+          ...(targetOptions.level === undefined ? [] : [`--level has no effect: ${name} has no levels.`]),
+          ...(unused.length === 0 ? [] : [`These options apply only to checkCluster, and had no effect: ${unused.join(', ')}.`]),
+        ],
+      }
+    },
   }
 }
 
@@ -129,7 +132,8 @@ function planTrace(model: Model, cluster: SizedCluster, see: ClusterObservation<
     if (disabled === undefined || !planned.hasCall) return planned
     // The code has sent what the model sends, so a message that is no longer in flight has been declined by its sender.
     const isGone = 'message' in request && !listInFlight(simulation, states[i] ?? []).some((one) => isSameMessage(one, request))
-    return { ...planned, isDeclined: () => isGone || (disabled.former !== null && hadEffect(disabled.former)) }
+    const isOfNode = request.do !== 'drop' && request.do !== 'duplicate'
+    return { ...planned, isDeclined: () => isGone || (isOfNode && disabled.former !== null && hadEffect(disabled.former)) }
   })
   const { eventually = {}, linearizable } = cluster.options
   // After the violation of a safety property, a later one would only hide it.

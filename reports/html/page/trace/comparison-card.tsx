@@ -7,7 +7,7 @@ export function ComparisonCard({ comparison }: { readonly comparison: StepCompar
   return (
     <section class="card comparison" aria-label="model and nodes side by side">
       <h2>
-        {!isAllowed && <mark>first difference</mark>} {of === 0 ? 'At the start' : `After step ${of} of the model`}
+        {of === 0 ? 'At the start' : `After step ${of} of the model`} {!isAllowed && <mark>first difference</mark>}
       </h2>
       {of > 0 && (
         <p class="faint">
