@@ -38,7 +38,7 @@ export type { AnomalyResult } from '../traces/systems/system-check.ts'
 
 // Fuzzing
 
-export { type Divergence, type FuzzOptions, type FuzzProgress, type FuzzResult } from '../traces/fuzz/fuzz.ts'
+export type { Divergence, FuzzOptions, FuzzProgress, FuzzResult } from '../traces/fuzz/fuzz.ts'
 export { type ImplementationSpec, type ImplementationStep, implementation } from '../traces/fuzz/implementation.ts'
 export { type FuzzTextOptions, showFuzz } from '../traces/fuzz/show-fuzz.ts'
 export { fuzz } from './clusters/targets.ts'

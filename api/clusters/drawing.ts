@@ -32,9 +32,8 @@ export async function createStepLocator(number: number): Promise<StepLocator> {
   return (simulator) => {
     const { serials } = drawClusterLog(simulator, maxDrawnSteps.text)
     requireStep(number, serials.length, 'the diagram of the replayed run')
-    const { serial, node, atMs, text, received, lost, sent, outputs, state } = simulator.log?.find(
-      (logged) => logged.serial === serials[number - 1],
-    ) as LoggedStep
+    const logged = simulator.log?.find((one) => one.serial === serials[number - 1])
+    const { serial, node, atMs, text, received, lost, sent, outputs, state } = logged as LoggedStep
     const step = { number, node, atMs, text: text || (lost ? 'a message is lost' : 'a message arrives'), message: received ?? lost }
     return { serial, breakpoint: { number, locals: { step, expected: { state, sent, outputs } } } }
   }
