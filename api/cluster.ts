@@ -17,8 +17,6 @@
  * })
  * @module
  */
-import { mkdir, writeFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
 import {
   type ClusterOptions,
   type ClusterProgramOptions,
@@ -26,15 +24,13 @@ import {
   type SharedClusterOptions,
   validateClusterOptions,
 } from '../cluster/options.ts'
-import { ClusterError } from '../cluster/report.ts'
-import { type FailedRun, searchCluster } from '../cluster/search.ts'
+import { searchCluster } from '../cluster/search.ts'
 import { enforceFailOnWarning } from '../core/caveats.ts'
-import { thrownText } from '../core/errors.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import type { MaelstromNode } from '../maelstrom/maelstrom-host.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 import type { DriverNode } from '../traces/drivers/driver-host.ts'
-import { createStepLocator, drawDiagram, drawHtmlReport } from './clusters/drawing.ts'
+import { createClusterError, createStepLocator } from './clusters/drawing.ts'
 import { createHost, type DriverOption, type GivenOptions, type MaelstromOption } from './clusters/host.ts'
 
 export type { ClusterNodeContext, ClusterOptions, ClusterProgramOptions, ClusterResult } from '../cluster/options.ts'
@@ -64,20 +60,8 @@ export async function checkCluster(given: object): Promise<ClusterResult> {
   const host = await createHost(options, listCallerFiles(checkCluster, 1))
   const searchOptions = options.quiet ? options : withPrintedProgress('checkCluster', options)
   const result = await searchCluster(searchOptions, host, locateStep).finally(() => host.close?.())
-  if ('run' in result) throw await createError(result, options.html)
+  if ('run' in result) throw await createClusterError(result, options.html)
   enforceFailOnWarning('checkCluster', result, options)
   if (!options.quiet) console.log(result.summary)
   return result
-}
-
-async function createError(failed: FailedRun, html: string | undefined): Promise<ClusterError> {
-  const diagram = await drawDiagram(failed)
-  if (html === undefined) return new ClusterError(failed, diagram)
-  const note = await mkdir(dirname(html), { recursive: true })
-    .then(async () => writeFile(html, await drawHtmlReport(failed)))
-    .then(
-      () => `The report is in ${html}.`,
-      (error) => `The report could not be written: ${thrownText(error)}`,
-    )
-  return new ClusterError({ ...failed, notes: [...failed.notes, note] }, diagram)
 }

@@ -276,3 +276,8 @@ export function selectNodes({ programs, nodes = 3 }: AnyClusterOptions, call: st
   const expected = programs ? `name programs (${Object.keys(programs).join(', ')}) or their hosts` : `list IDs from 0 to ${nodes - 1}`
   throw badOption(`checkCluster: calls.${call}.nodes must ${expected}, not ${formatValue(selection)}`)
 }
+
+/** Returns the warning of a replay about options that it cannot use, if there are any. */
+export function warnOfUnusedOptions(names: readonly string[]): string[] {
+  return names.length === 0 ? [] : [`These options apply only to checkCluster, and had no effect: ${names.join(', ')}.`]
+}

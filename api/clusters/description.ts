@@ -1,6 +1,11 @@
 /** Recognizes the options of `checkCluster` where a trace or a walk needs a target. */
-import { validateClusterOptions } from '../../cluster/options.ts'
+import { validateClusterOptions, warnOfUnusedOptions } from '../../cluster/options.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
+import { badOption } from '../../core/errors.ts'
+import type { TraceDocument } from '../../traces/document/format.ts'
+import type { DriverCommand } from '../../traces/drivers/driver-process.ts'
+import type { DriverHostOptions } from '../../traces/drivers/driver-host.ts'
+import { raftModelNames } from '../../traces/drivers/raft/constants.ts'
 import { createHost, type GivenOptions } from './host.ts'
 
 /**
@@ -11,4 +16,30 @@ import { createHost, type GivenOptions } from './host.ts'
 export function describeCluster(name: string, options: GivenOptions, callerFiles: readonly string[]): ClusterDescription {
   validateClusterOptions(options)
   return { name, options, createHost: () => createHost(options, callerFiles) }
+}
+
+/**
+ * Returns whether a trace is replayed by a search near it, because it stems from a bundled Raft model and the options have `raft`.
+ * @throws UserError `bad-option` if the options give no way to replay such a trace
+ */
+export function isRaftReplay({ name, options }: ClusterDescription, { model, file, initial }: TraceDocument): boolean {
+  if (file !== undefined || !raftModelNames.includes(model) || !('server[0]' in initial)) return false
+  if (options.raft === undefined && options.see === undefined && !('driver' in options))
+    throw badOption(`${name}: a trace of ${model} needs the state of each node; add raft: (node) => ({ role, term, vote, log, committed })`)
+  return options.raft !== undefined
+}
+
+/**
+ * Returns the driver of options that say nothing about a model, so that the driver's protocol family supplies the calls and properties.
+ * Returns `null` for any other options.
+ */
+export function findFamilyDriver({ options }: ClusterDescription): { readonly command: DriverCommand; readonly warnings: string[] } | null {
+  const { driver, ...others } = options as GivenOptions
+  if (driver === undefined || options.see !== undefined || options.raft !== undefined) return null
+  const { command, cwd, timeoutMs, ...settings } = typeof driver === 'string' ? ({ command: driver } as DriverHostOptions) : driver
+  const unused = [...Object.keys(others), ...Object.keys(settings).map((setting) => `driver.${setting}`)]
+  return {
+    command: { driver: command, ...(cwd !== undefined && { cwd }), ...(timeoutMs !== undefined && { driverTimeoutMs: timeoutMs }) },
+    warnings: warnOfUnusedOptions(unused),
+  }
 }

@@ -15,7 +15,7 @@ import { type GivenOptions, isClusterOptions } from './host.ts'
 type AnyNodesProperty<Result> = (nodes: Untyped, history: readonly CallEvent[], files: Untyped) => Result
 
 /**
- * The options of `checkCluster` for any kind of node, as the target of a model. They must have `see`.
+ * The options of `checkCluster` for any kind of node, as the target of a model. They must have `see` or `raft`.
  * @opaque
  */
 export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eventually' | 'inspect' | 'raft' | 'see'> {
@@ -29,6 +29,7 @@ export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eve
 /**
  * Opens a target, runs a trace on it and closes it, as `counterpoint replay --on` does. On an `implementation` or the options of
  * `checkCluster`, a counterexample that the edited model no longer has is a walk, to which the code conforms or from which it diverges.
+ * A counterexample of a bundled Raft model guides random runs of a cluster whose options have `raft`.
  *
  * @throws UserError `bad-trace` if the trace does not fit the model, `bad-option` if the target does not support it
  * @example
@@ -42,7 +43,11 @@ export async function replayOnTarget(
   options: TargetReplayOptions = {},
 ): Promise<RealRun> {
   const callerFiles = listCallerFiles(replayOnTarget, 1)
-  // The options of a cluster have not become a target yet, so a trace that needs another kind of replay branches off here.
+  if (isClusterOptions(target)) {
+    const [{ describeCluster }, { searchNearTrace }] = await Promise.all([import('./description.ts'), import('./nearby-replay.ts')])
+    const run = await searchNearTrace(describeCluster('the cluster', { ...target }, callerFiles), trace, options)
+    if (run !== null) return run
+  }
   return replayOnOpenedTarget(model, trace, await resolveTarget(model, target, callerFiles), options)
 }
 

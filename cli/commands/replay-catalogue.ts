@@ -1,14 +1,13 @@
 /** `counterpoint replay --on FILE` without a trace: replays the known anomalies of a model on a user's system. */
-import { badOption } from '../../core/errors.ts'
+import type { DefinedSystem } from '../../traces/systems/define-system.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { isViolation, showSystem } from '../../traces/systems/show-system.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
-import { looksLikeFile } from '../loading/default-export.ts'
 import { commandText } from '../output/command-text.ts'
 import { silentProgress } from '../output/progress.ts'
 import { applyFailOnWarning, type WarningFlags } from '../output/warnings.ts'
-import { isSystem, loadTarget, type TargetChoice } from './load-target.ts'
+import type { TargetChoice } from './load-target.ts'
 import { targetOptions, toJsonDocument } from './replay-on.ts'
 
 export interface CatalogueFlags extends TargetChoice, WarningFlags {
@@ -20,11 +19,8 @@ export interface CatalogueFlags extends TargetChoice, WarningFlags {
 }
 
 /** Replays the catalogue of anomalies on the user's system, prints the result, and returns the exit status. */
-export async function replayCatalogue(flags: CatalogueFlags, io: Io): Promise<number> {
-  const { on = '', level, only, skip, schedules, replay } = flags
-  const system = looksLikeFile(on) ? await loadTarget(on, {}, io.cwd) : null
-  if (!isSystem(system))
-    throw badOption("missing required argument 'trace'; give a trace file, or --on with a file that exports the result of defineSystem")
+export async function replayCatalogue(system: DefinedSystem, flags: CatalogueFlags, io: Io): Promise<number> {
+  const { level, only, skip, schedules, replay } = flags
   const { signal, end } = handleInterrupts(io, silentProgress(), 'after this step', true)
   try {
     const { text: _, ...result } = await system.check({

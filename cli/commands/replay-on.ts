@@ -3,7 +3,8 @@
 import { dirname, resolve } from 'node:path'
 import { modelForTrace } from '../../checker/internal.ts'
 import { countBy } from '../../core/collections.ts'
-import { isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { findFamilyDriver, isRaftReplay } from '../../api/clusters/description.ts'
+import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { writeHistory } from '../../histories/formats/write.ts'
@@ -53,6 +54,7 @@ export interface TargetFlags extends TargetChoice, DriverFlags, WarningFlags {
   readonly record?: string
   readonly html?: string
   readonly runs?: number
+  readonly seed?: number
   readonly breakAt?: number
 }
 
@@ -94,7 +96,11 @@ export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, 
   const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
   const driver = process === undefined ? null : new DriverTarget(process, modelForTrace(loaded.model, loaded.trace))
   const found = driver ?? (await loadTarget(on, options, io.cwd))
-  // The options of a cluster have not become a target yet, so a trace that needs another kind of replay branches off here.
+  if (isCluster(found) && (isRaftReplay(found, loaded.trace) || findFamilyDriver(found) !== null)) {
+    const { replayNearTrace } = await import('./replay-cluster.ts')
+    return replayNearTrace(found, loaded, { ...flags, json }, baseIo)
+  }
+  if (flags.seed !== undefined) throw badOption('--seed requires a search near a bundled trace, on a node driver or Raft nodes; remove it')
   const target = isCluster(found) ? createClusterTarget(loaded.model, found) : found
   const replayed = replayLoaded(loaded, !isSystem(target) && target.isImplementation ? adaptTrace : replay)
   const request: TargetReplayRequest = { ...given, replayed }

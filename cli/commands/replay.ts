@@ -20,7 +20,8 @@ import { breakAtOption } from './attach-debugger.ts'
 import { type Command, collect } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
-import { targetChoiceOptions } from './load-target.ts'
+import { looksLikeFile } from '../loading/default-export.ts'
+import { isCluster, isSystem, loadTarget, targetChoiceOptions } from './load-target.ts'
 import type { CatalogueFlags } from './replay-catalogue.ts'
 import type { NodeReplayFlags } from './replay-nodes.ts'
 import { runOnTarget, type TargetFlags } from './replay-on.ts'
@@ -33,9 +34,11 @@ const guidedSearchOptions = ['set', 'property', 'maxStates', 'time', 'memory']
 
 const catalogueOptions = ['only', 'skip', 'schedules', 'replay']
 
+const knownBugOptions = ['model', 'only', 'skip', 'runs', 'seed']
+
 export const defineReplay: Command = (command, io, end) => {
   command
-    .option('--model <model>', 'model name or file (default: the model named in the trace)')
+    .option('--model <model>', 'model name or file (default: that of the trace, or else raft)')
     .option('--json', 'print the result as a single JSON document')
     .option(...failOnWarningOption)
   addOptions(command, targetChoiceOptions)
@@ -47,8 +50,8 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--html <file>', 'write an HTML report that compares the model with the real system')
     .option(...breakAtOption, integerAtLeast(1))
     .optionsGroup('On your own system, without a trace:')
-    .option('--only <anomaly>', 'replay only this anomaly (repeatable)', collect)
-    .option('--skip <anomaly>', 'leave out this anomaly (repeatable)', collect)
+    .option('--only <anomaly>', 'replay only this anomaly or known bug (repeatable)', collect)
+    .option('--skip <anomaly>', 'leave out this anomaly or known bug (repeatable)', collect)
     .option(
       '--schedules <n>',
       'maximum schedules per anomaly, and the number of random ones (default: all, or fewer with servers or files)',
@@ -65,12 +68,7 @@ export const defineReplay: Command = (command, io, end) => {
   addSpecificationOptions(command, 'option')
     .addHelpText('after', help)
     .action(async (file: string | undefined, flags: Flags) => {
-      if (file === undefined) {
-        const others = Object.keys(flags).filter((name) => ![...catalogueOptions, 'on', 'level', 'json', 'failOnWarning'].includes(name))
-        rejectOptions(command, others, 'requires a trace')
-        const { replayCatalogue } = await import('./replay-catalogue.ts')
-        return end(await replayCatalogue(flags, io))
-      }
+      if (file === undefined) return end(await replayWithoutTrace(command, flags, io))
       rejectOptions(command, catalogueOptions, 'cannot be combined with a trace')
       if (flags.on === undefined) rejectOptions(command, ['breakAt'], 'requires --on with an adapter or the options of checkCluster')
       if (flags.breakAt !== undefined) rejectOptions(command, ['runs'], 'cannot be combined with --break-at')
@@ -100,6 +98,8 @@ Examples:
   counterpoint replay trace.json --model ./fixed-model.ts
   counterpoint replay trace.json --on postgres --level 'repeatable read'
   counterpoint replay --on ./my-store.ts
+  counterpoint replay trace.json --on ./raft-nodes.ts --break-at 6
+  counterpoint replay --on ./raft-nodes.ts
   counterpoint replay trace.json --driver 'python3 driver.py' --out real.json
 
 Exit status: 0 the violation no longer occurs, 1 it still occurs, 2 bad usage or
@@ -107,6 +107,36 @@ input, such as a trace that the model does not allow, 3 a witness no longer hold
 On a real system or an implementation driver: 0 prevented or conforms, 1 reproduced,
 3 inconclusive, or a walk diverged from the model.
 On a node driver: 0 prevented or conforms, 1 reproduced, 3 inconclusive.`
+
+/** Replays the known anomalies or bugs on the user's system or nodes, or the run of a replay string. */
+async function replayWithoutTrace(command: Commander, flags: Flags, io: Io): Promise<number> {
+  const { on = '', driver, replay } = flags
+  const acceptOnly = (names: readonly string[], reason: string): void =>
+    rejectOptions(command, Object.keys(flags).filter((name) => ![...names, 'json', 'failOnWarning'].includes(name)), reason)
+  if (driver !== undefined) {
+    acceptOnly([...knownBugOptions, 'driver', 'driverTimeout', 'skipProperty'], 'does not apply to the known bugs on a driver')
+    const { replayKnownBugsOnDriver } = await import('./replay-known-bugs.ts')
+    return withDriver(flags, io, (process) => replayKnownBugsOnDriver(process, flags, io))
+  }
+  const target = looksLikeFile(on) ? await loadTarget(on, {}, io.cwd) : null
+  if (target !== null && isCluster(target) && replay !== undefined) {
+    acceptOnly(['on', 'replay', 'breakAt', 'html'], 'cannot be combined with --replay')
+    const { replayStringOnCluster } = await import('./replay-cluster.ts')
+    return replayStringOnCluster(target, replay, flags, io)
+  }
+  if (target !== null && isCluster(target)) {
+    acceptOnly([...knownBugOptions, 'on'], 'requires a trace')
+    const { replayKnownBugsOnCluster } = await import('./replay-known-bugs.ts')
+    return replayKnownBugsOnCluster(target, flags, io)
+  }
+  acceptOnly([...catalogueOptions, 'on', 'level'], 'requires a trace')
+  if (!isSystem(target))
+    throw badOption(
+      "missing required argument 'trace'; give a trace file, or --on with a file that exports the result of defineSystem or the options of checkCluster",
+    )
+  const { replayCatalogue } = await import('./replay-catalogue.ts')
+  return replayCatalogue(target, flags, io)
+}
 
 /** Starts the driver, and replays the trace in the way that its first line selects. */
 function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {

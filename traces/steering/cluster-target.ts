@@ -2,7 +2,7 @@
 import type { Json, Model, Program, State } from '../../checker/index.ts'
 import type { ClusterObservation } from '../../cluster/model-options.ts'
 import type { NodeHost } from '../../cluster/node-host.ts'
-import type { AnyClusterOptions } from '../../cluster/options.ts'
+import { type AnyClusterOptions, warnOfUnusedOptions } from '../../cluster/options.ts'
 import { listRoles } from '../../cluster/programs/options.ts'
 import { badOption } from '../../core/errors.ts'
 import { sameJson } from '../../core/json.ts'
@@ -70,7 +70,7 @@ export function createClusterTarget(model: Model, description: ClusterDescriptio
         close: async () => host.close?.(),
         warnings: [
           ...(targetOptions.level === undefined ? [] : [`--level has no effect: ${name} has no levels.`]),
-          ...(unused.length === 0 ? [] : [`These options apply only to checkCluster, and had no effect: ${unused.join(', ')}.`]),
+          ...warnOfUnusedOptions(unused),
         ],
       }
     },

@@ -26,16 +26,17 @@ export interface RaftReplay {
 }
 
 /** The default budget. It is counted, so that a verdict does not depend on the machine. */
-const budget = { runs: 500, events: 150_000 } as const
+const budget = { runs: 250, events: 150_000 } as const
 /** The number of runs for which the search goes on looking for the trace's property, once it has seen another violation. */
-const runsAfterOtherViolation = 100
+const runsAfterOtherViolation = 60
 /** The names of the calls that a trace can ask for. */
 const requestNames: readonly string[] = ['write', 'read', 'retry', 'members', 'transfer', 'compact']
 
 /** @param host has the monitor of the option `raft` */
 export function replayOnRaftNodes(trace: TraceDocument, options: AnyClusterOptions, host: NodeHost): Promise<RaftReplay> {
   const script = planRaftScript(trace)
-  return withClusterSearch(options, host, async (search) => {
+  // With a number of runs, a search has no default time limit.
+  return withClusterSearch({ ...options, runs: options.runs ?? budget.runs }, host, async (search) => {
     const obstacle = findObstacle(script, options, host, search)
     return obstacle === null
       ? searchNearTrace(trace, script, options, search)

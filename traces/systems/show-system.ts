@@ -89,7 +89,7 @@ function formatCommands(commands: readonly SystemCommand[]): string[] {
 }
 
 /** Wraps text beside a label that is `indent` columns wide. */
-function layOut(label: StyledText, indent: number, text: string, width: number): readonly StyledText[] {
+export function layOut(label: StyledText, indent: number, text: string, width: number): readonly StyledText[] {
   const lines = wrap([span(visible(text))], { width: Math.max(20, width - indent) })
   return lines.map((line, i) => [...(i === 0 ? label : [span(' '.repeat(indent))]), ...line])
 }

@@ -1,0 +1,175 @@
+/** `counterpoint replay` without a trace, on nodes: replays the counterexample of each known bug of a bundled model, and prints a row for each. */
+import { check, isUserError, type Model } from '../../checker/index.ts'
+import { findFamilyDriver } from '../../api/clusters/description.ts'
+import { replayRaftTrace } from '../../api/clusters/nearby-replay.ts'
+import { type DriverProcess, withDriverProcess } from '../../traces/drivers/driver-process.ts'
+import { raftModelNames } from '../../traces/drivers/raft/constants.ts'
+import { replayInSession } from '../../traces/drivers/replay-driver.ts'
+import { DriverSession } from '../../traces/drivers/session.ts'
+import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
+import { loadBundledModel } from '../loading/load-model.ts'
+import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
+import { withoutReport } from './replay-cluster.ts'
+import { countBy, pick } from '../../core/collections.ts'
+import { badOption } from '../../core/errors.ts'
+import { suggest } from '../../core/names.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
+import type { TraceDocument } from '../../traces/document/format.ts'
+import { layOut } from '../../traces/systems/show-system.ts'
+import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { type CommandOption, commandText } from '../output/command-text.ts'
+import { commandLines } from '../output/next-commands.ts'
+import { verdictMarks } from '../output/summary.ts'
+import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { withProgress } from '../output/with-progress.ts'
+
+export interface KnownBugFlags extends DriverFlags, WarningFlags {
+  readonly model?: string
+  readonly runs?: number
+  readonly seed?: number
+  readonly only?: readonly string[]
+  readonly skip?: readonly string[]
+  readonly json?: boolean
+}
+
+/** The result of replaying one trace. */
+interface KnownBugReplay {
+  readonly verdict: keyof typeof checkVerdicts
+  readonly reason: string
+  /** The property that the nodes violate, if it is not the trace's. */
+  readonly otherProperty?: string | undefined
+  /** The replay string of the violating run, if the nodes are those of `checkCluster`. */
+  readonly replay?: string | undefined
+  readonly warnings: readonly string[]
+}
+
+/** The user's nodes. */
+interface KnownBugTarget {
+  readonly name: string
+  /** The options that select them in a printed command. */
+  readonly options: readonly CommandOption[]
+  replay(trace: TraceDocument, signal: AbortSignal): Promise<KnownBugReplay>
+}
+
+interface KnownBugRow extends KnownBugReplay {
+  readonly name: string
+  /** The property that the bug violates in the model. */
+  readonly property: string | undefined
+}
+
+const checkVerdicts = { reproduced: 'violated', prevented: 'holds', 'not-reached': 'inconclusive' } as const
+
+/** Replays the known bugs of a Raft model on the nodes of a file, or those of any protocol on the node driver that it names. */
+export async function replayKnownBugsOnCluster(cluster: ClusterDescription, flags: KnownBugFlags, io: Io): Promise<number> {
+  const { name } = cluster
+  const driver = findFamilyDriver(cluster)
+  if (driver !== null) return withDriverProcess({ cwd: io.cwd, ...driver.command }, (process) => replayKnownBugsOnDriver(process, flags, io, driver.warnings))
+  const { model = 'raft' } = flags
+  if (cluster.options.raft === undefined)
+    throw badOption(`${name}: the known bugs of Raft need the state of each node; add raft: (node) => ({ role, term, vote, log, committed })`)
+  if (!raftModelNames.includes(model)) throw badOption(`--model ${model}: the nodes of ${name} replay only ${raftModelNames.join(', ')}`)
+  const replay: KnownBugTarget['replay'] = async (trace, signal) => {
+    const { verdict, reason, otherProperty, warnings, run } = await replayRaftTrace(withoutReport(cluster), trace, { ...pick(flags, ['runs', 'seed']), signal })
+    return { verdict: verdict === 'inconclusive' ? 'not-reached' : verdict, reason, otherProperty, replay: run.replay, warnings }
+  }
+  return replayKnownBugs(model, { name, options: [['--on', name]], replay }, flags, io)
+}
+
+/** @param warnings the warnings about the driver's options */
+export function replayKnownBugsOnDriver(process: DriverProcess, flags: KnownBugFlags, io: Io, warnings: readonly string[] = []): Promise<number> {
+  const { model } = flags
+  if (model === undefined) throw badOption("a driver does not name its protocol; add --model, such as --model raft, or give a trace")
+  const session = new DriverSession(process, model)
+  const replay: KnownBugTarget['replay'] = async (trace, signal) => {
+    const options = { ...pick(flags, ['runs', 'seed']), skipProperties: flags.skipProperty ?? [], signal }
+    const { result } = await replayInSession(session, trace, options)
+    const verdict = result.verdict === 'reproduced' || result.verdict === 'prevented' ? result.verdict : 'not-reached'
+    return { verdict, reason: result.reason, otherProperty: result.otherProperty, warnings: [...warnings, ...result.warnings] }
+  }
+  const options = driverOptions({ ...flags, driver: process.options.driver })
+  return replayKnownBugs(model, { name: session.driver.greeting.name, options, replay }, flags, io)
+}
+
+async function replayKnownBugs(modelName: string, target: KnownBugTarget, flags: KnownBugFlags, io: Io): Promise<number> {
+  const { model } = await loadBundledModel(modelName)
+  const names = selectBugs(model, flags)
+  const rows: KnownBugRow[] = []
+  await withProgress(io, flags.json === true, async ({ signal, showProgress }) => {
+    try {
+      for (const name of names) {
+        showProgress(`${rows.length} of ${plural(names.length, 'bug')}: ${name}`)
+        const row = await replayBug(model, name, target, signal)
+        if (signal.aborted) return
+        rows.push(row)
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error
+    }
+  })
+  const isInterrupted = rows.length < names.length
+  const has = (verdict: KnownBugRow['verdict']): boolean => rows.some((row) => row.verdict === verdict)
+  const verdict = has('reproduced') ? 'violated' : has('not-reached') || isInterrupted ? 'inconclusive' : 'holds'
+  const warnings = [...new Set(rows.flatMap((row) => row.warnings))]
+  if (flags.json) {
+    const bugs = rows.map(({ warnings: _, ...row }) => row)
+    io.stdout.write(`${JSON.stringify({ model: model.name, target: target.name, verdict, bugs, warnings }, null, 2)}\n`)
+  } else io.stdout.write(`${formatRows(model, target, rows, verdict, io)}${warningsText(warnings, textOptionsFor(io))}${formatCommands(model, target, rows, flags)}`)
+  return isInterrupted ? exitStatus.interrupted : applyFailOnWarning(exitStatus[verdict], { warnings }, flags, io)
+}
+
+function selectBugs({ name: model, bugs }: Model, { only, skip = [] }: KnownBugFlags): string[] {
+  const all = Object.keys(bugs)
+  const unknown = [...(only ?? []), ...skip].find((name) => !all.includes(name))
+  if (unknown !== undefined) throw badOption(`${model} has no known bug "${unknown}"${suggest(unknown, all)}`)
+  const selected = all.filter((name) => (only?.includes(name) ?? true) && !skip.includes(name))
+  if (selected.length === 0) throw badOption(`no known bug of ${model} is left to replay; skip fewer`)
+  return selected
+}
+
+async function replayBug(model: Model, name: string, target: KnownBugTarget, signal: AbortSignal): Promise<KnownBugRow> {
+  const property = model.bugs[name]?.violates
+  const { violations } = check(model, { bugs: [name], strategy: 'bfs', signal, ...(property !== undefined && { properties: [property] }) })
+  const skip = (reason: string): KnownBugRow => ({ name, property, verdict: 'not-reached', reason, warnings: [] })
+  if (violations[0] === undefined) return skip('the model has no counterexample')
+  try {
+    return { name, property, ...(await target.replay(violations[0].trace, signal)) }
+  } catch (error) {
+    if (isUserError(error) && error.code === 'bad-trace') return skip(error.message)
+    throw error
+  }
+}
+
+function formatRows(model: Model, target: KnownBugTarget, rows: readonly KnownBugRow[], verdict: keyof typeof verdictMarks, io: Io): string {
+  const { width, colour } = textOptionsFor(io)
+  const nameWidth = Math.max(0, ...rows.map(({ name }) => name.length))
+  const table = rows.flatMap((row) => {
+    const { mark, style } = verdictMarks[checkVerdicts[row.verdict]]
+    return layOut([span(`${mark} `, style), span(row.name.padEnd(nameWidth + 2))], nameWidth + 4, describeRow(row), width)
+  })
+  const counts = Object.entries(countBy(rows, (row) => (row.otherProperty === undefined ? row.verdict.replace('-', ' ') : 'led to another violation')))
+  const { mark, style } = verdictMarks[verdict]
+  const caveat = verdict === 'violated' ? '' : '. Each bug was tried only near its counterexample'
+  const total = `${plural(rows.length, 'known bug')}: ${counts.map(([text, count]) => `${count} ${text}`).join(', ') || 'none replayed'}${caveat}`
+  const heading = [span(visible(target.name), 'bold'), span(` · known bugs of ${model.name}`)]
+  return renderLines([heading, [], ...table, [], ...wrap([span(`${mark} `, ['bold', style]), span(total)], { width, indent: 2 })], colour)
+}
+
+function describeRow({ verdict, reason, property, otherProperty }: KnownBugRow): string {
+  if (verdict === 'prevented') return verdict
+  if (verdict === 'not-reached') return `not reached: ${reason.replace(/^not reproduced.*?, but inconclusive: /, '')}`
+  return otherProperty === undefined ? `reproduced: ${property} is violated` : `another violation: ${otherProperty}`
+}
+
+/** Returns the commands that show the first violation in full. */
+function formatCommands(model: Model, target: KnownBugTarget, rows: readonly KnownBugRow[], { runs, seed }: KnownBugFlags): string {
+  const violated = rows.filter(({ verdict }) => verdict === 'reproduced')
+  const row = violated.find(({ otherProperty }) => otherProperty === undefined) ?? violated[0]
+  if (row === undefined) return ''
+  const file = `${row.name}.json`
+  const search: readonly CommandOption[] = [['--bug', row.name], ['--property', row.property], ['--strategy', 'bfs'], ['--out', file]]
+  return commandLines([
+    { what: 'save', command: commandText('check', [model.name], search) },
+    { what: 'replay', command: commandText('replay', [file], [...target.options, ['--runs', runs], ['--seed', seed]]) },
+  ])
+}
