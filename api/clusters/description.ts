@@ -1,11 +1,11 @@
 /** Recognizes the options of `checkCluster` where a trace or a walk needs a target. */
 import { validateClusterOptions, warnOfUnusedOptions } from '../../cluster/options.ts'
-import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { badOption } from '../../core/errors.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
-import type { DriverCommand } from '../../traces/drivers/driver-process.ts'
 import type { DriverHostOptions } from '../../traces/drivers/driver-host.ts'
+import type { DriverCommand } from '../../traces/drivers/driver-process.ts'
 import { raftModelNames } from '../../traces/drivers/raft/constants.ts'
+import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { createHost, type GivenOptions } from './host.ts'
 
 /**

@@ -1,11 +1,11 @@
 /** Draws a failing run of a cluster. The renderers are loaded on demand, since a pass does not need them. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { ClusterError } from '../../cluster/report.ts'
-import { thrownText } from '../../core/errors.ts'
 import type { LoggedStep } from '../../cluster/engine/log.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
+import { ClusterError } from '../../cluster/report.ts'
 import type { FailedRun, StepLocator } from '../../cluster/search.ts'
+import { thrownText } from '../../core/errors.ts'
 import { requireInspector, requireStep } from '../../runtime/breakpoint.ts'
 
 /** Returns the error for a violation, and writes its report if `html` is a path. */

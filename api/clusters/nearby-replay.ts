@@ -2,17 +2,17 @@
 import { warnOfUnusedOptions } from '../../cluster/options.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
 import { type FailedRun, searchCluster } from '../../cluster/search.ts'
+import { enforceFailOnWarning } from '../../core/caveats.ts'
 import { clock } from '../../core/clock.ts'
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
+import { countRule, validateOptions } from '../../core/options.ts'
 import type { Value } from '../../core/value.ts'
 import type { HistoryEvent } from '../../properties/history.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
+import type { TargetReplayOptions } from '../../traces/fuzz/walked-target.ts'
 import type { RealRun } from '../../traces/replay/replayer.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { type RaftReplay, replayOnRaftNodes } from '../../traces/steering/raft-replay.ts'
-import { enforceFailOnWarning } from '../../core/caveats.ts'
-import { countRule, validateOptions } from '../../core/options.ts'
-import type { TargetReplayOptions } from '../../traces/fuzz/walked-target.ts'
 import { findFamilyDriver, isRaftReplay } from './description.ts'
 import { createClusterError, createStepLocator } from './drawing.ts'
 import type { GivenOptions } from './host.ts'
@@ -28,21 +28,29 @@ export interface RaftReplayOutcome extends RaftReplay {
 const planOptions = ['clockSkewMs', 'durationMs', 'replay'] as const
 
 /** Returns the result of `replayOnTarget`, or `null` if the trace is not one that a search replays on these options. */
-export async function searchNearTrace(cluster: ClusterDescription, trace: TraceDocument, options: TargetReplayOptions): Promise<RealRun | null> {
+export async function searchNearTrace(
+  cluster: ClusterDescription,
+  trace: TraceDocument,
+  options: TargetReplayOptions,
+): Promise<RealRun | null> {
   if (isRaftReplay(cluster, trace)) {
-    validateOptions('replayOnTarget', options, { signal: true, breakAt: countRule })
+    validateOptions('replayOnTarget', options as Pick<TargetReplayOptions, 'signal' | 'breakAt'>, { signal: true, breakAt: countRule })
     const { run, warnings } = await replayRaftTrace(cluster, trace, options)
     if (run.verdict === 'prevented') enforceFailOnWarning('replayOnTarget', { warnings }, cluster.options)
     return run
   }
   const driver = findFamilyDriver(cluster)
   if (driver === null) return null
-  validateOptions('replayOnTarget', options, { signal: true })
+  validateOptions('replayOnTarget', options as Pick<TargetReplayOptions, 'signal'>, { signal: true })
   const startedMs = clock.now()
   const { replayOnDriver } = await import('../../traces/drivers/replay-driver.ts')
   const { verdict, ...result } = await replayOnDriver(trace, { ...driver.command, ...options })
   const warnings = [...result.warnings, ...driver.warnings]
-  return createRun(result.driver, trace, startedMs, { ...result, verdict: verdict === 'not-reproduced' ? 'inconclusive' : verdict, warnings })
+  return createRun(result.driver, trace, startedMs, {
+    ...result,
+    verdict: verdict === 'not-reproduced' ? 'inconclusive' : verdict,
+    warnings,
+  })
 }
 
 export async function replayRaftTrace(
@@ -67,7 +75,9 @@ export async function replayRaftTrace(
     if (failed !== undefined && locateStep !== undefined) {
       // A program's modules belong to the sandbox that has loaded them, so the debugged run needs a host of its own.
       const fresh = await createHost()
-      await searchCluster({ ...options, replay: encodePlan(failed.run.simulator.replayPlan) }, fresh, locateStep).finally(() => fresh.close?.())
+      await searchCluster({ ...options, replay: encodePlan(failed.run.simulator.replayPlan) }, fresh, locateStep).finally(() =>
+        fresh.close?.(),
+      )
     }
     const details = { history: listHistory(failed), ...(error && { replay: error.replay, report: error.message }) }
     const run = Object.assign(createRun(name, trace, startedMs, { ...result, warnings }), details)

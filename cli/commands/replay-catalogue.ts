@@ -1,6 +1,7 @@
 /** `counterpoint replay --on FILE` without a trace: replays the known anomalies of a model on a user's system. */
-import type { DefinedSystem } from '../../traces/systems/define-system.ts'
+
 import { shellQuote } from '../../core/text/shell-quote.ts'
+import type { DefinedSystem } from '../../traces/systems/define-system.ts'
 import { isViolation, showSystem } from '../../traces/systems/show-system.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'

@@ -7,10 +7,16 @@ import { runCli } from '../testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-raft-nodes-'))
 const inFolder = (name: string) => join(folder, name)
-const [trace, forgetful, correct, stateless, driverFile] = ['vote.json', 'forgetful.mjs', 'correct.mjs', 'stateless.mjs', 'driver.mjs'].map(inFolder) as [string, string, string, string, string]
+const [trace, forgetful, correct, stateless, driverFile] = ['vote.json', 'forgetful.mjs', 'correct.mjs', 'stateless.mjs', 'driver.mjs'].map(
+  inFolder,
+) as [string, string, string, string, string]
 const driver = `${process.execPath} ${join(import.meta.dirname, '../../examples/drivers/raft/driver.mjs')} vote-not-persisted`
 
-function writeNodes(file: string, switches: string[], extra = 'raft: ({ role, term, vote, log, committed }) => ({ role, term, vote, log, committed })'): void {
+function writeNodes(
+  file: string,
+  switches: string[],
+  extra = 'raft: ({ role, term, vote, log, committed }) => ({ role, term, vote, log, committed })',
+): void {
   writeFileSync(
     file,
     `import { RaftNode } from '${new URL('../../traces/steering/testing/raft-node.mjs', import.meta.url)}'
@@ -43,7 +49,10 @@ describe('replay of a Raft trace on the options of checkCluster', () => {
     expect([status, stdout]).toEqual([1, expect.stringMatching(/crashes[\s\S]*✗ reproduced: electionSafety is violated/)])
     expect(readFileSync(html, 'utf8')).toContain('preVoteResult')
     const replay = /--replay (\S+)/.exec(stdout)?.[1] as string
-    const [again, fixed] = [await runCli(['replay', '--on', forgetful, '--replay', replay, '--json']), await runCli(['replay', '--on', correct, '--replay', replay])]
+    const [again, fixed] = [
+      await runCli(['replay', '--on', forgetful, '--replay', replay, '--json']),
+      await runCli(['replay', '--on', correct, '--replay', replay]),
+    ]
     expect([again.status, JSON.parse(again.stdout)]).toMatchObject([1, { verdict: 'reproduced', property: 'electionSafety', replay }])
     expect([fixed.status, fixed.stdout]).toEqual([3, expect.stringContaining('violates no property any more')])
   })
@@ -75,9 +84,18 @@ describe('replay without a trace', () => {
   const only = (...bugs: string[]) => bugs.flatMap((bug) => ['--only', bug])
 
   it('prints a row for each known bug, and the commands that show a reproduced one', async () => {
-    const { status, stdout } = await runCli(['replay', '--on', forgetful, '--runs', '10', ...only('vote-not-persisted', 'commit-on-half', 'votes-counted-not-voters')])
+    const { status, stdout } = await runCli([
+      'replay',
+      '--on',
+      forgetful,
+      '--runs',
+      '10',
+      ...only('vote-not-persisted', 'commit-on-half', 'votes-counted-not-voters'),
+    ])
     expect(status).toBe(1)
-    expect(stdout).toMatch(/✗ vote-not-persisted +reproduced: electionSafety is violated\n\? votes-counted-not-voters +not reached: the trace needs 5 nodes[\s\S]*✓ commit-on-half +prevented/)
+    expect(stdout).toMatch(
+      /✗ vote-not-persisted +reproduced: electionSafety is violated\n\? votes-counted-not-voters +not reached: the trace needs 5 nodes[\s\S]*✓ commit-on-half +prevented/,
+    )
     expect(stdout).toContain('check raft --bug vote-not-persisted')
   })
 
@@ -88,6 +106,9 @@ describe('replay without a trace', () => {
 
   it('tries the known bugs on a node driver', async () => {
     const { status, stdout } = await runCli(['replay', '--model', 'raft', '--driver', driver, '--json', ...only('vote-not-persisted')])
-    expect([status, JSON.parse(stdout)]).toMatchObject([1, { verdict: 'violated', bugs: [{ name: 'vote-not-persisted', verdict: 'reproduced' }] }])
+    expect([status, JSON.parse(stdout)]).toMatchObject([
+      1,
+      { verdict: 'violated', bugs: [{ name: 'vote-not-persisted', verdict: 'reproduced' }] },
+    ])
   })
 })

@@ -1,4 +1,6 @@
 /** `counterpoint replay --on` with the options of `checkCluster`: searches near a Raft trace, or repeats the run of a replay string. */
+
+import { findFamilyDriver } from '../../api/clusters/description.ts'
 import { createClusterError, createStepLocator, drawHtmlReport } from '../../api/clusters/drawing.ts'
 import { replayRaftTrace } from '../../api/clusters/nearby-replay.ts'
 import { type FailedRun, searchCluster } from '../../cluster/search.ts'
@@ -15,9 +17,8 @@ import { commandLines } from '../output/next-commands.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
-import type { LoadedTrace } from './trace-file.ts'
-import { findFamilyDriver } from '../../api/clusters/description.ts'
 import { attachDebugger } from './attach-debugger.ts'
+import type { LoadedTrace } from './trace-file.ts'
 
 export interface ClusterReplayFlags extends WarningFlags {
   readonly runs?: number
@@ -40,14 +41,22 @@ interface ClusterReplayOutcome {
 const checkVerdicts = { reproduced: 'violated', prevented: 'holds', inconclusive: 'inconclusive' } as const
 
 /** Searches near a bundled model's trace, on Raft nodes or on the node driver that the options name. */
-export async function replayNearTrace(cluster: ClusterDescription, { trace, file }: LoadedTrace, flags: ClusterReplayFlags, io: Io): Promise<number> {
+export async function replayNearTrace(
+  cluster: ClusterDescription,
+  { trace, file }: LoadedTrace,
+  flags: ClusterReplayFlags,
+  io: Io,
+): Promise<number> {
   const driver = findFamilyDriver(cluster)
   if (driver === null)
     return runAndReport(cluster, [['trace', file]], flags, io, (settings) =>
       replayRaftTrace(withoutReport(cluster), trace, { ...pick(flags, ['runs', 'seed', 'breakAt']), ...settings }),
     )
   rejectFlags(flags, ['level', 'target', 'keep', 'breakAt'])
-  const [{ withDriverProcess }, { replayOnNodes }] = await Promise.all([import('../../traces/drivers/driver-process.ts'), import('./replay-nodes.ts')])
+  const [{ withDriverProcess }, { replayOnNodes }] = await Promise.all([
+    import('../../traces/drivers/driver-process.ts'),
+    import('./replay-nodes.ts'),
+  ])
   io.stderr.write(warningsText(driver.warnings, textOptionsFor(io)))
   const status = await withDriverProcess({ cwd: io.cwd, ...driver.command }, (process) =>
     replayOnNodes({ file, trace, process }, { ...flags, driver: driver.command.driver }, io),
@@ -56,13 +65,25 @@ export async function replayNearTrace(cluster: ClusterDescription, { trace, file
 }
 
 /** Repeats the run of a replay string. Changed code may run differently, so a run without a violation is inconclusive. */
-export function replayStringOnCluster({ createHost, ...cluster }: ClusterDescription, replay: string, flags: ClusterReplayFlags, io: Io): Promise<number> {
+export function replayStringOnCluster(
+  { createHost, ...cluster }: ClusterDescription,
+  replay: string,
+  flags: ClusterReplayFlags,
+  io: Io,
+): Promise<number> {
   return runAndReport(cluster, [], flags, io, async (settings) => {
     const locateStep = flags.breakAt === undefined ? undefined : await createStepLocator(flags.breakAt)
     const host = await createHost()
     const result = await searchCluster({ ...cluster.options, ...settings, replay }, host, locateStep).finally(() => host.close?.())
-    if (!('run' in result)) return { verdict: 'inconclusive', reason: 'the run violates no property any more', runs: 1, warnings: result.warnings }
-    return { verdict: 'reproduced', reason: `${result.run.simulator.violation?.property} is violated`, failed: result, runs: 1, warnings: [] }
+    if (!('run' in result))
+      return { verdict: 'inconclusive', reason: 'the run violates no property any more', runs: 1, warnings: result.warnings }
+    return {
+      verdict: 'reproduced',
+      reason: `${result.run.simulator.violation?.property} is violated`,
+      failed: result,
+      runs: 1,
+      warnings: [],
+    }
   })
 }
 
@@ -73,7 +94,8 @@ export function withoutReport({ options: { html: _, ...options }, ...cluster }: 
 
 function rejectFlags(flags: object, names: readonly string[]): void {
   const given = names.find((name) => name in flags)
-  if (given !== undefined) throw badOption(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} does not apply to a replay on these nodes; remove it`)
+  if (given !== undefined)
+    throw badOption(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} does not apply to a replay on these nodes; remove it`)
 }
 
 async function runAndReport(
@@ -99,7 +121,10 @@ async function runAndReport(
   const { property = null, replay = null, message: report = null } = error ?? {}
   const printing = textOptionsFor(io)
   const { mark, style } = verdictMarks[checkVerdicts[verdict]]
-  const headline = wrap([span(`${mark} ${describeVerdict(outcome)}`, ['bold', style]), span(`: ${visible(reason)}`)], { width: printing.width, indent: 2 })
+  const headline = wrap([span(`${mark} ${describeVerdict(outcome)}`, ['bold', style]), span(`: ${visible(reason)}`)], {
+    width: printing.width,
+    indent: 2,
+  })
   io.stdout.write(
     json
       ? `${JSON.stringify({ target: name, verdict, reason, property, otherProperty, runs, replay, report, warnings }, null, 2)}\n`
@@ -107,7 +132,21 @@ async function runAndReport(
   )
   const notes = json ? io.stderr : io.stdout
   if (!json && replay !== null)
-    notes.write(commandLines([{ what: 'debug', command: `${commandText('replay', [], [['--on', name], ['--replay', replay]])} --break-at STEP` }]))
+    notes.write(
+      commandLines([
+        {
+          what: 'debug',
+          command: `${commandText(
+            'replay',
+            [],
+            [
+              ['--on', name],
+              ['--replay', replay],
+            ],
+          )} --break-at STEP`,
+        },
+      ]),
+    )
   if (html !== undefined && failed === undefined) notes.write(`no counterexample, so nothing was written to ${shellQuote(html)}\n`)
   if (html !== undefined && failed !== undefined) {
     saveText(await drawHtmlReport(failed), html, io, '--html')

@@ -1,28 +1,29 @@
 /** `counterpoint replay` without a trace, on nodes: replays the counterexample of each known bug of a bundled model, and prints a row for each. */
-import { check, isUserError, type Model } from '../../checker/index.ts'
+
 import { findFamilyDriver } from '../../api/clusters/description.ts'
 import { replayRaftTrace } from '../../api/clusters/nearby-replay.ts'
-import { type DriverProcess, withDriverProcess } from '../../traces/drivers/driver-process.ts'
-import { raftModelNames } from '../../traces/drivers/raft/constants.ts'
-import { replayInSession } from '../../traces/drivers/replay-driver.ts'
-import { DriverSession } from '../../traces/drivers/session.ts'
-import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
-import { loadBundledModel } from '../loading/load-model.ts'
-import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
-import { withoutReport } from './replay-cluster.ts'
+import { check, isUserError, type Model } from '../../checker/index.ts'
 import { countBy, pick } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
+import { type DriverProcess, withDriverProcess } from '../../traces/drivers/driver-process.ts'
+import { raftModelNames } from '../../traces/drivers/raft/constants.ts'
+import { replayInSession } from '../../traces/drivers/replay-driver.ts'
+import { DriverSession } from '../../traces/drivers/session.ts'
+import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { layOut } from '../../traces/systems/show-system.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { loadBundledModel } from '../loading/load-model.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
 import { commandLines } from '../output/next-commands.ts'
+import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
+import { withoutReport } from './replay-cluster.ts'
 
 export interface KnownBugFlags extends DriverFlags, WarningFlags {
   readonly model?: string
@@ -64,26 +65,37 @@ const checkVerdicts = { reproduced: 'violated', prevented: 'holds', 'not-reached
 export async function replayKnownBugsOnCluster(cluster: ClusterDescription, flags: KnownBugFlags, io: Io): Promise<number> {
   const { name } = cluster
   const driver = findFamilyDriver(cluster)
-  if (driver !== null) return withDriverProcess({ cwd: io.cwd, ...driver.command }, (process) => replayKnownBugsOnDriver(process, flags, io, driver.warnings))
+  if (driver !== null)
+    return withDriverProcess({ cwd: io.cwd, ...driver.command }, (process) => replayKnownBugsOnDriver(process, flags, io, driver.warnings))
   const { model = 'raft' } = flags
   if (cluster.options.raft === undefined)
-    throw badOption(`${name}: the known bugs of Raft need the state of each node; add raft: (node) => ({ role, term, vote, log, committed })`)
+    throw badOption(
+      `${name}: the known bugs of Raft need the state of each node; add raft: (node) => ({ role, term, vote, log, committed })`,
+    )
   if (!raftModelNames.includes(model)) throw badOption(`--model ${model}: the nodes of ${name} replay only ${raftModelNames.join(', ')}`)
   const replay: KnownBugTarget['replay'] = async (trace, signal) => {
-    const { verdict, reason, otherProperty, warnings, run } = await replayRaftTrace(withoutReport(cluster), trace, { ...pick(flags, ['runs', 'seed']), signal })
+    const { verdict, reason, otherProperty, warnings, run } = await replayRaftTrace(withoutReport(cluster), trace, {
+      ...pick(flags, ['runs', 'seed']),
+      signal,
+    })
     return { verdict: verdict === 'inconclusive' ? 'not-reached' : verdict, reason, otherProperty, replay: run.replay, warnings }
   }
   return replayKnownBugs(model, { name, options: [['--on', name]], replay }, flags, io)
 }
 
 /** @param warnings the warnings about the driver's options */
-export function replayKnownBugsOnDriver(process: DriverProcess, flags: KnownBugFlags, io: Io, warnings: readonly string[] = []): Promise<number> {
+export function replayKnownBugsOnDriver(
+  process: DriverProcess,
+  flags: KnownBugFlags,
+  io: Io,
+  warnings: readonly string[] = [],
+): Promise<number> {
   const { model } = flags
-  if (model === undefined) throw badOption("a driver does not name its protocol; add --model, such as --model raft, or give a trace")
+  if (model === undefined) throw badOption('a driver does not name its protocol; add --model, such as --model raft, or give a trace')
   const session = new DriverSession(process, model)
   const replay: KnownBugTarget['replay'] = async (trace, signal) => {
     const options = { ...pick(flags, ['runs', 'seed']), skipProperties: flags.skipProperty ?? [], signal }
-    const { result } = await replayInSession(session, trace, options)
+    const { result } = await replayInSession(session, trace, options, check)
     const verdict = result.verdict === 'reproduced' || result.verdict === 'prevented' ? result.verdict : 'not-reached'
     return { verdict, reason: result.reason, otherProperty: result.otherProperty, warnings: [...warnings, ...result.warnings] }
   }
@@ -114,7 +126,10 @@ async function replayKnownBugs(modelName: string, target: KnownBugTarget, flags:
   if (flags.json) {
     const bugs = rows.map(({ warnings: _, ...row }) => row)
     io.stdout.write(`${JSON.stringify({ model: model.name, target: target.name, verdict, bugs, warnings }, null, 2)}\n`)
-  } else io.stdout.write(`${formatRows(model, target, rows, verdict, io)}${warningsText(warnings, textOptionsFor(io))}${formatCommands(model, target, rows, flags)}`)
+  } else
+    io.stdout.write(
+      `${formatRows(model, target, rows, verdict, io)}${warningsText(warnings, textOptionsFor(io))}${formatCommands(model, target, rows, flags)}`,
+    )
   return isInterrupted ? exitStatus.interrupted : applyFailOnWarning(exitStatus[verdict], { warnings }, flags, io)
 }
 
@@ -140,14 +155,22 @@ async function replayBug(model: Model, name: string, target: KnownBugTarget, sig
   }
 }
 
-function formatRows(model: Model, target: KnownBugTarget, rows: readonly KnownBugRow[], verdict: keyof typeof verdictMarks, io: Io): string {
+function formatRows(
+  model: Model,
+  target: KnownBugTarget,
+  rows: readonly KnownBugRow[],
+  verdict: keyof typeof verdictMarks,
+  io: Io,
+): string {
   const { width, colour } = textOptionsFor(io)
   const nameWidth = Math.max(0, ...rows.map(({ name }) => name.length))
   const table = rows.flatMap((row) => {
     const { mark, style } = verdictMarks[checkVerdicts[row.verdict]]
     return layOut([span(`${mark} `, style), span(row.name.padEnd(nameWidth + 2))], nameWidth + 4, describeRow(row), width)
   })
-  const counts = Object.entries(countBy(rows, (row) => (row.otherProperty === undefined ? row.verdict.replace('-', ' ') : 'led to another violation')))
+  const counts = Object.entries(
+    countBy(rows, (row) => (row.otherProperty === undefined ? row.verdict.replace('-', ' ') : 'led to another violation')),
+  )
   const { mark, style } = verdictMarks[verdict]
   const caveat = verdict === 'violated' ? '' : '. Each bug was tried only near its counterexample'
   const total = `${plural(rows.length, 'known bug')}: ${counts.map(([text, count]) => `${count} ${text}`).join(', ') || 'none replayed'}${caveat}`
@@ -167,7 +190,12 @@ function formatCommands(model: Model, target: KnownBugTarget, rows: readonly Kno
   const row = violated.find(({ otherProperty }) => otherProperty === undefined) ?? violated[0]
   if (row === undefined) return ''
   const file = `${row.name}.json`
-  const search: readonly CommandOption[] = [['--bug', row.name], ['--property', row.property], ['--strategy', 'bfs'], ['--out', file]]
+  const search: readonly CommandOption[] = [
+    ['--bug', row.name],
+    ['--property', row.property],
+    ['--strategy', 'bfs'],
+    ['--out', file],
+  ]
   return commandLines([
     { what: 'save', command: commandText('check', [model.name], search) },
     { what: 'replay', command: commandText('replay', [file], [...target.options, ['--runs', runs], ['--seed', seed]]) },

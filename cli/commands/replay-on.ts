@@ -1,9 +1,9 @@
 /** `counterpoint replay --on`, or with an implementation driver: executes the steps of a trace on a real system. */
 
 import { dirname, resolve } from 'node:path'
+import { findFamilyDriver, isRaftReplay } from '../../api/clusters/description.ts'
 import { modelForTrace } from '../../checker/internal.ts'
 import { countBy } from '../../core/collections.ts'
-import { findFamilyDriver, isRaftReplay } from '../../api/clusters/description.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -100,6 +100,7 @@ export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, 
     const { replayNearTrace } = await import('./replay-cluster.ts')
     return replayNearTrace(found, loaded, { ...flags, json }, baseIo)
   }
+  if (breakAt !== undefined && flags.runs !== undefined) throw badOption('--runs cannot be combined with --break-at; remove it')
   if (flags.seed !== undefined) throw badOption('--seed requires a search near a bundled trace, on a node driver or Raft nodes; remove it')
   const target = isCluster(found) ? createClusterTarget(loaded.model, found) : found
   const replayed = replayLoaded(loaded, !isSystem(target) && target.isImplementation ? adaptTrace : replay)

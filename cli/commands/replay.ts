@@ -12,6 +12,7 @@ import { describeFinding } from '../../traces/document/replay.ts'
 import { findDriverKind } from '../../traces/drivers/driver-kind.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import { looksLikeFile } from '../loading/default-export.ts'
 import { addOptions } from '../options.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { failOnWarningOption } from '../output/warnings.ts'
@@ -20,7 +21,6 @@ import { breakAtOption } from './attach-debugger.ts'
 import { type Command, collect } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
 import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
-import { looksLikeFile } from '../loading/default-export.ts'
 import { isCluster, isSystem, loadTarget, targetChoiceOptions } from './load-target.ts'
 import type { CatalogueFlags } from './replay-catalogue.ts'
 import type { NodeReplayFlags } from './replay-nodes.ts'
@@ -43,7 +43,8 @@ export const defineReplay: Command = (command, io, end) => {
     .option(...failOnWarningOption)
   addOptions(command, targetChoiceOptions)
     .optionsGroup('On a real system:')
-    .option('--runs <n>', 'number of runs, each from the initial state (default: 1)', integerAtLeast(1))
+    .option('--runs <n>', 'number of runs, each from the initial state (default: 1, or more in a search near the trace)', integerAtLeast(1))
+    .option('--seed <n>', 'seed of a search near the trace (default: 1)', integerAtLeast(0))
     .option('--keep', "do not delete the objects that the run creates, or the private server's data directory")
     .option('--out <file>', 'save the client history for `verify` (.edn or .json); with a node driver, save the counterexample')
     .option('--record <file>', 'save the trace with the observed outcome of every step, for `show` and `replay`')
@@ -71,14 +72,13 @@ export const defineReplay: Command = (command, io, end) => {
       if (file === undefined) return end(await replayWithoutTrace(command, flags, io))
       rejectOptions(command, catalogueOptions, 'cannot be combined with a trace')
       if (flags.on === undefined) rejectOptions(command, ['breakAt'], 'requires --on with an adapter or the options of checkCluster')
-      if (flags.breakAt !== undefined) rejectOptions(command, ['runs'], 'cannot be combined with --break-at')
       if (flags.driver !== undefined) return end(await replayWithDriver(command, file, flags, io))
       rejectOptions(command, guidedSearchOptions, 'requires a node driver (--driver)')
       const loaded = await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model)
       const printing = textOptionsFor(io)
       if (flags.on !== undefined) return end(await runOnTarget({ loaded, flags, json: flags.json === true }, printing, io))
       const replayed = replayLoaded(loaded)
-      const targetOnlyFlag = (['level', 'target', 'runs', 'keep', 'out', 'record', 'html'] as const).find(
+      const targetOnlyFlag = (['level', 'target', 'runs', 'seed', 'keep', 'out', 'record', 'html'] as const).find(
         (name) => flags[name] !== undefined,
       )
       if (targetOnlyFlag !== undefined)
@@ -112,7 +112,11 @@ On a node driver: 0 prevented or conforms, 1 reproduced, 3 inconclusive.`
 async function replayWithoutTrace(command: Commander, flags: Flags, io: Io): Promise<number> {
   const { on = '', driver, replay } = flags
   const acceptOnly = (names: readonly string[], reason: string): void =>
-    rejectOptions(command, Object.keys(flags).filter((name) => ![...names, 'json', 'failOnWarning'].includes(name)), reason)
+    rejectOptions(
+      command,
+      Object.keys(flags).filter((name) => ![...names, 'json', 'failOnWarning'].includes(name)),
+      reason,
+    )
   if (driver !== undefined) {
     acceptOnly([...knownBugOptions, 'driver', 'driverTimeout', 'skipProperty'], 'does not apply to the known bugs on a driver')
     const { replayKnownBugsOnDriver } = await import('./replay-known-bugs.ts')

@@ -3,7 +3,11 @@ import { checkBriefly, findFailure } from '../../cluster/testing/check.ts'
 import { describeRaftObjects } from './testing/raft-clusters.ts'
 
 const correct = describeRaftObjects('no-op')
-const withState = (changes: object) => ({ ...correct, runs: 1, raft: (node: unknown) => ({ ...correct.raft?.(node), ...changes }) as never })
+const withState = (changes: object) => ({
+  ...correct,
+  runs: 1,
+  raft: (node: unknown) => ({ ...correct.raft?.(node), ...changes }) as never,
+})
 
 describe('checkCluster with the option raft', { tags: 'slow' }, () => {
   it('passes a correct library, and lists the properties that it has tested', async () => {
@@ -33,7 +37,7 @@ describe('checkCluster with the option raft', { tags: 'slow' }, () => {
     [withState({ log: [{ term: 1 }] }), /log\.0: expected an entry of the form \[term, value\]/],
     [withState({ committed: 1 }), /committed exceeds the log/],
     [{ ...correct, raft: (async () => ({})) as never }, /raft returned a promise/],
-    [{ ...correct, raft: (node: never) => node['missing']['role'] }, /raft throws for node 0: .*return null while/],
+    [{ ...correct, raft: () => Reflect.get(undefined as never, 'role') }, /raft throws for node 0: .*return null while/],
     [{ ...correct, skipProperties: ['electionSafty'] }, /unknown "electionSafty".*electionSafety/],
   ])('rejects a malformed description (%#)', async (options, message) => {
     await expect(checkBriefly(options)).rejects.toThrow(message)

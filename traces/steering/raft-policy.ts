@@ -42,6 +42,8 @@ class RaftPolicy {
   readonly #script: RaftScript
   readonly #random: RandomStream
   readonly #kinds: Map<HeldMessage, MessageKind> = new Map()
+  /** For each campaign that has begun early, the candidate's term before it, and the results of its pre-votes. */
+  readonly #earlyCampaigns: Map<RaftPhase, { readonly term: number; readonly results: readonly HeldMessage[] }> = new Map()
   /** The nodes that play each server of the trace. The first acts, and any others add their votes and copies in a larger cluster. */
   readonly #players: number[][]
   /** The probability of each departure from the trace, such as another message or an added write. */
@@ -96,13 +98,18 @@ class RaftPolicy {
     return missed
   }
 
-  /** A timeout commutes with the steps of other servers in the model, but not in a library with pre-votes, so it may come earlier. */
+  /**
+   * A timeout commutes with the steps of other servers in the model, but not in a library with pre-votes, so it may come earlier. A
+   * campaign that is listed twice collects its pre-votes early, but asks for votes at its own time. Only then can its requests reach a
+   * node that restarts in between, since that closes the node's connections.
+   */
   #moveTimeouts(): RaftPhase[] {
     const phases: RaftPhase[] = []
     for (const phase of this.#script.phases) {
       const involves = (other: RaftPhase): boolean => other.node === phase.node || ('peer' in other && other.peer === phase.node)
-      const moves = phase.kind === 'campaign' && this.#random.chance(0.4)
-      phases.splice(moves ? phases.findLastIndex(involves) + 1 : phases.length, 0, phase)
+      const moves = phase.kind === 'campaign' && this.#random.chance(0.5)
+      if (moves) phases.splice(phases.findLastIndex(involves) + 1, 0, phase)
+      if (!moves || this.#random.chance(0.5)) phases.push(phase)
     }
     return phases
   }
@@ -122,7 +129,10 @@ class RaftPolicy {
     const node = this.#playerOf(phase.node)
     if (phase.kind === 'campaign') {
       const voters = later.flatMap((other) => (other.kind === 'vote' && other.node === phase.node ? this.#playersOf(other.peer) : []))
-      return this.#campaign(node, [...voters, ...this.#cluster.servers])
+      if (later.includes(phase)) return this.#collectPreVotes(phase, node)
+      const { term = this.#termOf(node), results = [] } = this.#earlyCampaigns.get(phase) ?? {}
+      for (const result of results) if (!this.#standsAfter(node, term)) await this.#deliver(result)
+      return this.#standsAfter(node, term) || this.#campaign(node, [...voters, ...this.#cluster.servers])
     }
     if (phase.kind === 'restart') {
       for (const player of this.#playersOf(phase.node)) await this.#restart(player)
@@ -155,12 +165,7 @@ class RaftPolicy {
     for (let round = 0; round < 2; round++) {
       for (let count = random.pick([0, 0, 2, 6]); count > 0 && this.#cluster.pending.length > 0; count--)
         await this.#deliver(random.pick(this.#cluster.pending))
-      const majority = sortBy(
-        servers.map((node) => [random.next(), node] as const),
-        ([rank]) => rank,
-      )
-        .map(([, node]) => node)
-        .slice(0, Math.floor(servers.length / 2) + 1)
+      const majority = this.#shuffle(servers).slice(0, Math.floor(servers.length / 2) + 1)
       const [leader] = majority as [number]
       await this.#elect(leader, majority)
       if (this.#leads(leader) && random.chance(0.6)) await this.#write(leader)
@@ -168,18 +173,20 @@ class RaftPolicy {
     }
   }
 
-  /** Makes a node stand for a new term, and returns whether it does. A library with pre-votes gets them from `voters`, in that order. */
+  /** Makes a node stand for a new term, and returns whether it does. A library with pre-votes gets them from `voters`, usually in that order. */
   async #campaign(node: number, voters: readonly number[]): Promise<boolean> {
     if (this.#leads(node)) {
       if (!this.#cluster.faults.includes('crash')) return false
       await this.#restart(node)
     }
-    if (this.#clearsChannels) await this.#dropOrdered((message) => [message.from, message.to].includes(node), 'append')
+    const isObsolete = (message: HeldMessage): boolean => this.#kinds.get(message) === 'append' || this.#random.chance(0.3)
+    if (this.#clearsChannels) await this.#dropOrdered((message) => [message.from, message.to].includes(node) && isObsolete(message))
+    const preVoters = new Set(this.#random.chance(0.3) ? this.#shuffle(voters) : voters)
     const term = this.#termOf(node)
-    const hasBegun = (): boolean => this.#termOf(node) > term && this.#roleOf(node) !== 'follower'
+    const hasBegun = (): boolean => this.#standsAfter(node, term)
     for (let timeouts = 0; timeouts < maxTimeouts && !hasBegun(); timeouts++) {
       const sent = await this.#classify(await this.#cluster.advance(node))
-      for (const voter of new Set(voters)) {
+      for (const voter of preVoters) {
         const request = sent.findLast(({ to }) => to === voter)
         if (request === undefined || hasBegun()) continue
         // With pre-votes, a timeout costs a voter nothing but its lease.
@@ -190,6 +197,21 @@ class RaftPolicy {
       }
     }
     return hasBegun()
+  }
+
+  /** Lets a node time out, and leaves the results of any pre-votes in flight. */
+  async #collectPreVotes(phase: RaftPhase, node: number): Promise<true> {
+    const term = this.#termOf(node)
+    const results: HeldMessage[] = []
+    this.#earlyCampaigns.set(phase, { term, results })
+    for (const request of await this.#classify(await this.#cluster.advance(node)))
+      if (!this.#standsAfter(node, term) && !this.#leads(node)) results.push(...(await this.#deliver(request)))
+    return true
+  }
+
+  /** Returns whether a node is a candidate or leader in a later term than `term`. */
+  #standsAfter(node: number, term: number): boolean {
+    return this.#termOf(node) > term && this.#roleOf(node) !== 'follower'
   }
 
   async #askForVote(candidate: number, voter: number, isOutdated = false): Promise<boolean> {
@@ -294,10 +316,9 @@ class RaftPolicy {
     return this.#deliver(message, overlaps)
   }
 
-  async #dropOrdered(matches: (message: HeldMessage) => boolean, kind?: MessageKind): Promise<void> {
+  async #dropOrdered(matches: (message: HeldMessage) => boolean): Promise<void> {
     for (const message of [...this.#cluster.pending])
-      if (message.channel !== undefined && matches(message) && (kind === undefined || this.#kinds.get(message) === kind))
-        await this.#classify(await this.#cluster.drop(message))
+      if (message.channel !== undefined && matches(message)) await this.#classify(await this.#cluster.drop(message))
   }
 
   async #deliver(message: HeldMessage, overlaps = false): Promise<HeldMessage[]> {
@@ -334,6 +355,11 @@ class RaftPolicy {
 
   #listMessages(from: number, to: number, kind: MessageKind): HeldMessage[] {
     return this.#cluster.pending.filter((message) => message.from === from && message.to === to && this.#kinds.get(message) === kind)
+  }
+
+  #shuffle(nodes: readonly number[]): number[] {
+    const ranks = new Map(nodes.map((node) => [node, this.#random.next()]))
+    return sortBy(nodes, (node) => ranks.get(node) as number)
   }
 
   #playersOf(server: number): readonly number[] {

@@ -14,19 +14,22 @@ const replayBug = (bug: string, nodes: Parameters<typeof replayOnTarget>[2]) => 
 const sizeFor = (bug: string) => ({ nodes: bug === 'votes-counted-not-voters' ? 5 : 3 })
 const bugs = Object.keys(raft.bugs)
 
-describe.each([[[]], [['pre-vote', 'no-op', 'lease']], [['ticks', 'lazy-replication', 'no-op']]])('a library with the features %j', (features) => {
-  it.each(bugs)('violates the property of %s if it has that bug', async (bug) => {
-    const run = await replayBug(bug, { ...describeRaftObjects(...features, bug), ...sizeFor(bug) })
-    expect([run.verdict, run.otherProperty]).toEqual(['reproduced', undefined])
-  })
+describe.each([[[]], [['pre-vote', 'no-op', 'lease']], [['ticks', 'lazy-replication', 'no-op']]])(
+  'a library with the features %j',
+  (features) => {
+    it.each(bugs)('violates the property of %s if it has that bug', async (bug) => {
+      const run = await replayBug(bug, { ...describeRaftObjects(...features, bug), ...sizeFor(bug) })
+      expect([run.verdict, run.otherProperty]).toEqual(['reproduced', undefined])
+    })
 
-  it('prevents a lost vote and Figure 8 if it is correct', async () => {
-    for (const bug of ['vote-not-persisted', 'commit-earlier-term']) {
-      const { verdict, reason, warnings } = await replayBug(bug, { ...describeRaftObjects(...features), runs: 30 })
-      expect([verdict, warnings], reason).toEqual(['prevented', undefined])
-    }
-  })
-})
+    it('prevents a lost vote and Figure 8 if it is correct', async () => {
+      for (const bug of ['vote-not-persisted', 'commit-earlier-term']) {
+        const { verdict, reason, warnings } = await replayBug(bug, { ...describeRaftObjects(...features), runs: 30 })
+        expect([verdict, warnings], reason).toEqual(['prevented', undefined])
+      }
+    })
+  },
+)
 
 describe('a replay of a Raft trace', () => {
   it('adds writes, so that it finds a vote for a shorter log of the same term', async () => {
@@ -47,28 +50,47 @@ describe('a replay of a Raft trace', () => {
   })
 
   it.each(['tcp', 'http'] as const)('runs unmodified programs with a file and %s', async (transport) => {
-    const replayOn = (...switches: string[]) => replayBug('vote-not-persisted', { ...describeRaftPrograms(transport, 'pre-vote', ...switches), runs: 20 })
+    const replayOn = (...switches: string[]) =>
+      replayBug('vote-not-persisted', { ...describeRaftPrograms(transport, 'pre-vote', ...switches), runs: 20 })
     expect([(await replayOn('vote-not-persisted')).verdict, (await replayOn()).verdict]).toEqual(['reproduced', 'prevented'])
   })
 
   it("names a violation of another property than the trace's", async () => {
     const run = await replayBug('vote-not-persisted', { ...describeRaftObjects('commit-on-half'), runs: 20 })
-    expect([run.verdict, run.otherProperty]).toEqual(['reproduced', expect.stringMatching(/^(leaderCompleteness|stateMachineSafety|committedStays)$/)])
+    expect([run.verdict, run.otherProperty]).toEqual([
+      'reproduced',
+      expect.stringMatching(/^(leaderCompleteness|stateMachineSafety|committedStays)$/),
+    ])
   })
 
   it("checks the options' eventually once the steering has ended", async () => {
-    const run = await replayBug('vote-not-persisted', { ...describeRaftObjects(), runs: 20, settleMs: 1000, eventually: { never: () => false } })
+    const run = await replayBug('vote-not-persisted', {
+      ...describeRaftObjects(),
+      runs: 20,
+      settleMs: 1000,
+      eventually: { never: () => false },
+    })
     expect(run.otherProperty).toBe('never')
   })
 
   const correct = describeRaftObjects()
   it.each([
-    ['messages never arrive', 'commit-on-half', { start: (context: never) => correct.start({ ...(context as object), onMessage: () => {} } as never) }, /no run reached step 4.*no leader was elected at all/],
+    [
+      'messages never arrive',
+      'commit-on-half',
+      { start: (context: never) => correct.start({ ...(context as object), onMessage: () => {} } as never) },
+      /no run reached step 4.*no leader was elected at all/,
+    ],
     ['the cluster is too small', 'votes-counted-not-voters', {}, /needs 5 nodes, but the cluster has 3/],
     ['no call writes', 'commit-on-half', { calls: {} }, /needs the call write/],
     ['nodes may not crash', 'vote-not-persisted', { faults: ['drop'] }, /allow no crash/],
     ['its property is skipped', 'vote-not-persisted', { skipProperties: ['electionSafety'] }, /electionSafety.*was not tested/],
-    ['no entry is shown as committed', 'commit-on-half', { raft: (node: unknown) => ({ ...correct.raft?.(node), committed: 0 }) }, /no entry was committed/],
+    [
+      'no entry is shown as committed',
+      'commit-on-half',
+      { raft: (node: unknown) => ({ ...correct.raft?.(node), committed: 0 }) },
+      /no entry was committed/,
+    ],
   ])('is inconclusive if %s', async (_, bug, changes, reason) => {
     const run = await replayBug(bug, { ...correct, runs: 10, ...changes } as never)
     expect([run.verdict, run.reason]).toEqual(['inconclusive', expect.stringMatching(reason)])

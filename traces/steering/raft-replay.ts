@@ -87,7 +87,7 @@ async function searchNearTrace(
   while (hasBudget() && !(runs > 0 && search.isOverdue)) {
     const index = runs++
     const random = new RandomStream(seed, index)
-    const plan = { seed: random.below(2 ** 31), nodes: search.size, latencyMs, quietMs: 100 * latencyMs, steps: [], focus: trace.property }
+    const plan = { seed: random.below(2 ** 31), nodes: search.size, latencyMs, quietMs: 100 * latencyMs, steps: [], schedule: [], focus: trace.property }
     const { simulator } = await search.steerRun(index, plan, async (steering, run) => {
       await steering.start()
       const missed = await steerRaft(createCluster(steering, run.monitor as RaftRun, options, search), script, random)
