@@ -178,10 +178,11 @@ function formatRows(
   return renderLines([heading, [], ...table, [], ...wrap([span(`${mark} `, ['bold', style]), span(total)], { width, indent: 2 })], colour)
 }
 
-function describeRow({ verdict, reason, property, otherProperty }: KnownBugRow): string {
+function describeRow({ verdict, reason, property, otherProperty, replay }: KnownBugRow): string {
   if (verdict === 'prevented') return verdict
   if (verdict === 'not-reached') return `not reached: ${reason.replace(/^not reproduced.*?, but inconclusive: /, '')}`
-  return otherProperty === undefined ? `reproduced: ${property} is violated` : `another violation: ${otherProperty}`
+  if (otherProperty !== undefined) return `another violation: ${otherProperty}`
+  return `reproduced: ${replay === undefined ? `${property} is violated` : reason.split(':')[0]}`
 }
 
 /** Returns the commands that show the first violation in full. */

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { checkCluster } from '../../api/cluster.ts'
 import { replayOnTarget } from '../../api/drivers.ts'
 import { check, type Model } from '../../checker/index.ts'
+import { decodePlan } from '../../cluster/replay-string.ts'
 import { memoize } from '../../core/collections.ts'
 import { raft, raftClients } from '../../models/index.ts'
 import type { TraceDocument } from '../document/format.ts'
@@ -40,7 +41,8 @@ describe('a replay of a Raft trace', () => {
   it('shrinks a find to the length of the trace, and gives it a replay string', async () => {
     const nodes = describeRaftObjects('vote-not-persisted')
     const { reason, replay = '', report } = await replayBug('vote-not-persisted', nodes)
-    expect(reason).toMatch(/after 7 steps: nodes \d and \d both lead term 1/)
+    expect(reason).toMatch(/^electionSafety is violated: nodes \d and \d both lead term 1/)
+    expect(decodePlan(replay).schedule).toHaveLength(traceOf('vote-not-persisted').steps.length)
     await expect(checkCluster({ ...nodes, replay, quiet: true })).rejects.toMatchObject({ message: report })
   })
 
@@ -61,6 +63,11 @@ describe('a replay of a Raft trace', () => {
       'reproduced',
       expect.stringMatching(/^(leaderCompleteness|stateMachineSafety|committedStays)$/),
     ])
+  })
+
+  it('says if a violation needs a restart that the trace lacks', async () => {
+    const { reason } = await replayBug('votes-kept-across-terms', describeRaftObjects('term-not-persisted'))
+    expect(reason).toMatch(/^electionSafety is violated after a restart that the trace lacks/)
   })
 
   it("checks the options' eventually once the steering has ended", async () => {

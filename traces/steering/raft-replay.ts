@@ -87,7 +87,15 @@ async function searchNearTrace(
   while (hasBudget() && !(runs > 0 && search.isOverdue)) {
     const index = runs++
     const random = new RandomStream(seed, index)
-    const plan = { seed: random.below(2 ** 31), nodes: search.size, latencyMs, quietMs: 100 * latencyMs, steps: [], schedule: [], focus: trace.property }
+    const plan = {
+      seed: random.below(2 ** 31),
+      nodes: search.size,
+      latencyMs,
+      quietMs: 100 * latencyMs,
+      steps: [],
+      schedule: [],
+      focus: trace.property,
+    }
     const { simulator } = await search.steerRun(index, plan, async (steering, run) => {
       await steering.start()
       const missed = await steerRaft(createCluster(steering, run.monitor as RaftRun, options, search), script, random)
@@ -121,7 +129,9 @@ function describeFailure(trace: TraceDocument, failed: FailedRun, runs: number):
   const { property = '', message } = violation ?? {}
   const isOther = property !== trace.property && trace.kind !== 'path' && trace.kind !== 'sometimes'
   const contrast = isOther ? ` (the trace violates ${trace.property})` : ''
-  const reason = `${property} is violated after ${plural(schedule.length, 'step')}${contrast}${message ? `: ${message}` : ''}`
+  // Such a run is more likely to have another cause than the trace.
+  const addsRestart = schedule.some(({ kind }) => kind === 'restart') && !trace.steps.some(({ action }) => action === 'restart')
+  const reason = `${property} is violated${addsRestart ? ' after a restart that the trace lacks' : ''}${contrast}${message ? `: ${message}` : ''}`
   return { verdict: 'reproduced', reason, ...(isOther && { otherProperty: property }), failed, runs, warnings: [] }
 }
 
