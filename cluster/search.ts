@@ -68,6 +68,16 @@ interface BatchResult {
 /** Chooses the steps of a run whose nodes have not been started. */
 export type SteeringPolicy = (steering: Steering, run: UserWorkload) => Promise<void>
 
+/** The facts about a series of steered runs from which a pass is judged. */
+interface SteeringCoverage {
+  readonly tested: readonly string[]
+  /** The other properties, each with the reason. */
+  readonly untested: ReadonlyMap<string, string>
+  /** The calls that have thrown and never succeeded, each with its last error. */
+  readonly failingCalls: ReadonlyMap<string, unknown>
+  readonly warnings: readonly string[]
+}
+
 /** The error for a run that took a shortcut and differs from its exact execution. The search then starts again without shortcuts. */
 export class UnsafeShortcut extends Error {
   /** The shared package whose state has made the difference, if it is known. */
@@ -218,12 +228,13 @@ export class ClusterSearch {
     return this.#checkRun(index, plan, policy)
   }
 
-  /** Returns the properties that the runs of `steerRun` have tested, the others with their reasons, and the warnings. */
-  concludeSteering(): { readonly tested: string[]; readonly untested: ReadonlyMap<string, string>; readonly warnings: readonly string[] } {
+  concludeSteering(): SteeringCoverage {
+    const { errors, sample } = this.#coverage
     const untested = this.#explainUntested([])
     return {
       tested: this.#listProperties().filter((name) => !untested.has(name)),
       untested,
+      failingCalls: new Map(Object.entries(errors).filter(([name]) => sample.calls[name]?.ok === 0)),
       warnings: this.#createResult(untested).warnings,
     }
   }

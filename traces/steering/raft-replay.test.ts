@@ -90,6 +90,12 @@ describe('a replay of a Raft trace', () => {
     ],
     ['the cluster is too small', 'votes-counted-not-voters', {}, /needs 5 nodes, but the cluster has 3/],
     ['no call writes', 'commit-on-half', { calls: {} }, /needs the call write/],
+    [
+      'every write throws',
+      'vote-not-persisted',
+      { calls: { write: () => Promise.reject(new Error('no such method')) } },
+      /write never succeeded: .*no such method/,
+    ],
     ['nodes may not crash', 'vote-not-persisted', { faults: ['drop'] }, /allow no crash/],
     ['its property is skipped', 'vote-not-persisted', { skipProperties: ['electionSafety'] }, /electionSafety.*was not tested/],
     [

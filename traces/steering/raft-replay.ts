@@ -5,6 +5,7 @@ import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
 import type { NodeHost } from '../../cluster/node-host.ts'
 import { type AnyClusterOptions, selectNodes } from '../../cluster/options.ts'
 import { type ClusterSearch, type FailedRun, withClusterSearch } from '../../cluster/search.ts'
+import { thrownText } from '../../core/errors.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
@@ -110,10 +111,12 @@ async function searchNearTrace(
   }
   if (other !== undefined) return describeFailure(trace, await search.shrinkRun(other.index, other.plan), runs)
 
-  const { tested, untested, warnings } = search.concludeSteering()
+  const { tested, untested, failingCalls, warnings } = search.concludeSteering()
   const conclude = (verdict: RaftReplay['verdict'], reason: string): RaftReplay => ({ verdict, reason, runs, warnings })
   if (hasBudget()) return conclude('inconclusive', `the time limit ended the search after ${plural(runs, 'run')}; raise timeMs`)
   if (furthest) return conclude('inconclusive', describeMiss(trace, furthest, untested))
+  const [failing] = failingCalls
+  if (failing !== undefined) return conclude('inconclusive', `the call ${failing[0]} never succeeded: ${thrownText(failing[1])}`)
   const coverage = `no violation in ${plural(runs, 'run')} near the trace, of which ${formatCount(faithfulRuns)} took all of its steps`
   if (trace.kind === 'path' || trace.kind === 'sometimes')
     return conclude('inconclusive', `${coverage}, but it has no violation to prevent`)
