@@ -63,7 +63,7 @@ export class PropertyProbe {
       interceptReads(object, (get, member, args) => {
         // A callback can read any element of a collection.
         if (Array.isArray(object) || types.isMap(object) || types.isSet(object)) this.#observe(property, path, object)
-        return this.#follow(property, `${path}.${String(member)}${JSON.stringify(snapshotValue(args, 4))}`, get())
+        return this.#follow(property, `${path}.${String(member)}${JSON.stringify(snapshotValue(args, 2))}`, get())
       })
     const views = getOrMake(this.#views, object, () => new Map())
     return getOrMake(views, property, createView) as T
@@ -86,7 +86,7 @@ export class PropertyProbe {
   #observe(property: string, path: string, value: unknown): void {
     const values = this.#unexercised.get(property)
     if (values === undefined) return
-    const text = JSON.stringify(snapshotValue(value, 2))
+    const text = JSON.stringify(snapshotValue(value, 4))
     if ((values.get(path) ?? text) === text) values.set(path, text)
     else this.markExercised(property)
   }

@@ -26,8 +26,8 @@ export type FrameOwner = 'checker' | 'bundledModels' | 'scheduler'
 
 /** The folders by which stack frames are attributed. The bundler keeps the code of each one in a folder of the same name. */
 export const frameFolders: Readonly<Record<FrameOwner, readonly string[]>> = {
-  // Monitors run in `properties`, typed-in predicates in the explorer, and implementation adapters in `traces/fuzz`.
-  checker: ['checker', 'core', 'properties', 'tla', 'reports/explorer', 'traces/fuzz'],
+  // Monitors run in `properties`, typed-in predicates in the explorer, and implementation adapters in `traces/fuzz` and `traces/steering`.
+  checker: ['checker', 'core', 'properties', 'tla', 'reports/explorer', 'traces/fuzz', 'traces/steering'],
   bundledModels: ['models'],
   scheduler: ['races', 'runtime'],
 }

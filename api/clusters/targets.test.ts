@@ -31,8 +31,8 @@ describe('a counterexample', () => {
     ['none', 'prevented'],
     ['old', 'reproduced'],
     ['careless', 'reproduced'],
-  ] as const)('of a known bug on nodes with the mistake %s is %s', async (mistake, verdict) => {
-    expect(await replayOnTarget(model, findTrace(model, ['bare-ack']), describeMirror(mistake))).toMatchObject({ verdict })
+  ] as const)('of a known bug on nodes with the bug %s is %s', async (bug, verdict) => {
+    expect(await replayOnTarget(model, findTrace(model, ['bare-ack']), describeMirror(bug))).toMatchObject({ verdict })
   })
 
   it('is inconclusive if see hides the violation', async () => {
@@ -55,9 +55,15 @@ describe('a counterexample', () => {
   })
 
   it('reports the exception of a node, with its location', async () => {
-    const { otherProperty, reason } = await replayOnTarget(oldModel, lateAck, describeMirror('throws'))
+    const start: ClusterOptions<MirrorNode>['start'] = (context) => {
+      context.onMessage(() => {
+        throw new RangeError('the disk is full')
+      })
+      return describeMirror().start(context)
+    }
+    const { otherProperty, reason } = await replayOnTarget(oldModel, lateAck, mirrorWith({ start }))
     expect(otherProperty).toBe('noFailure')
-    expect(reason).toMatch(/node 1 throws RangeError: the disk is full/)
+    expect(reason).toMatch(/node 1 throws RangeError: the disk is full \(at api.clusters.targets\.test\.ts:\d+/)
   })
 })
 
@@ -69,8 +75,8 @@ describe('a counterexample of a model that has been fixed', () => {
   it.each([
     ['old', 'the model sends ack{seq: 1} (1 → 0), but the code sent ack (1 → 0)'],
     ['careless', 'observed state {confirmed: 2, stored: 1}, but the model predicts {confirmed: 1, stored: 1}'],
-  ] as const)('diverges if the fix is reverted to %s', async (mistake, reason) => {
-    const run = await replayOnTarget(model, lateAck, describeMirror(mistake))
+  ] as const)('diverges if the fix is reverted to %s', async (bug, reason) => {
+    const run = await replayOnTarget(model, lateAck, describeMirror(bug))
     expect(run).toMatchObject({ verdict: 'diverged', reason: expect.stringContaining(reason) })
   })
 
@@ -183,7 +189,8 @@ describe('actions', () => {
     [{ actions: { resend: { do: 'timeout', node: 2 } } }, 'resend(0) belongs to 2, which is not one of the nodes 0, 1'],
     [{ actions: { resend: 'timeout', drop: null } }, "drop belongs to the model's network, and needs no mapping"],
     [{ see: undefined }, 'add see: { real'],
-    [{ see: { real: () => 0 } }, 'see needs two functions'],
+    [{ see: { real: (): number => 0 } }, 'see needs two functions'],
+    [{ see: { real: async (): Promise<number> => 0, model: (): number => 0 } }, /^the cluster: see.real returned a promise; make it synchronous/],
     [{ nodes: 3 }, 'has 3 nodes, but the network of mirror has 2; set nodes: 2'],
     [{ network: 'fifo' }, "the model's net reorders messages"],
   ])('are rejected with %o', async (changes, message) => {
@@ -235,7 +242,7 @@ describe('programs with sockets', { tags: 'slow' }, () => {
         const socket = require('node:net').connect(7000, 'backup').on('error', () => {})
         let [seq, timer] = [0]
         exports.confirmed = 0
-        const put = () => { socket.write(JSON.stringify({ kind: 'put', seq, at: Date.now() }) + '\\n'); timer = setTimeout(put, 60000) }
+        const put = () => { socket.write(JSON.stringify({ kind: 'put', seq, id: Math.random() }) + '\\n'); timer = setTimeout(put, 60000) }
         exports.write = () => { seq++; put() }
         require('node:readline').createInterface(socket).on('error', () => {}).on('line', (line) => {
           if ((JSON.parse(line).seq ?? seq) === seq) { exports.confirmed = seq; clearTimeout(timer) }

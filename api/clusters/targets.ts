@@ -16,7 +16,7 @@ type AnyNodesProperty<Result> = (nodes: Untyped, history: readonly CallEvent[], 
 
 /**
  * The options of `checkCluster` for any kind of node, as the target of a model. They must have `see` or `raft`.
- * @opaque
+ * @hidden
  */
 export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eventually' | 'inspect' | 'raft' | 'see'> {
   readonly always?: Readonly<Record<string, AnyNodesProperty<boolean | string>>>

@@ -65,6 +65,24 @@ const files = {
     const { replay, message } = await checkCluster(options).catch((error) => error)
     const breakAt = Number(process.argv[2] ?? /(\\d+) +.*\\n.*heard ring/.exec(message)[1])
     await checkCluster({ ...options, replay, breakAt }).catch((error) => console.log(breakAt, error.message))`,
+  'server.cjs': `
+    require('node:http').createServer((request, response) => {
+      exports.requests = (exports.requests ?? 0) + 1
+      response.end()
+    }).listen(80)
+    setInterval(() => console.log('tick'), 1)`,
+  'programs.mjs': `
+    import { checkCluster } from 'counterpoint/cluster'
+    const options = {
+      programs: { server: { entry: './server.cjs' }, client: {} },
+      calls: { get: () => new Promise((resolve) => setTimeout(resolve, 200)).then(() => fetch('http://server')) },
+      always: { idle: (nodes) => !nodes.server[0]?.requests },
+      faults: [],
+      durationMs: 100,
+    }
+    const { replay, message } = await checkCluster(options).catch((error) => error)
+    const last = [...message.matchAll(/^ +(\\d+) +[^m ]/gm)].at(-1)[1]
+    await checkCluster({ ...options, replay, breakAt: Number(last) }).catch((error) => console.log(error.message))`,
   'test.mjs': `
     import { readFileSync } from 'node:fs'
     import { readTrace, replayOnTarget } from 'counterpoint/drivers'
@@ -151,6 +169,13 @@ describe('breakAt', () => {
       expect(await stepInto('bell.mjs')).toBeLessThanOrEqual(12)
     })
     expect(result).toMatchObject({ pauses: 1, stdout: expect.stringContaining('once is violated') })
+  })
+
+  it('counts the steps that a long diagram of programs omits as one', async () => {
+    const result = await debugProcess(['--inspect-brk', 'programs.mjs'], folder, async ({ evaluate }) => {
+      expect(await evaluate('[step.message.segment.messages, nodes[0].requests ?? 0]')).toEqual([[{ text: 'GET /' }], 0])
+    })
+    expect(result).toMatchObject({ pauses: 1, stdout: expect.stringContaining('steps omitted') })
   })
 
   it('is rejected by checkCluster beyond the end of the diagram', async () => {

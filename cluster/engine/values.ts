@@ -5,7 +5,7 @@ import type { Json } from '../../core/json.ts'
 import { formatValue } from '../../core/text/format-value.ts'
 
 /** Deeper values may be cyclic. */
-const maxCopyDepth = 64
+export const maxCopyDepth = 64
 const maxSnapshotDepth = 6
 
 /** Like `structuredClone`, but many times faster on small plain data. A `Buffer` remains a `Buffer`. */
@@ -27,17 +27,20 @@ function copyTree(value: unknown, depth: number): unknown {
   return copy
 }
 
-/** Converts any value to JSON for display. Bytes are shown as the JSON or text that they encode, if any. */
-export function snapshotValue(value: unknown, depth = 0): Json {
+/**
+ * Converts any value to JSON for display. Bytes are shown as the JSON or text that they encode, if any.
+ * @param depthLeft the number of levels of nested objects to keep
+ */
+export function snapshotValue(value: unknown, depthLeft: number = maxSnapshotDepth): Json {
   if (value === undefined || value === null) return null
   if (typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value as Json
   if (typeof value !== 'object' || types.isDate(value) || types.isRegExp(value)) return formatValue(value)
   if (types.isNativeError(value)) return String(value)
   if (types.isUint8Array(value)) return snapshotBytes(Buffer.from(value))
-  if (depth >= maxSnapshotDepth) return '…'
-  if (Array.isArray(value) || types.isSet(value)) return [...value].map((element) => snapshotValue(element, depth + 1))
+  if (depthLeft <= 0) return '…'
+  if (Array.isArray(value) || types.isSet(value)) return [...value].map((element) => snapshotValue(element, depthLeft - 1))
   const entries = types.isMap(value) ? [...value] : Object.entries(value).filter(([, member]) => member !== undefined)
-  return Object.fromEntries(entries.map(([key, member]) => [String(key), snapshotValue(member, depth + 1)]))
+  return Object.fromEntries(entries.map(([key, member]) => [String(key), snapshotValue(member, depthLeft - 1)]))
 }
 
 /** Returns whether bytes are UTF-8 without the lowest control characters, which binary protocols use as tags and lengths. */

@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ReportDocument } from './document.ts'
+import type { ReportDocument, TraceView } from './document.ts'
 import { reportHtml } from './report.ts'
 import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
@@ -46,5 +46,25 @@ describe.skipIf(browserProgram === null)(`the view of a replay${browserProgram =
       expect({ requests, errors }).toEqual({ requests: [], errors: [] })
       await close()
     }
+  })
+
+  it("opens steered nodes at their first difference, beside the model's state", async () => {
+    const { header, views } = replayed('write')
+    const comparisons = [0, 1, 2, 3].map((of) => {
+      const values = [{ name: hostile, model: '1', real: of === 3 ? '2' : '1', differs: of === 3 }]
+      return { of, text: hostile, isAllowed: of < 3, values, note: null }
+    })
+    const nodes = { ...(views[1] as TraceView), comparisons }
+    const { page, errors, close } = await openHtml(browser, reportHtml({ header, views: [nodes, ...views] }))
+    await expect.poll(() => page.locator('.comparison h2').innerText()).toBe('After step 3 of the model first difference')
+    expect(await page.locator('.comparison .differs').innerText()).toContain('≠ 2')
+    expect(await accessibilityViolations(page)).toEqual([])
+    await page.keyboard.press('Home')
+    await expect.poll(() => page.locator('.comparison .differs').count()).toBe(0)
+    await page.getByRole('tab', { name: 'Replay' }).click()
+    await page.getByRole('button', { name: 'show the model after step 2' }).click()
+    await expect.poll(() => page.url()).toContain('view=2&step=2')
+    expect(errors).toEqual([])
+    await close()
   })
 })

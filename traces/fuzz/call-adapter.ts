@@ -106,14 +106,18 @@ export class CallAdapter implements Adapter {
 /**
  * Calls a user's function and converts its result to JSON.
  *
- * @throws UserError naming `where` if the function throws
+ * @throws UserError naming `where` if the function throws, or returns something else
  */
 export function callUserFunction(where: string, callback: () => unknown): Json {
+  let result: unknown
   try {
-    return toPlainJson(callback(), where)
+    result = callback()
   } catch (error) {
     throw blameModel(error, where)
   }
+  if (!(result instanceof Promise)) return toPlainJson(result, where)
+  result.catch(() => {})
+  throw new UserError('not-plain-data', `${where} returned a promise; make it synchronous`)
 }
 
 /** Calls a user's function, and adds the location to the message of its error. */

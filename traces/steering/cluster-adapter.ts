@@ -1,6 +1,7 @@
 /** Executes the requests of a model's steps on simulated nodes, and reports what they did. */
 import { ClusterSimulator } from '../../cluster/engine/simulator.ts'
 import { Steering } from '../../cluster/engine/steering.ts'
+import { maxCopyDepth, snapshotValue } from '../../cluster/engine/values.ts'
 import type { ClusterViolation } from '../../cluster/engine/violation.ts'
 import { type NodeHost, RequestError } from '../../cluster/node-host.ts'
 import { withClusterTest } from '../../cluster/search.ts'
@@ -119,10 +120,12 @@ export class ClusterAdapter implements Adapter {
     const simulator = new ClusterSimulator(plan, { maxEvents, settleMs, roles: test.host.roles, keepsLog: true })
     const workload = new UserWorkload(test, simulator, { isExact: true, turnsAfterEvents: true })
     const steering = new Steering(simulator, workload)
+    const { message: toModelForm = (real: unknown): unknown => real } = see ?? {}
+    // A real message need not be JSON: it may have members that are undefined, dates or bytes.
     const translate = (message: unknown, from: number, to: number): Json =>
       Math.max(from, to) >= this.#modelNodes
         ? null
-        : callUserFunction(`${this.name}: see.message`, () => (see?.message === undefined ? message : see.message(message, from, to)))
+        : callUserFunction(`${this.name}: see.message`, () => snapshotValue(toModelForm(message, from, to), maxCopyDepth))
     this.#run = { workload, steering, messages: new MessagesInFlight(steering, translate), stepCounts: [] }
     this.log = { simulator, stepCounts: this.#run.stepCounts }
   }

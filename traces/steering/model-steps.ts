@@ -43,7 +43,7 @@ export interface SizedCluster {
   readonly options: AnyClusterOptions & { readonly nodes: number }
 }
 
-type Envelope = { readonly from: number; readonly message: Json }
+type ModelEnvelope = { readonly from: number; readonly message: Json }
 
 /** Returns the number of nodes that the model's networks connect, which is 0 if it has none. */
 export function countModelNodes({ networks }: Program): number {
@@ -55,7 +55,7 @@ export function listSent({ simulation, effects }: ModelStep): SentMessage[] {
   return effects.flatMap((effect) =>
     simulation.program.networks.flatMap(({ slots, recipients }) => {
       const to = recipients[slots.indexOf(effect.slot)]
-      return effect.kind === 'send' && to !== undefined ? [{ ...(removeTags(effect.argument) as Envelope), to }] : []
+      return effect.kind === 'send' && to !== undefined ? [{ ...(removeTags(effect.argument) as ModelEnvelope), to }] : []
     }),
   )
 }
@@ -63,7 +63,9 @@ export function listSent({ simulation, effects }: ModelStep): SentMessage[] {
 /** Lists the messages that are in flight in a state. */
 export function listInFlight(simulation: Simulation, state: State): SentMessage[] {
   return simulation.program.networks.flatMap(({ slots, recipients }) =>
-    slots.flatMap((slot, i) => (removeTags(state[slot] as Json) as Envelope[]).map((one) => ({ ...one, to: recipients[i] as number }))),
+    slots.flatMap((slot, i) =>
+      (removeTags(state[slot] as Json) as ModelEnvelope[]).map((one) => ({ ...one, to: recipients[i] as number })),
+    ),
   )
 }
 
@@ -92,7 +94,7 @@ export function mapStep(
     const [to] = [args[0]].flat() as [number]
     const isRepeatable = transition.effects.some((effect) => 'operation' in effect && ['deliver', 'delete'].includes(effect.operation))
     const kind = receives !== undefined ? 'deliver' : drops !== undefined ? 'drop' : 'duplicate'
-    return { do: kind, ...(args[1] as Envelope), to, isRepeatable, isOptional: disabled !== undefined }
+    return { do: kind, ...(args[1] as ModelEnvelope), to, isRepeatable, isOptional: disabled !== undefined }
   }
   if (!isMapped && !Object.hasOwn(calls, action)) throw createMappingError(cluster, explainUnmapped(action, Object.keys(mappings), actions))
   const mapping = isMapped ? mappings[action] : action

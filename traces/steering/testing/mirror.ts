@@ -54,35 +54,34 @@ export function defineMirror({ isOld = false, isPatient = false, net = { drops: 
 }
 
 /** `old` lacks the whole fix, and `careless` only the primary's half. `hopeful` takes a timeout for an acknowledgement. */
-export type MirrorMistake = 'none' | 'old' | 'careless' | 'hopeful' | 'chatty' | 'throws'
+export type MirrorBug = 'none' | 'old' | 'careless' | 'hopeful' | 'chatty'
 
 export class MirrorNode {
   confirmed = 0
   stored = 0
   readonly #send: ClusterNodeContext['send']
-  readonly #mistake: MirrorMistake
+  readonly #bug: MirrorBug
   #seq = 0
   #onAck: () => void = () => {}
 
-  constructor({ send, onMessage }: ClusterNodeContext, mistake: MirrorMistake) {
+  constructor({ send, onMessage }: ClusterNodeContext, bug: MirrorBug) {
     this.#send = send
-    this.#mistake = mistake
+    this.#bug = bug
     onMessage(({ kind, seq }, from) => {
       if (kind === 'put') {
-        if (mistake === 'throws') throw new RangeError('the disk is full')
         this.stored = Math.max(this.stored, seq)
-        send(from, mistake === 'old' ? { kind: 'ack' } : { kind: 'ack', seq })
-        if (mistake === 'chatty') send(from, { kind: 'stats' })
-      } else if (kind === 'ack' && (seq === this.#seq || mistake === 'old' || mistake === 'careless')) this.#onAck()
+        send(from, bug === 'old' ? { kind: 'ack' } : { kind: 'ack', seq })
+        if (bug === 'chatty') send(from, { kind: 'stats' })
+      } else if (kind === 'ack' && (seq === this.#seq || bug === 'old' || bug === 'careless')) this.#onAck()
     })
   }
 
   async write(): Promise<void> {
     const seq = ++this.#seq
     for (let isAcknowledged = false; !isAcknowledged; ) {
-      this.#send(1, { kind: 'put', seq })
+      this.#send(1, { kind: 'put', seq, traceId: undefined })
       isAcknowledged = await new Promise<boolean>((resolve) => {
-        const timer = setTimeout(resolve, 60_000, this.#mistake === 'hopeful')
+        const timer = setTimeout(resolve, 60_000, this.#bug === 'hopeful')
         this.#onAck = () => {
           clearTimeout(timer)
           resolve(true)
@@ -93,10 +92,10 @@ export class MirrorNode {
   }
 }
 
-export function describeMirror(mistake: MirrorMistake = 'none'): ClusterOptions<MirrorNode> {
+export function describeMirror(bug: MirrorBug = 'none'): ClusterOptions<MirrorNode> {
   return {
     nodes: 2,
-    start: (context) => new MirrorNode(context, mistake),
+    start: (context) => new MirrorNode(context, bug),
     calls: { write: { run: (node) => node.write(), nodes: [0] } },
     actions: { resend: 'timeout' },
     see: {
