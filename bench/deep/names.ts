@@ -15,4 +15,13 @@ export const deepModelNames: readonly string[] = [
   'hint-decommission',
   'shard-handoff',
   'stray-reject',
+  'valkey-failover',
+  'ra-prevote',
+  'raft-rejoin',
+  'ibft-locks',
+  'lease-transfer',
+  'vr-numbers-only',
+  'safekeeper-migration',
+  'kafka-diverging-fetch',
+  'derecho-view-change',
 ]
