@@ -62,11 +62,12 @@ it('accepts no sample whose final search for lassos is interrupted', () => {
   expect(result).toMatchObject({ distinct, limit: 'interrupted', sample: { isAccepted: false } })
 })
 
-it('reports its progress through the budget', () => {
+it('reports its walks, and its progress through the budget', () => {
   const reports = [...explore(counters, withSettings({ clock: createSteppingClock(70) }, smallSample))]
   const shares = reports.flatMap(({ budgetSpent }) => budgetSpent ?? [])
   expect(shares).toEqual(shares.toSorted((a, b) => a - b))
   expect([(shares[0] as number) < 0.5, (shares.at(-1) as number) > 0.5]).toEqual([true, true])
+  expect(reports.some(({ walks = 0 }) => walks > 0)).toBe(true)
 })
 
 describe('a sample with a liveness property', () => {

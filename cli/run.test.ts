@@ -481,7 +481,9 @@ describe('minimizing', () => {
   it('stops at its time limit and reports that', async () => {
     const argv = ['check', 'peterson', '--bug', 'turn-before-flag', '--strategy', 'random']
     expect((await runCli(argv)).stdout).toContain('minimized: no single step can be removed\n')
-    expect((await runCli(argv, { tick: 20_000 })).stdout).toContain('minimization interrupted: some steps may be unnecessary\n')
+    expect((await runCli(argv, { tick: 20_000 })).stdout).toContain(
+      'minimization interrupted: some steps may be unnecessary\n  it stops after 50,000',
+    )
   })
 })
 

@@ -26,6 +26,8 @@ export interface Progress {
   readonly expected?: { readonly least: number; readonly most: number } | null
   /** Slots whose values keep growing, which suggests an infinite state space. BFS only. */
   readonly growing?: readonly string[]
+  /** The number of swarm walks that have accompanied the default search. It is absent until they start. */
+  readonly walks?: number
   /** The part of a sample's budget that is spent, from 0 to 1. It is absent unless `requireExhaustive` is false. */
   readonly budgetSpent?: number
   /** Whether the extra searches of the option `probeBounds` are running. The counts are then the final ones of the check. */

@@ -113,7 +113,7 @@ export function* bfs(search: Search, companion: Companion | null = null): Search
         const expected = estimateStateCount({ levels, share, next: size - levelEnd, found: size })
         const growing = companion?.seemsFinite ? [] : growth.at(limits.seconds())
         const position = locate()
-        yield { ...(companion?.addBudget(position) ?? position.progress), expected, growing }
+        yield { ...(companion?.describeProgress(position) ?? position.progress), expected, growing }
         caches.review()
         limit = limits.exceeded() ?? limit
         if (limit === null && recorder?.isDue) saveCheckpoint()

@@ -36,8 +36,8 @@ export interface Companion {
   readonly dueAt: number
   /** Whether many walks have all come to an end, which suggests that no value grows without bound. */
   readonly seemsFinite: boolean
-  /** Returns a progress report of the breadth-first search with `budgetSpent`, if the two searches have a budget. */
-  addBudget(position: SearchPosition): Progress
+  /** Returns the progress of the breadth-first search, with `walks` and `budgetSpent` where they apply. */
+  describeProgress(position: SearchPosition): Progress
   takeTurn(position: SearchPosition): Generator<Progress, TurnOutcome, void>
   /**
    * Ends the second search, and returns its statistics.

@@ -71,10 +71,14 @@ export class SwarmCompanion implements Companion {
     return haveEnded ? counts.depth : Number.POSITIVE_INFINITY
   }
 
-  addBudget(position: SearchPosition): Progress {
+  describeProgress(position: SearchPosition): Progress {
     const { maxWork } = this.#settings
-    if (maxWork === undefined) return position.progress
-    return { ...position.progress, budgetSpent: Math.min(1, (estimateWork(position) + (this.#walks?.swarm.work ?? 0)) / maxWork) }
+    const swarm = this.#walks?.swarm
+    return {
+      ...position.progress,
+      ...(swarm !== undefined && { walks: swarm.simulator.counts.walks }),
+      ...(maxWork !== undefined && { budgetSpent: Math.min(1, (estimateWork(position) + (swarm?.work ?? 0)) / maxWork) }),
+    }
   }
 
   *takeTurn(position: SearchPosition): Generator<Progress, TurnOutcome, void> {
@@ -92,7 +96,7 @@ export class SwarmCompanion implements Companion {
     if (walks !== null) {
       const { simulator } = walks.swarm
       for (const _ of this.#completeOrder(walks))
-        yield { ...this.addBudget(position), seconds: limits.seconds(), memoryBytes: limits.memoryBytes() }
+        yield { ...this.describeProgress(position), seconds: limits.seconds(), memoryBytes: limits.memoryBytes() }
       if (simulator.hasEnough) walks.copyFindings(findings, (kind) => kind !== 'sometimes' || findings.witness !== null)
       if (simulator.hasEnough || simulator.limit !== null) return { limit: simulator.limit, lassos: simulator.lassos }
     }

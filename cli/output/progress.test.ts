@@ -45,6 +45,10 @@ describe('progress', () => {
     expect(progressText({ ...progress, budgetSpent: 0.429 })).toMatch(/^42% of the sample: 1,234,567 states/)
   })
 
+  it('counts the walks of the default search', () => {
+    expect(progressText({ ...progress, walks: 1200 })).toMatch(/^1,234,567 states \(617,284\/s\) and 1,200 walks, /)
+  })
+
   it('excludes resumed states from the rate', () => {
     expect(progressText({ ...progress, earlier: 1_000_000 })).toMatch(/^1,234,567 states \(117,284\/s\)/)
   })

@@ -1,7 +1,7 @@
 /** Throttled progress output: one line that is redrawn on a terminal, and otherwise a new line every ten seconds. */
 import type { Progress } from '../../checker/index.ts'
 import { progressIntervalMs, unlimitedWalks } from '../../core/progress.ts'
-import { formatCount, formatSteps } from '../../core/text/quantities.ts'
+import { formatCount, formatSteps, plural } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { clock, type Io, type Output } from '../io.ts'
 import { formatBytes, formatSeconds } from '../quantities.ts'
@@ -66,7 +66,7 @@ export function createCommandProgress(json: boolean, io: Io, isWalking = false):
 }
 
 export function progressText(progress: Progress, isWalking = false): string {
-  const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [], budgetSpent } = progress
+  const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [], walks, budgetSpent } = progress
   if (progress.isProbing) return `${formatCount(distinct)} states; searching beyond the bounds`
   const all = expected
     ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}`
@@ -75,8 +75,9 @@ export function progressText(progress: Progress, isWalking = false): string {
   const grown = growing[0] === undefined ? '' : `, still growing: ${growing[0]}`
   // Walks that only the time limit ends have no meaningful remainder.
   const left = frontier > unlimitedWalks / 2 ? '' : `, ${isWalking ? 'walks left' : 'frontier'} ${formatCount(frontier)}`
+  const walked = walks ? ` and ${plural(walks, 'walk')}` : ''
   const budget = budgetSpent === undefined ? '' : `${Math.floor(100 * budgetSpent)}% of the sample: `
-  return `${budget}${formatCount(distinct)}${all} states${rate}${grown}, ${formatCount(generated)} generated${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
+  return `${budget}${formatCount(distinct)}${all} states${rate}${walked}${grown}, ${formatCount(generated)} generated${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
 }
 
 /** Formats an estimate, rounded up to two significant digits. */

@@ -3,9 +3,11 @@
 import type { CheckResult, Model, Program, Trace } from '../../checker/index.ts'
 import { listProbeFindings, programOptionNames, reportedFindings } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
+import { plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
+import { minimizationLimits } from '../../traces/document/minimize.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { showReplay } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
@@ -96,5 +98,9 @@ function describeOrigin({ strategy }: CheckResult, trace: Trace): string {
 
 function minimalNote(minimal: boolean | null): string {
   if (minimal === null) return ''
-  return minimal ? 'minimized: no single step can be removed\n' : 'minimization interrupted: some steps may be unnecessary\n'
+  if (minimal) return 'minimized: no single step can be removed\n'
+  const { work, timeMs } = minimizationLimits
+  return `minimization interrupted: some steps may be unnecessary
+  it stops after ${plural(work, 'executed step')}, ${timeMs / 1000} seconds or Ctrl-C;
+  \`minimize\` from counterpoint/traces continues without a limit\n`
 }
