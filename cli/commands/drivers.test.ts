@@ -99,9 +99,15 @@ describe('replay --driver', () => {
   })
 
   it('exits with 0 and writes nothing if the violation is prevented', async () => {
-    const { status, stdout } = await run('replay', 'model.json', ...correct, '--max-states', '100000', '--out', 'none.json')
+    const { status, stdout } = await run('replay', 'model.json', ...correct, '--runs', '20', '--out', 'none.json')
     expect([status, existsSync(join(cwd, 'none.json'))]).toEqual([0, false])
-    expect(stdout).toMatch(/prevented: no violation in all [\d,]+ states[\s\S]*nothing was written to none\.json/)
+    expect(stdout).toMatch(/prevented: no violation in 20 runs near the trace[\s\S]*nothing was written to none\.json/)
+  })
+
+  it('searches with the given seed, and repeats it in the command that saves the counterexample', async () => {
+    const { stdout } = await run('replay', 'model.json', ...buggy, '--seed', '7', '--runs', '50')
+    expect(stdout).toContain('--seed 7 --runs 50 --out real.json')
+    expect(JSON.parse((await run('replay', 'model.json', ...buggy, '--seed', '7', '--json')).stdout).trace.seed).toBe(7)
   })
 
   it('exits with 3 if the property of the trace is skipped', async () => {
@@ -145,7 +151,7 @@ describe('show with a trace of real nodes', () => {
 
 describe('explore --driver', () => {
   it('opens the real counterexample that a trace of a model leads to, and saves a confirmed trace', async () => {
-    const { status, stdout } = await runExplorer(['model.json', ...buggy], cwd, async (explorer, path) => {
+    const { status, stdout } = await runExplorer(['model.json', ...buggy, '--set', 'elections=2'], cwd, async (explorer, path) => {
       const drawn = (await callApi(explorer, 'path', { path })) as PathResponse
       const choices = (await callApi(explorer, 'choices', { path })) as ChoicesResponse
       const misspelt = await callApi(explorer, 'find', { path, predicate: 's.server[0].term === 1' })
@@ -153,7 +159,7 @@ describe('explore --driver', () => {
       expect(choices.refused).toContainEqual(expect.objectContaining({ text: 'election(1)', reason: 'the budget elections=2 is used up' }))
       expect(JSON.stringify([drawn, choices, misspelt])).not.toMatch(plumbing)
       const { file } = (await callApi(explorer, 'trace', { path })) as TraceResponse
-      expect(readTrace(read(file as string), 'saved').driver).toEqual(real.driver)
+      expect(readTrace(read(file as string), 'saved').driver).toMatchObject({ name: 'election', inputs: { length: 3 } })
     })
     expect(status).toBe(0)
     expect(stdout).toMatch(/^reproduced in 7 steps.*\nexploring real nodes of election; press Ctrl-C to stop\n/)

@@ -137,8 +137,8 @@ async function exploreNodes(request: ExploreRequest, process: DriverProcess, io:
   }
   const { createSearchRunner } = await import('./replay-nodes.ts')
   let isInterrupted = false
-  const explorer = await exploreProcess(process, trace ?? name, { ...options, constants, properties, onFault }, async (model, search) => {
-    const result = await createSearchRunner(false, io)(model, search)
+  const explorer = await exploreProcess(process, trace ?? name, { ...options, constants, properties, onFault }, async (search) => {
+    const result = await createSearchRunner(false, io)(search)
     isInterrupted ||= result.limit === 'interrupted'
     return result
   })

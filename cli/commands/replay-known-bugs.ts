@@ -95,7 +95,7 @@ export function replayKnownBugsOnDriver(
   const session = new DriverSession(process, model)
   const replay: KnownBugTarget['replay'] = async (trace, signal) => {
     const options = { ...pick(flags, ['runs', 'seed']), skipProperties: flags.skipProperty ?? [], signal }
-    const { result } = await replayInSession(session, trace, options, check)
+    const { result } = await replayInSession(session, trace, options)
     const verdict = result.verdict === 'reproduced' || result.verdict === 'prevented' ? result.verdict : 'not-reached'
     return { verdict, reason: result.reason, otherProperty: result.otherProperty, warnings: [...warnings, ...result.warnings] }
   }

@@ -1,7 +1,7 @@
 /** `counterpoint replay --driver` with a node driver: searches near a trace on real nodes, and prints their counterexample. */
 import { findIneffectiveOptions } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
-import { formatCount } from '../../core/text/quantities.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import { reportHtml } from '../../reports/html/report.ts'
@@ -10,22 +10,27 @@ import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import { type Drawable, storedDrawable } from '../../traces/drawing/drawable.ts'
 import { showReplay } from '../../traces/drawing/show.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
-import { type DriverReplay, type GuidedSearchOptions, replayOrSimulate, type SearchRunner } from '../../traces/drivers/replay-driver.ts'
+import type { GuidedSearchOptions } from '../../traces/drivers/nearby/search.ts'
+import { type DriverReplay, replayOrSimulate, type SearchRunner } from '../../traces/drivers/replay-driver.ts'
 import { DriverSession } from '../../traces/drivers/session.ts'
+import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { commandText } from '../output/command-text.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandLines } from '../output/next-commands.ts'
+import { createCommandProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions, modelOptions } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { parseBytes, parseDuration } from '../quantities.ts'
 import { parseAssignments } from './command.ts'
-import { createSimulationRunner, search } from './search.ts'
+import { createSimulationRunner } from './search.ts'
 
 export interface NodeReplayFlags extends DriverFlags, WarningFlags {
   readonly set?: readonly string[]
   readonly property?: readonly string[]
+  readonly seed?: number
+  readonly runs?: number
   readonly maxStates?: number
   readonly time?: string
   readonly memory?: string
@@ -62,6 +67,8 @@ export async function replayOnNodes(
   io.stdout.write(json ? `${JSON.stringify(result, null, 2)}\n` : formatResult(result, drawing, printing))
 
   const limits = [
+    ['--seed', flags.seed],
+    ['--runs', flags.runs],
     ['--max-states', flags.maxStates],
     ['--time', flags.time],
     ['--memory', flags.memory],
@@ -95,12 +102,21 @@ export async function replayOnNodes(
 
 /** Returns a function that runs a search with a progress line, and stops it on Ctrl-C. */
 export function createSearchRunner(json: boolean, io: Io): SearchRunner {
-  return async (model, options) => (await search(model, { ...options, model: model.name }, json, io)).result
+  return async (search) => {
+    const progress = createCommandProgress(json, io)
+    const { signal, end } = handleInterrupts(io, progress)
+    try {
+      return await search({ signal, onRun: (done, total) => progress.show(`searching near the trace: ${done} of ${plural(total, 'run')}`) })
+    } finally {
+      progress.clear()
+      end()
+    }
+  }
 }
 
 function searchOptionsOf(flags: NodeReplayFlags): GuidedSearchOptions {
   return {
-    ...pick(flags, ['maxStates']),
+    ...pick(flags, ['seed', 'runs', 'maxStates']),
     skipProperties: flags.skipProperty ?? [],
     constants: parseAssignments(flags.set ?? [], '--set', 'restarts=3'),
     properties: [...new Set(flags.property)],

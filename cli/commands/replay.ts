@@ -61,10 +61,10 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--replay <string>', 'run only the schedule of a failure, given the string that its report prints')
     .optionsGroup('On a driver:')
   addDriverOptions(command, 'shell command that starts a driver for your implementation')
-    .option('--set <name=value>', 'override a budget of the guided search, such as restarts=3 (repeatable)', collect)
+    .option('--set <name=value>', 'override a budget of the search near the trace, such as restarts=3 (repeatable)', collect)
     .option('--property <name>', 'check only this property of the real nodes (repeatable)', collect)
-    .option('--max-states <n>', 'maximum number of states of the guided search (default: 2000000)', integerAtLeast(1))
-    .option('--time <duration>', 'maximum time of the guided search, such as 30s', validatedText(parseDuration))
+    .option('--max-states <n>', 'maximum number of states of the search near the trace (default: 2000000)', integerAtLeast(1))
+    .option('--time <duration>', 'maximum time of the search near the trace, such as 30s', validatedText(parseDuration))
     .option('--memory <size>', 'maximum memory of the process, such as 4g', validatedText(parseBytes))
   addSpecificationOptions(command, 'option')
     .addHelpText('after', help)
@@ -152,7 +152,7 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
         throw badOption(
           `${file} is a trace of the model in ${trace.file}, but a node driver accepts only traces of bundled models; replay it with an implementation driver ("implementation": 1), or test the nodes with counterpoint check MODEL --driver CMD`,
         )
-      rejectOptions(command, ['model', ...specificationOptions, 'runs'], 'cannot be combined with a node driver')
+      rejectOptions(command, ['model', ...specificationOptions], 'cannot be combined with a node driver')
       const { replayOnNodes } = await import('./replay-nodes.ts')
       return replayOnNodes({ file, trace, process }, flags, io)
     }

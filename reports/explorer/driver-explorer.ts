@@ -1,6 +1,6 @@
 /** Starts the explorer on real nodes. */
 
-import { type CheckOptions, check, program } from '../../checker/index.ts'
+import { type CheckOptions, program } from '../../checker/index.ts'
 import { upgradeConstants } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { isUserError, type UserError } from '../../core/errors.ts'
@@ -15,8 +15,8 @@ import { type ExplorerOptions, type RunningExplorer, serveSession } from './serv
 import { ExplorerSession } from './session.ts'
 
 /**
- * The options of `exploreDriver`. `constants` override those of a trace. `maxStates` and `timeMs` also limit the search that a model's
- * trace guides.
+ * The options of `exploreDriver`. `constants` override those of a trace. `maxStates` and `timeMs` also limit the search near a model's
+ * trace.
  */
 export interface DriverExplorerOptions
   extends DriverCommand,
@@ -55,7 +55,7 @@ export async function exploreDriver(start: string | TraceDocument, options: Driv
   validateOptions('exploreDriver', options, optionNames)
   const process = new DriverProcess(pick(options, ['driver', 'cwd', 'driverTimeoutMs']))
   try {
-    const explorer = await exploreProcess(process, start, options, check)
+    const explorer = await exploreProcess(process, start, options)
     return { ...explorer, close: () => explorer.close().finally(() => process.close()) }
   } catch (error) {
     await process.close()
@@ -70,7 +70,7 @@ export async function exploreProcess(
   process: DriverProcess,
   start: string | TraceDocument,
   options: ProcessExplorerOptions,
-  runSearch: SearchRunner,
+  runSearch?: SearchRunner,
 ): Promise<RunningExplorer & { readonly driver: string }> {
   const session = new DriverSession(process, typeof start === 'string' ? start : start.model)
   const { constants, trace, notes } = await findStart(session, start, options, runSearch)
@@ -102,7 +102,7 @@ async function findStart(
   session: DriverSession,
   start: string | TraceDocument,
   options: ProcessExplorerOptions,
-  runSearch: SearchRunner,
+  runSearch?: SearchRunner,
 ): Promise<ExplorerStart> {
   const { constants = {}, properties } = options
   if (typeof start === 'string') return { constants, trace: null, notes: [] }

@@ -116,7 +116,7 @@ describe('replayOnDriver', () => {
   it("reports that a correct driver prevents a model's counterexample", async () => {
     const { verdict, reason } = await replayOnDriver(forgottenVote, { driver: electionDriver(), maxStates: 100_000 })
     expect(verdict).toBe('prevented')
-    expect(reason).toMatch(/^prevented: no violation in all \d+ states/)
+    expect(reason).toMatch(/^prevented: no violation in 300 runs near the trace, of which \d+ reached its decisive step/)
   })
 
   it.each([
@@ -128,13 +128,13 @@ describe('replayOnDriver', () => {
     expect(result).toMatchObject({ verdict: 'not-reproduced', reason: expect.stringContaining(obstacle) })
   })
 
-  it.each([
-    ['not-reproduced', ['forgets-vote']],
-    ['not-reproduced', ['forgets-vote', 'fifo']],
-    ['prevented', []],
-  ])('is %s if nodes with the switches %j never reach the decisive step', async (verdict, switches) => {
+  it.each([[[]], [['fifo']]])('is inconclusive if nodes with the switches %j never reach the decisive step', async (switches) => {
     const driver = electionDriver('node-2-waits', ...switches)
-    expect(await replayOnDriver(forgottenVote, { driver, maxStates: 100_000 })).toMatchObject({ verdict, limit: null })
+    expect(await replayOnDriver(forgottenVote, { driver, runs: 20 })).toMatchObject({
+      verdict: 'not-reproduced',
+      reason: expect.stringContaining("no run reached the trace's decisive step"),
+      limit: null,
+    })
   })
 
   it("tells another violation from the trace's", async () => {

@@ -2,6 +2,7 @@ import type { Json, Model, Program } from '../../checker/index.ts'
 import { fillRecord } from '../../core/groups.ts'
 import type { TraceDocument } from '../document/format.ts'
 import type { Guide } from './guide.ts'
+import type { RunPolicy } from './nearby/cluster-run.ts'
 import type { NodeDriver } from './node-driver.ts'
 import type { JsonObject, NodeGreeting } from './protocol.ts'
 import type { CheckContext, SimulationPreset } from './simulation/preset.ts'
@@ -21,10 +22,11 @@ export interface ProtocolFamily {
   readonly createModel: (driver: NodeDriver, guide: Guide | null, model: string) => Model
   /**
    * Converts a counterexample of one of `models` to a guide.
-   * @param driver lets the family probe the library's behaviour, to choose smaller budgets
    * @throws UserError `bad-trace` if a step has no counterpart on this driver
    */
-  readonly createGuide: (trace: TraceDocument, greeting: NodeGreeting, driver?: NodeDriver) => Guide
+  readonly createGuide: (trace: TraceDocument, greeting: NodeGreeting) => Guide
+  /** Returns the policy of the random runs near a trace. */
+  readonly createPolicy: (guide: Guide, trace: TraceDocument, greeting: NodeGreeting) => RunPolicy
   /** Returns the properties that a finished search could not check, because the driver never reported what they are about. */
   readonly listUnobservable?: (driver: NodeDriver) => readonly string[]
   /** Returns the properties that nothing in a finished search could have violated, each with the reason. */
@@ -37,7 +39,7 @@ export interface ProtocolFamily {
   /** Returns the events that a driver of protocol version 1 is spared, as noun phrases. */
   readonly listSparedEvents: (greeting: NodeGreeting, constants: Program['constants']) => readonly string[]
   /**
-   * Projections of a model's state and of the real nodes' states to values that should be equal after each step of a trace. If a guided
+   * Projections of a model's state and of the real nodes' states to values that should be equal after each step of a trace. If a
    * replay finds nothing, they identify the step at which the real nodes behaved differently.
    */
   readonly compare?: {

@@ -6,7 +6,6 @@ import type { ProtocolFamily } from './family.ts'
 import type { Guide } from './guide.ts'
 import { compareWithTrace } from './guided-divergence.ts'
 import type { JsonObject } from './protocol.ts'
-import { replayInSession } from './replay-driver.ts'
 import { DriverSession } from './session.ts'
 import { electionDriver } from './testing/election-command.ts'
 
@@ -21,8 +20,7 @@ const compare: NonNullable<ProtocolFamily['compare']> = {
 function withSession<T>(switches: readonly string[], use: (session: DriverSession, guide: Guide) => Promise<T>): Promise<T> {
   return withDriverProcess({ driver: electionDriver(...switches) }, (process) => {
     const session = new DriverSession(process, 'raft')
-    const { fallback: _, ...guide } = session.family.createGuide(trace, session.driver.greeting)
-    return use(session, guide)
+    return use(session, session.family.createGuide(trace, session.driver.greeting))
   })
 }
 
@@ -60,39 +58,5 @@ describe('compareWithTrace', () => {
 
   it('claims nothing if it reaches a limit', { tags: 'slow' }, async () => {
     expect(await locate([], { maxStates: 2 })).toMatchObject({ divergence: null, limit: 'states' })
-  })
-
-  it('gives a replay its reason if only the comparison reaches a limit', { tags: 'slow' }, async () => {
-    const controller = new AbortController()
-    const { result } = await withSession([], (session, guide) => {
-      Object.assign(session, { family: { ...session.family, createGuide: () => guide } })
-      return replayInSession(session, trace, { signal: controller.signal }, (model, options) => {
-        const searched = check(model, options)
-        controller.abort()
-        return searched
-      })
-    })
-    expect(result).toMatchObject({ verdict: 'not-reproduced', limit: 'interrupted', reason: expect.stringContaining('interrupted while') })
-  })
-})
-
-describe('a guide with a fallback', () => {
-  const replayWithFallback = (options = {}) =>
-    withSession(['forgets-vote'], async (session, guide) => {
-      const strict = { ...guide, constants: { ...guide.constants, restarts: 0 }, fallback: guide }
-      Object.assign(session, { family: { ...session.family, createGuide: () => strict } })
-      return (await replayInSession(session, trace, options, check)).result
-    })
-
-  it('is followed by its fallback once it is exhausted', { tags: 'slow' }, async () => {
-    const { verdict, constants } = await replayWithFallback()
-    expect([verdict, constants['restarts']]).toEqual(['reproduced', 1])
-  })
-
-  it("applies the user's constants to both, and counts the states of both against the limit", { tags: 'slow' }, async () => {
-    const constants = { restarts: 0 }
-    const { states, ...exhausted } = await replayWithFallback({ constants })
-    expect(exhausted).toMatchObject({ verdict: 'not-reproduced', limit: null })
-    expect(await replayWithFallback({ constants, maxStates: states / 2 + 1 })).toMatchObject({ limit: 'states' })
   })
 })

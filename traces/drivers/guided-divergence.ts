@@ -1,5 +1,5 @@
 /**
- * Finds the first step of a model's trace that real nodes cannot imitate, and decides whether the trace has tested them.
+ * Finds the first step of a model's trace that real nodes cannot imitate.
  *
  * One step of a model may correspond to any number of real steps, so the comparison tracks a set of real states. After step k, the set holds
  * every state that the stages of steps 1 to k reach through the earlier sets, and whose projection (`ProtocolFamily.compare`) equals the
@@ -31,9 +31,8 @@ import { type Replay, replay } from '../document/replay.ts'
 import { diff, type ValueChange } from '../drawing/diff.ts'
 import { storedDrawable } from '../drawing/drawable.ts'
 import { stateRecord } from '../drawing/show-state.ts'
-import { correctStates } from '../replay/correct-model.ts'
 import type { StateDivergence } from './follow-trace.ts'
-import type { ClusterEvent, Guide, GuideStage } from './guide.ts'
+import type { Guide, GuideStage } from './guide.ts'
 import type { JsonObject } from './protocol.ts'
 import type { DriverSession } from './session.ts'
 
@@ -43,11 +42,6 @@ export interface GuidedComparison {
   readonly divergence: StateDivergence | null
   /** An unconfirmed path of the real nodes that matches the trace before the divergence, and ends in the state that it describes. */
   readonly path: TraceDocument | null
-  /**
-   * Whether the nodes refused a step as the model does without the trace's bugs, or reached the decisive step. A guide may skip stages, so
-   * only a run that imitates the trace for as long as possible counts.
-   */
-  readonly isExercised: boolean
   /** The limit that cut the comparison short, or `null`. */
   readonly limit: Limit | null
 }
@@ -59,7 +53,7 @@ type ComparedNodes = Pick<DriverSession, 'family' | 'driver'>
 const maxComparedStates = 200_000
 
 /**
- * Compares real nodes with a model's trace. The divergence is that under `guide`, but any of its fallbacks may exercise the trace.
+ * Compares real nodes with a model's trace, on the paths that `guide` allows.
  * @throws UserError `bad-driver` if the driver misbehaves
  */
 export async function compareWithTrace(
@@ -69,19 +63,10 @@ export async function compareWithTrace(
   options: ComparisonOptions,
 ): Promise<GuidedComparison> {
   const bounds = limits({ ...options, maxStates: Math.min(options.maxStates ?? maxComparedStates, maxComparedStates) })
-  const follow = (one: Guide): Promise<GuidedComparison> =>
-    followGuide(nodes, trace, { ...one, stages: separateStages(one.stages) }, options, bounds)
   try {
-    const comparison = await follow(guide)
-    let { isExercised, limit } = comparison
-    for (let next = guide.fallback; next !== undefined && !isExercised; next = next.fallback) {
-      const wider = await follow(next)
-      isExercised = wider.isExercised
-      limit = wider.limit ?? limit
-    }
-    return { ...comparison, isExercised, limit }
+    return await followGuide(nodes, trace, { ...guide, stages: separateStages(guide.stages) }, options, bounds)
   } catch (error) {
-    if (isOutOfMemory(error)) return { divergence: null, path: null, isExercised: false, limit: 'memory' }
+    if (isOutOfMemory(error)) return { divergence: null, path: null, limit: 'memory' }
     throw error
   }
 }
@@ -94,16 +79,11 @@ async function followGuide(
   bounds: SearchLimits,
 ): Promise<GuidedComparison> {
   const { compare } = family
+  if (compare === undefined) return { divergence: null, path: null, limit: null }
   const { stages } = guide
   const instance = program(family.createModel(driver, guide, trace.model), { constants: { ...guide.constants, ...constants } })
-  const graph = new GuidedGraph(instance, bounds, (nodes) => compare?.real(nodes, trace) ?? null)
-  const finalRequired = stages.findLastIndex(({ isRequired }) => isRequired)
-  const decisive = guide.decisive ?? stages[finalRequired]
+  const graph = new GuidedGraph(instance, bounds, (nodes) => compare.real(nodes, trace))
   let matching: readonly RealPath[] = [graph.initial]
-  /** The last value of `matching` before the decisive step. */
-  let origins = matching
-  const reachesDecisive = (): boolean => decisive === undefined || graph.canPerform(origins, decisive, finalRequired)
-  if (compare === undefined) return { divergence: null, path: null, isExercised: reachesDecisive(), limit: graph.limit }
   for (const [step, modelState] of (await listModelStates(trace)).entries()) {
     const expected = compare.model(modelState, trace)
     const lastStage = stages.findLastIndex((stage) => stage.step <= step)
@@ -116,14 +96,11 @@ async function followGuide(
       const closest = selectClosest(candidates, expected)
       const differences = closest === undefined ? [] : diffProjections(expected, closest.projection)
       const path = graph.toTrace(closest ?? (matching[0] as RealPath), `follows a trace of ${trace.model} up to its step ${step}`)
-      const correct = await listCorrectStates(trace, step)
-      const isRefused = correct.some((state) => selectEqual(candidates, compare.model(state, trace)).length > 0)
-      return { divergence: { step, differences }, path, isExercised: isRefused || reachesDecisive(), limit: graph.limit }
+      return { divergence: { step, differences }, path, limit: null }
     }
     matching = equal
-    if (step < (decisive?.step ?? 0)) origins = equal
   }
-  return { divergence: null, path: null, isExercised: reachesDecisive(), limit: graph.limit }
+  return { divergence: null, path: null, limit: graph.limit }
 }
 
 /** Replays a trace on its bundled model. Returns `null` if the model no longer allows it. */
@@ -143,13 +120,6 @@ async function listModelStates(trace: TraceDocument): Promise<readonly JsonObjec
   if (stored !== undefined) return stored.states.map((_, i) => stateRecord(stored, i))
   const replayed = await replayOnModel(trace)
   return replayed?.states.map((state) => replayed.simulation.record(state)) ?? []
-}
-
-/** Returns the states, by slot name, in which the model without the trace's bugs may be after a step. */
-async function listCorrectStates(trace: TraceDocument, step: number): Promise<readonly JsonObject[]> {
-  const replayed = trace.bugs.length === 0 ? null : await replayOnModel(trace)
-  if (replayed === null) return []
-  return correctStates(replayed.program.model, replayed)[step - 1]?.map((state) => replayed.simulation.record(state)) ?? []
 }
 
 /**
@@ -199,12 +169,6 @@ function omitUnreported(model: Json, real: Json): Json {
   )
 }
 
-/** Converts a step of a cluster to the event that a guide sees. A fault of the network has the node -1. */
-function toEvent({ action, args: [, value], process }: TraceStep): ClusterEvent {
-  const details = action === 'receive' ? (value as Pick<ClusterEvent, 'from' | 'message'>) : value !== undefined && { value }
-  return { action, node: process ?? -1, ...details }
-}
-
 /** A path through the guided model, as a linked list from its last state. */
 interface RealPath {
   readonly parent: RealPath | null
@@ -217,7 +181,7 @@ interface RealPath {
 /** The state graph of a guided cluster, expanded on demand. */
 class GuidedGraph {
   readonly initial: RealPath
-  /** The last limit that ended a search of the graph, or `null`. */
+  /** The limit that ended the expansion of the graph, or `null`. */
   limit: Limit | null = null
   readonly #program: Program
   readonly #limits: SearchLimits
@@ -261,22 +225,6 @@ class GuidedGraph {
     return reached
   }
 
-  /** Returns whether a run from `paths` performs an event of `wanted`, and is then past the stage `passed`. Returns false at a limit. */
-  canPerform(paths: readonly RealPath[], wanted: GuideStage, passed: number): boolean {
-    const pending = [...paths]
-    const seen = new Set(paths.map(({ id }) => id))
-    for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
-      if (this.#reachesLimit(seen.size - paths.length)) break
-      for (const id of this.#listSuccessors(path)) {
-        const next = this.#append(path, id)
-        if (next.stage > passed && wanted.match(toEvent(this.#findStep(path.id, id))) !== null) return true
-        if (!seen.has(id)) pending.push(next)
-        seen.add(id)
-      }
-    }
-    return false
-  }
-
   toTrace(last: RealPath, message: string): TraceDocument {
     const steps: TraceStep[] = []
     for (let path = last; path.parent !== null; path = path.parent) steps.push(this.#findStep(path.parent.id, path.id))
@@ -284,12 +232,9 @@ class GuidedGraph {
   }
 
   #reachesLimit(states: number): boolean {
-    // Each search has its own count of states, but the other limits end all later searches too.
-    if (this.limit !== null && this.limit !== 'states') return true
     const polled = this.#expansions++ % 256 === 0 ? this.#limits.exceeded() : null
-    const limit = polled ?? (states > this.#limits.maxStates ? 'states' : null)
-    this.limit = limit ?? this.limit
-    return limit !== null
+    this.limit = polled ?? (states > this.#limits.maxStates ? 'states' : null)
+    return this.limit !== null
   }
 
   #listSuccessors({ id }: RealPath): Iterable<number> {

@@ -1,6 +1,6 @@
-/** Replays a trace on real nodes: a model's counterexample as a guide for a search, or a trace of real nodes step by step. */
+/** Replays a trace on real nodes: a model's counterexample with random runs near it, or a trace of real nodes step by step. */
 
-import { type CheckOptions, type CheckResult, check, type Limit, type Model, program } from '../../checker/index.ts'
+import { type CheckResult, type Limit, program } from '../../checker/index.ts'
 import { upgradeConstants } from '../../checker/internal.ts'
 import { describeSample } from '../../cluster/engine/sample.ts'
 import { clock } from '../../core/clock.ts'
@@ -16,13 +16,11 @@ import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import { explainUntested } from './family.ts'
 import { type FollowedTrace, followTrace, type StateDivergence } from './follow-trace.ts'
 import type { Guide } from './guide.ts'
-import { compareWithTrace, type GuidedComparison } from './guided-divergence.ts'
+import { compareWithTrace } from './guided-divergence.ts'
+import { type GuidedSearchOptions, type NearbySearch, type SearchMonitor, searchNearby } from './nearby/search.ts'
 import { describeSkipped, isSelected, type PropertySelection, resolveSelection } from './property-selection.ts'
 import { hasField } from './protocol.ts'
 import { DriverSession, type SimulationRunner } from './session.ts'
-
-/** The options of a guided search. `constants` override the budgets that the guide derives from the trace. */
-export type GuidedSearchOptions = PropertySelection & Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'>
 
 /** The options of `replayOnDriver`. */
 export interface DriverReplayOptions extends DriverCommand, GuidedSearchOptions {}
@@ -33,9 +31,9 @@ export interface DriverReplay {
   readonly driver: string
   /**
    * The outcome of the replay. `reproduced`: the real nodes violate a property, which may differ from that of the trace. `prevented`: they
-   * reached the trace's decisive step, or refused an earlier one, without a violation; this proves nothing about other schedules. `conforms`: they
-   * repeat a saved path that violates nothing. `not-reproduced`: inconclusive, because the schedule could not be run or a limit was
-   * reached.
+   * reached the trace's decisive step without a violation, or refused a step of a trace of real nodes; this proves nothing about other
+   * schedules. `conforms`: they repeat a saved path that violates nothing. `not-reproduced`: inconclusive, because the schedule could not
+   * be run or a limit was reached.
    */
   readonly verdict: 'reproduced' | 'prevented' | 'not-reproduced' | 'conforms'
   /** The verdict and its reason, as a sentence without a final stop. */
@@ -44,7 +42,7 @@ export interface DriverReplay {
   readonly property: string | null
   /** The property that the real nodes violate, if it is not the trace's. Otherwise this member is absent. */
   readonly otherProperty?: string
-  /** What led to the counterexample: the given trace, or the simulation that follows if a guide finds nothing. Absent without one. */
+  /** What led to the counterexample: the given trace, or the simulation that follows if the runs near it find nothing. Absent without one. */
   readonly foundBy?: 'trace' | 'simulation'
   /** The confirmed counterexample of the real nodes, or `null`. */
   readonly trace: TraceDocument | null
@@ -55,6 +53,8 @@ export interface DriverReplay {
   /** The number of distinct states explored, and the limit that ended the search, if any. */
   readonly states: number
   readonly limit: Limit | null
+  /** The number of random runs near a model's trace, and of those that reached its decisive step. Absent for a trace of real nodes. */
+  readonly runs?: { readonly total: number; readonly decisive: number }
   readonly warnings: readonly string[]
 }
 
@@ -63,17 +63,17 @@ export interface SessionReplay {
   readonly result: DriverReplay
   /**
    * An unconfirmed trace of the session's model: the counterexample, the steps of a saved trace that are still possible, or the steps up to
-   * the divergence from a guide. `null` if a guided search found neither a violation nor a divergence.
+   * the divergence from a guide. `null` if the search found neither a violation nor a divergence.
    */
   readonly path: TraceDocument | null
-  /** Whether a guide is inconclusive only because nothing exercised the trace's property, as when a fixed node refuses a stale read. */
+  /** Whether the replay is inconclusive only because nothing exercised the trace's property, as when a fixed node refuses a stale read. */
   readonly isUntested?: boolean
 }
 
-/** Runs one search. The command line supplies a version that shows progress. */
-export type SearchRunner = (model: Model, options: CheckOptions) => CheckResult | Promise<CheckResult>
+/** Runs the search near a trace. The command line supplies a version that shows progress, and stops it on Ctrl-C. */
+export type SearchRunner = (search: (monitor: SearchMonitor) => Promise<NearbySearch>) => Promise<NearbySearch>
 
-const defaultGuidedStates = 2_000_000
+const runUnwatched: SearchRunner = (search) => search({})
 
 /**
  * Searches for a violation on real nodes, near a counterexample of a bundled Raft, Dynamo or Chubby model. A trace that was itself found
@@ -91,6 +91,8 @@ export function replayOnDriver(trace: TraceDocument, options: DriverReplayOption
     'constants',
     'properties',
     'skipProperties',
+    'seed',
+    'runs',
     'maxStates',
     'timeMs',
     'memoryBytes',
@@ -98,27 +100,28 @@ export function replayOnDriver(trace: TraceDocument, options: DriverReplayOption
   ] as const
   validateOptions('replayOnDriver', options, names)
   const { driver: _, cwd: __, driverTimeoutMs: ___, ...search } = options
-  return withDriverProcess(options, (process) => replayOrSimulate(new DriverSession(process, trace.model), trace, search, check))
+  return withDriverProcess(options, (process) => replayOrSimulate(new DriverSession(process, trace.model), trace, search))
 }
 
-/** Replays a trace. A guide can lose track of a library that has the bug, so if it finds nothing within default bounds, this simulates. */
+/** Replays a trace. A library may show the bug only far from the trace, so if nothing is found within default bounds, this simulates. */
 export async function replayOrSimulate(
   session: DriverSession,
   trace: TraceDocument,
   options: GuidedSearchOptions,
-  runSearch: SearchRunner,
+  runSearch: SearchRunner = runUnwatched,
   simulate: SimulationRunner = session.simulate,
 ): Promise<DriverReplay> {
   const deadline = clock.now() + (options.timeMs ?? Number.POSITIVE_INFINITY)
   const { result, isUntested } = await replayInSession(session, trace, options, runSearch)
   const isStopped = result.limit === 'interrupted' || result.limit === 'time'
-  if (result.trace !== null || isStopped || trace.model === session.model.name || !session.simulates(options)) return result
+  const isBounded = options.runs !== undefined || !session.simulates(options)
+  if (result.trace !== null || result.runs === undefined || isStopped || isBounded) return result
   const { trace: found, sample, tested, limit } = await simulate({ ...options, timeMs: deadline - clock.now() })
   if (found === null) {
     const warnings = [...result.warnings, describeSample(sample).join(' '), ...session.describeSparedEvents(result.constants)]
-    if (limit !== null) return { ...result, ...concludeGuide(result.states, describeLimit(limit)), limit, warnings }
+    if (limit !== null) return { ...result, ...concludeRuns(result.runs, describeLimit(limit)), limit, warnings }
     // Nodes that exercise the property in other runs have refused to do so in this schedule.
-    return { ...result, ...(isUntested && tested.has(trace.property) && concludeGuide(result.states, null)), warnings }
+    return { ...result, ...(isUntested && tested.has(trace.property) && concludeRuns(result.runs, null)), warnings }
   }
   const violation = describeViolation(await session.confirm(found), found.message, trace, 'simulation')
   return { ...result, ...violation, constants: found.constants, divergence: null }
@@ -128,7 +131,7 @@ export function replayInSession(
   session: DriverSession,
   trace: TraceDocument,
   options: GuidedSearchOptions,
-  runSearch: SearchRunner,
+  runSearch: SearchRunner = runUnwatched,
 ): Promise<SessionReplay> {
   return trace.model === session.model.name ? repeatTrace(session, trace, options) : searchNearTrace(session, trace, options, runSearch)
 }
@@ -142,74 +145,54 @@ async function searchNearTrace(
   const { driver, family } = session
   if (trace.file !== undefined)
     throw new UserError('bad-trace', `the trace is of the model in ${trace.file}; only traces of bundled models can guide a node driver`)
-  const guide = family.createGuide(
-    { ...trace, constants: upgradeConstants(trace.constants, deprecatedConstantsOf(trace.model)) },
-    driver.greeting,
-    driver,
-  )
-  const searched = await searchGuides(session, trace, guide, options, runSearch)
-  const { model, search } = searched
-  let { result, states } = searched
-  const warnings = describeSkipped(options)
-  const [first] = result.violations
-  // A weaker invariant often fails on the way to the violation in the trace, and would hide it.
-  if (first !== undefined && first.property !== trace.property && trace.property in result.properties) {
-    const focused = await runSearch(model, { strategy: 'bfs', ...search, properties: [trace.property] })
-    states += focused.distinct
-    if (focused.violations.length > 0) {
-      warnings.push(`The real nodes also violate ${first.property}; select it with --property.`)
-      result = focused
-    }
-  }
+  const upgraded = { ...trace, constants: upgradeConstants(trace.constants, deprecatedConstantsOf(trace.model)) }
+  const guide = family.createGuide(upgraded, driver.greeting)
+  const policy = family.createPolicy(guide, upgraded, driver.greeting)
+  const searched = await runSearch((monitor) => searchNearby(session, policy, trace.property, { ...options, ...monitor }))
   driver.process.verify()
-  const { constants, limit, violations } = result
-  const common = { driver: driver.greeting.name, constants, states, limit, warnings }
-  const [violation] = violations
-  if (violation === undefined) {
-    // After a limit the verdict is settled, so only the divergence is of interest.
-    const { fallback: _, ...narrowest } = guide
-    const found = limit === 'interrupted' ? null : await compareWithTrace(session, trace, limit === null ? guide : narrowest, options)
-    if (found?.path) await session.confirm(found.path)
-    const divergence = withMessage(found?.divergence ?? null, trace)
-    const obstacle = findGuideObstacle(guide, searched, found) ?? explainUnchecked(session, trace, options)
-    const untested = explainUntested(family, driver, (action) => Boolean(result.actions[action]?.taken))[trace.property]
-    const cutShort = found?.isExercised === false && { limit: limit ?? found.limit }
-    return {
-      result: { ...common, ...cutShort, ...concludeGuide(states, obstacle ?? untested ?? null), property: null, trace: null, divergence },
-      path: found?.path ?? null,
-      isUntested: obstacle === null && untested !== undefined,
-    }
+  const { constants, states, runs, limit, alsoViolated, actions } = searched
+  const warnings = describeSkipped(options)
+  if (alsoViolated !== null) warnings.push(`The real nodes also violate ${alsoViolated}; select it with --property.`)
+  const common = { driver: driver.greeting.name, constants, states, limit, runs, warnings }
+  if (searched.trace !== null) {
+    const confirmed = await session.confirm(searched.trace)
+    return { result: { ...common, ...describeViolation(confirmed, searched.trace.message, trace), divergence: null }, path: confirmed }
   }
-  const confirmed = await session.confirm({ ...violation.trace, part: violation.part })
-  return { result: { ...common, ...describeViolation(confirmed, findingText(violation), trace), divergence: null }, path: confirmed }
+  const compared = limit === 'interrupted' ? null : await compareWithTrace(session, trace, guide, options)
+  if (compared?.path) await session.confirm(compared.path)
+  const divergence = withMessage(compared?.divergence ?? null, trace)
+  const obstacle = findRunObstacle(session, guide, searched) ?? explainUnchecked(session, trace, options)
+  const untested = explainUntested(family, driver, (action) => actions.has(action))[trace.property]
+  return {
+    result: { ...common, ...concludeRuns(runs, obstacle ?? untested ?? null), property: null, trace: null, divergence },
+    path: compared?.path ?? null,
+    isUntested: obstacle === null && untested !== undefined,
+  }
 }
 
 /**
- * Returns the verdict of a guided search that found no violation.
- * @param obstacle why the schedule could not be run, or `null` if it was
+ * Returns the verdict of runs that found no violation.
+ * @param obstacle why they have not tested the trace's schedule, or `null` if they have
  */
-function concludeGuide(states: number, obstacle: string | null): Pick<DriverReplay, 'verdict' | 'reason'> {
+function concludeRuns({ total, decisive }: NearbySearch['runs'], obstacle: string | null): Pick<DriverReplay, 'verdict' | 'reason'> {
+  const runs = `${plural(total, 'run')} near the trace`
   return obstacle === null
-    ? { verdict: 'prevented', reason: `prevented: no violation in all ${formatCount(states)} states that the trace's schedule allows` }
-    : { verdict: 'not-reproduced', reason: `not reproduced in ${formatCount(states)} states, but inconclusive: ${obstacle}` }
+    ? { verdict: 'prevented', reason: `prevented: no violation in ${runs}, of which ${formatCount(decisive)} reached its decisive step` }
+    : { verdict: 'not-reproduced', reason: `not reproduced in ${runs}, but inconclusive: ${obstacle}` }
 }
 
 function describeLimit(limit: Limit): string {
   return limit === 'interrupted' ? 'interrupted' : `the limit on ${limit} was reached`
 }
 
-/** Returns why a guided search without a violation has not run the trace's schedule, or `null` if it has. */
-function findGuideObstacle(guide: Guide, { model, result }: GuidedSearch, found: GuidedComparison | null): string | null {
-  const { limit, constants, actions } = result
+/** Returns why runs without a violation have not tested the trace's schedule, or `null` if they have. */
+function findRunObstacle({ model }: DriverSession, guide: Guide, { limit, constants, actions, runs }: NearbySearch): string | null {
   if (limit !== null) return describeLimit(limit)
   for (const [name, needed] of Object.entries(guide.constants))
     if (typeof needed === 'number' && Number(constants[name]) < needed) return `the trace needs ${name}=${needed}`
-  if (found?.divergence?.differences.length === 0) return `step ${found.divergence.step} could not be run`
-  const isSilent = !actions['receive']?.taken && program(model, { constants }).roles[0]?.count !== 1
-  if (isSilent) return 'no message was delivered; check "sent" in the replies, and the kinds of the messages'
-  if (found?.isExercised) return null
-  if (found?.limit) return `${describeLimit(found.limit)} while the nodes were compared with the trace`
-  return "the guide did not lead the nodes to the trace's decisive step; search without a guide with check --driver"
+  const isSilent = !actions.has('receive') && program(model, { constants }).roles[0]?.count !== 1
+  if (isSilent) return 'no message was delivered; check "sent" in the replies'
+  return runs.decisive > 0 ? null : "no run reached the trace's decisive step; search without a trace with check --driver"
 }
 
 /** Returns why a replay cannot show the violation of a trace, or `null` if it can. */
@@ -223,44 +206,10 @@ function explainUnchecked(
   return family.listUnobservable?.(driver).includes(property) ? `the driver does not report what ${property} would check` : null
 }
 
-/** The last search of a chain of guides. */
-interface GuidedSearch {
-  readonly model: Model
-  readonly search: CheckOptions
-  readonly result: CheckResult
-  /** The number of states of all searches in the chain. */
-  readonly states: number
-}
-
-/** Searches a guide and, for as long as a search is exhausted without a violation, its fallbacks. They share the limits. */
-async function searchGuides(
-  session: DriverSession,
-  trace: TraceDocument,
-  guide: Guide,
-  options: GuidedSearchOptions,
-  runSearch: SearchRunner,
-): Promise<GuidedSearch> {
-  const model = session.family.createModel(session.driver, guide, trace.model)
-  const { skipProperties: _, ...checkOptions } = options
-  const { maxStates = defaultGuidedStates, timeMs } = options
-  const constants = { ...guide.constants, ...options.constants }
-  const search = { ...checkOptions, maxStates, constants, properties: resolveSelection(model, { ...options, constants }) }
-  const result = await runSearch(model, { strategy: 'bfs', ...search })
-  const { distinct, seconds, limit, violations } = result
-  if (guide.fallback === undefined || limit !== null || violations.length > 0) return { model, search, result, states: distinct }
-  // A limit must be positive. If nothing remains, the fallback stops at once and reports the limit.
-  const remaining = {
-    maxStates: Math.max(1, maxStates - distinct),
-    ...(timeMs !== undefined && { timeMs: Math.max(1, timeMs - 1000 * seconds) }),
-  }
-  const next = await searchGuides(session, trace, guide.fallback, { ...options, ...remaining }, runSearch)
-  return { ...next, states: distinct + next.states }
-}
-
 async function repeatTrace(session: DriverSession, trace: TraceDocument, options: GuidedSearchOptions): Promise<SessionReplay> {
-  const { constants = {}, maxStates, timeMs, memoryBytes } = options
-  if (Object.keys(constants).length > 0 || (maxStates ?? timeMs ?? memoryBytes) !== undefined)
-    throw badOption('a trace of real nodes is repeated step by step, without a search; remove the constants and limits')
+  const { constants = {}, seed, runs, maxStates, timeMs, memoryBytes } = options
+  if (Object.keys(constants).length > 0 || (seed ?? runs ?? maxStates ?? timeMs ?? memoryBytes) !== undefined)
+    throw badOption('a trace of real nodes is repeated step by step, without a search; remove the constants, the seed and the limits')
   const properties = resolveSelection(session.model, { ...options, constants: trace.constants })
   const isPath = trace.kind === 'path' || trace.kind === 'sometimes'
   const followed = followTrace(session.model, trace, properties, isPath ? 'stop' : 'adapt')
@@ -322,7 +271,9 @@ function describeViolation(
   const isOther = property !== original.property && original.kind !== 'path' && original.kind !== 'sometimes'
   const outcome = { verdict: 'reproduced', ...(isOther && { otherProperty: property }) } as const
   const headline =
-    foundBy === 'trace' ? describeVerdict(outcome) : `the guide found nothing, but simulation found ${isOther ? 'another' : 'a'} violation`
+    foundBy === 'trace'
+      ? describeVerdict(outcome)
+      : `nothing was found near the trace, but simulation found ${isOther ? 'another' : 'a'} violation`
   const contrast = isOther ? ` (the trace violates ${original.property})` : ''
   const reason = `${headline} in ${plural(steps.length, 'step')}: ${property} is violated${contrast}: ${message}`
   return { ...outcome, reason, property, trace: real, foundBy }

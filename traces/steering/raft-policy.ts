@@ -6,7 +6,7 @@
  * style, as in swarm testing (Groce et al., ISSTA 2012): it may move timeouts, add writes and deliver other messages than the trace. It ends
  * with further elections, in which a hidden inconsistency becomes a violation.
  */
-import type { Json } from '../../checker/index.ts'
+import { ids, type Json } from '../../checker/index.ts'
 import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { RandomStream } from '../../core/random-stream.ts'
@@ -21,6 +21,8 @@ export interface RaftCluster extends Pick<Steering, 'pending' | 'deliver' | 'dro
   readonly faults: readonly string[]
   /** The names of the requests that the nodes accept. */
   readonly requests: readonly string[]
+  /** Whether a phase of replication delivers any messages between its two nodes, in any order. Defaults to false. */
+  readonly reorders?: boolean
   stateOf(node: number): RaftNodeState | undefined
   request(node: number, name: string, value?: Json): Promise<HeldMessage[]>
   /** Returns whether a node's next timer is much shorter than an election timeout, as one for a reconnection or a batch is. */
@@ -82,14 +84,14 @@ class RaftPolicy {
     const random = this.#random
     await this.#connect(await this.#classify([...pending]))
     // A first term gives every log a committed prefix, which the shortest counterexample lacks.
-    if (this.#script.isElected || random.chance(this.#noise)) {
+    if (this.#script.isElected ? !this.#leads(this.#playerOf(0)) : random.chance(this.#noise)) {
       const leader = this.#script.isElected ? this.#playerOf(0) : random.pick(servers)
       await this.#elect(leader, servers)
       if (!this.#script.isElected) await this.#write(leader)
       for (const peer of [...servers, ...servers]) await this.#replicate(leader, peer)
     }
     let missed: RaftPhase | null = null
-    const phases = this.#moveTimeouts()
+    const phases = this.#moveTimeouts(this.#commitLastChange(this.#script.phases))
     for (const [i, phase] of phases.entries()) {
       await this.#addWork()
       if (!(await this.#perform(phase, phases.slice(i + 1)))) missed ??= phase
@@ -103,15 +105,33 @@ class RaftPolicy {
    * campaign that is listed twice collects its pre-votes early, but asks for votes at its own time. Only then can its requests reach a
    * node that restarts in between, since that closes the node's connections.
    */
-  #moveTimeouts(): RaftPhase[] {
+  #moveTimeouts(planned: readonly RaftPhase[]): RaftPhase[] {
     const phases: RaftPhase[] = []
-    for (const phase of this.#script.phases) {
+    for (const phase of planned) {
       const involves = (other: RaftPhase): boolean => other.node === phase.node || ('peer' in other && other.peer === phase.node)
       const moves = phase.kind === 'campaign' && this.#random.chance(0.5)
       if (moves) phases.splice(phases.findLastIndex(involves) + 1, 0, phase)
       if (!moves || this.#random.chance(0.5)) phases.push(phase)
     }
     return phases
+  }
+
+  /**
+   * Some libraries apply a membership change only once it is committed. If a campaign follows the trace's last change, the leader may
+   * therefore first replicate the change to a majority that includes the candidate, and take a write under the new configuration.
+   */
+  #commitLastChange(phases: readonly RaftPhase[]): readonly RaftPhase[] {
+    const { members } = this.#script
+    const changeIndex = phases.findLastIndex((phase) => phase.kind === 'request' && phase.name === 'members')
+    const campaignIndex = phases.findIndex(({ kind }, i) => kind === 'campaign' && i > changeIndex)
+    const [change, campaign] = [phases[changeIndex], phases[campaignIndex]]
+    if (change === undefined || campaign === undefined || this.#random.chance(0.2)) return phases
+    const { step, node } = change
+    const peers = [...new Set([campaign.node, ...ids(members)])].filter((peer) => peer !== node).slice(0, Math.floor(members / 2))
+    const round = peers.flatMap((peer) => (['append', 'appendResult'] as const).map((kind): RaftPhase => ({ step, kind, node, peer })))
+    const added = ids(this.#random.pick([1, 2, 2, 3, 4])).flatMap(() => round)
+    if (this.#cluster.requests.includes('write')) added.push({ step, kind: 'request', node, name: 'write' })
+    return phases.toSpliced(campaignIndex, 0, ...added)
   }
 
   /** Lets a leader take a write, or bring some followers up to date. */
@@ -142,6 +162,8 @@ class RaftPolicy {
     let isPerformed = true
     for (const peer of this.#playersOf(phase.peer)) {
       if (phase.kind === 'vote') isPerformed = (await this.#askForVote(node, peer, phase.isOutdated)) && isPerformed
+      else if (phase.kind !== 'voteResult' && this.#cluster.reorders)
+        isPerformed = (await this.#exchangeAtRandom(node, peer)) && isPerformed
       else if (phase.kind === 'append') isPerformed = (await this.#append(node, peer)) && isPerformed
       else await this.#deliverOne(peer, node, phase.kind, phase)
     }
@@ -250,6 +272,19 @@ class RaftPolicy {
     const sent = await this.#deliverOne(leader, follower, 'append')
     if (sent !== null && isEager) await this.#continueExchange(sent, leader, follower)
     return sent !== null
+  }
+
+  /** Delivers a few random messages of replication between two nodes, and returns whether there was one. */
+  async #exchangeAtRandom(leader: number, follower: number): Promise<boolean> {
+    const list = (): HeldMessage[] => [
+      ...this.#listMessages(leader, follower, 'append'),
+      ...this.#listMessages(follower, leader, 'appendResult'),
+    ]
+    if (list().length === 0 || this.#random.chance(0.15)) await this.#awaitHeartbeat(leader, follower)
+    const hasMessages = list().length > 0
+    for (let count = this.#random.pick([1, 1, 2, 3]); count > 0 && list().length > 0; count--)
+      await this.#deliver(this.#random.pick(list()))
+    return hasMessages
   }
 
   /** Brings a follower up to date, if `leader` leads. */

@@ -8,6 +8,7 @@ import { history, register } from '../../../properties/index.ts'
 import { bookkeeping, defineCluster, type NodeCell } from '../cluster.ts'
 import type { ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
+import { createStagePolicy } from '../nearby/stage-policy.ts'
 import type { NodeDriver } from '../node-driver.ts'
 import { requireVersion2 } from '../protocol.ts'
 import { ample } from '../simulation/preset.ts'
@@ -65,6 +66,7 @@ export const cacheFamily: ProtocolFamily = {
   }),
   listSparedEvents: () => ['restarts of clients'],
   createGuide: createCacheGuide,
+  createPolicy: (guide) => createStagePolicy(guide, { ticks: 2, reads: 1, writes: 1 }),
 }
 
 function createCacheModel(driver: NodeDriver, guide: Guide | null): Model {

@@ -4,6 +4,7 @@ import { ids, type Json, type Model, monitor } from '../../../checker/index.ts'
 import { defineCluster, type NodeCell } from '../cluster.ts'
 import type { ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
+import { createStagePolicy } from '../nearby/stage-policy.ts'
 import type { NodeDriver } from '../node-driver.ts'
 import type { NodeGreeting } from '../protocol.ts'
 import { createRegisterMonitor } from '../register-monitor.ts'
@@ -41,8 +42,10 @@ export const cellFamily: ProtocolFamily = {
     restarts: ['restart'],
   },
   listFaultBudgets: (context) => ({ restart: { ticks: 0, restarts: 1 }, ...listLeaseFaultBudgets(context) }),
+  explainUntested: (driver) => (driver.hasReplied(({ state }) => state['isMaster'] === true) ? {} : { oneMaster: 'no master was elected' }),
   listSparedEvents: ({ requests }, { reads }) => (requests.includes('read') && reads === 0 ? ['reads or writes by default'] : []),
   createGuide: createCellGuide,
+  createPolicy: (guide) => createStagePolicy(guide, { ticks: 1, campaigns: 1, reads: 1, writes: 1 }),
   compare: {
     model: (state, { constants }) => ({
       masters: ids(Number(constants['replicas'])).filter((i) => {

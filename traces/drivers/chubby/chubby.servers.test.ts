@@ -3,6 +3,7 @@ import { type CheckOptions, check, type Model, type Trace } from '../../../check
 import { chubby, chubbyCache, chubbyCell } from '../../../models/index.ts'
 import { checkDriver } from '../check-driver.ts'
 import { replayOnDriver } from '../replay-driver.ts'
+import { caseSeeds } from '../testing/driver-case.ts'
 import { cases, lockService } from './testing/known-bugs.ts'
 
 const models: Readonly<Record<string, Model>> = { chubby, 'chubby-cache': chubbyCache, 'chubby-cell': chubbyCell }
@@ -22,12 +23,17 @@ function idleDriver(requests: readonly string[], state: object): string {
 describe.skipIf(missing !== null)(`the example lock service${missing === null ? '' : ` (needs ${missing})`}`, () => {
   it.each(cases)('reproduces $bug of $model only if its switch is on', async ({ model, bug, switches, expect: expected }) => {
     const trace = counterexample(model, { bugs: [bug] })
-    const planted = await replayOnDriver(trace, { driver: `${driver} ${switches.join(' ')}` })
-    expect({ violates: planted.property }).toEqual(expected)
-    // The limit cuts short only the guide of the cell's lease-from-receipt, and only after more states than its bug needs.
-    const correct = await replayOnDriver(trace, { driver, maxStates: 15_000 })
-    expect(correct.verdict).toBe(correct.limit === null ? 'prevented' : 'not-reproduced')
-    expect(planted.states).toBeLessThan(15_000)
+    for (const seed of caseSeeds) {
+      const planted = await replayOnDriver(trace, { driver: `${driver} ${switches.join(' ')}`, seed })
+      expect({ violates: planted.property, foundBy: planted.foundBy }).toEqual({ ...expected, foundBy: 'trace' })
+    }
+    expect(await replayOnDriver(trace, { driver, maxStates: 15_000 })).toMatchObject({ verdict: 'prevented', limit: null })
+  })
+
+  it('does not call a second master prevented if there never is a first', async () => {
+    const masterless = `${driver} | sed -u 's/"isMaster": *true/"isMaster": false/'`
+    const result = await replayOnDriver(counterexample('chubby-cell', { bugs: ['lease-from-receipt'] }), { driver: masterless, runs: 20 })
+    expect(result).toMatchObject({ verdict: 'not-reproduced', reason: expect.stringContaining('no master was elected') })
   })
 
   it.each([

@@ -5,7 +5,7 @@
 import { type TraceStep, UserError } from '../../../checker/index.ts'
 import { safeLeaseTicks } from '../../../models/parts/clocks.ts'
 import type { TraceDocument } from '../../document/format.ts'
-import type { Guide, GuideStage } from '../guide.ts'
+import type { Guide, GuideStage, StepHint } from '../guide.ts'
 
 /** An action of the cluster that the guide schedules. If `node` is absent, any node may perform it. */
 interface ScheduledAction {
@@ -93,17 +93,31 @@ function schedule(
     const found = typeof translation === 'string' ? { action: translation, node: step.args[0] as number } : translation?.(step)
     return found ? [{ ...found, step: i + 1 }] : []
   })
-  const wait = (step: number): GuideStage => ({ step, match: ({ action }) => (['tick', 'receive'].includes(action) ? 'allowed' : null) })
+  /** Returns the stage between the scheduled step `after`, which is 0 at the start, and the next one. */
+  const wait = (after: number): GuideStage => ({
+    step: Math.max(1, after),
+    hints: trace.steps.slice(after, scheduled.find(({ step }) => step > after)?.step).flatMap((step) => listHints(step, trace)),
+    match: ({ action }) => (['tick', 'receive'].includes(action) ? 'allowed' : null),
+  })
   const perform = ({ action, node, step }: (typeof scheduled)[number]): GuideStage => ({
     step,
     // An implementation may campaign on a tick, or need fewer campaigns than the model.
     isRequired: action !== 'campaign',
+    isExpected: true,
     match: (event) => (event.action === action && event.node === (node ?? event.node) ? 'completes' : null),
   })
   return {
-    stages: [wait(1), ...scheduled.flatMap((entry) => [perform(entry), wait(entry.step)])],
+    stages: [wait(0), ...scheduled.flatMap((entry) => [perform(entry), wait(entry.step)])],
     count: (action) => scheduled.filter((entry) => entry.action === action).length,
   }
+}
+
+function listHints({ action, args: [lane, envelope] }: TraceStep, { constants }: TraceDocument): StepHint[] {
+  const node = [lane].flat()[0] as number
+  if (action === 'receive') return [{ action, from: (envelope as { readonly from: number }).from, to: node }]
+  // The resource follows the clients and the master.
+  if (action === 'arrive') return [{ action: 'receive', from: node, to: Number(constants['clients']) + 1 }]
+  return action === 'tick' ? [{ action }] : []
 }
 
 function clockBudgets(trace: TraceDocument): Guide['constants'] {

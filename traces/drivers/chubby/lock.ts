@@ -4,6 +4,7 @@ import { cells, ids, type Json, type Model, type PredicateResult } from '../../.
 import { bookkeeping, defineCluster, type NodeCell } from '../cluster.ts'
 import type { FaultBudgets, ProtocolFamily } from '../family.ts'
 import type { Guide } from '../guide.ts'
+import { createStagePolicy } from '../nearby/stage-policy.ts'
 import type { NodeDriver } from '../node-driver.ts'
 import { type NodeInput, requireVersion2 } from '../protocol.ts'
 import { ample, type CheckContext } from '../simulation/preset.ts'
@@ -67,6 +68,7 @@ export const lockFamily: ProtocolFamily = {
   explainUntested: (_, wasTaken) => (wasTaken('use') ? {} : { ordered: 'no client used the resource' }),
   listSparedEvents: () => ['repeated requests', 'restarts of clients or the resource'],
   createGuide: createLockGuide,
+  createPolicy: (guide) => createStagePolicy(guide, { ticks: 3 }),
   compare: {
     model: (state) => ({ grants: (state['lock'] as { readonly generation: number }).generation, servedGrant: state['resource'] as Json }),
     real: (nodes) => {

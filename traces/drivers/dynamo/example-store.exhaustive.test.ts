@@ -3,6 +3,7 @@ import { type CheckOptions, check, type Trace } from '../../../checker/index.ts'
 import { dynamo } from '../../../models/dynamo/dynamo.ts'
 import { checkDriver } from '../check-driver.ts'
 import { replayOnDriver } from '../replay-driver.ts'
+import { caseSeeds } from '../testing/driver-case.ts'
 import { cases, exampleStore } from './testing/known-bugs.ts'
 
 const missing = exampleStore.missing()
@@ -14,8 +15,10 @@ const sloppy = { nodes: 3, N: 2, R: 1, W: 1, quorum: 'sloppy' }
 describe.skipIf(missing !== null)(`the example Dynamo store${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
   it.each(cases)('shows $bug only with its switch on', async ({ bug, switches, expect: expected }) => {
     const trace = traceOf({ bugs: [bug] })
-    const { verdict, property } = await replayOnDriver(trace, { driver: [driver, ...switches].join(' ') })
-    expect([verdict, { violates: property }]).toEqual(['reproduced', expected])
+    for (const seed of caseSeeds) {
+      const { property, foundBy } = await replayOnDriver(trace, { driver: [driver, ...switches].join(' '), seed })
+      expect({ violates: property, foundBy }).toEqual({ ...expected, foundBy: 'trace' })
+    }
     expect(await replayOnDriver(trace, { driver, maxStates: 2_000_000 })).toMatchObject({ verdict: 'prevented', limit: null })
   })
 

@@ -2,6 +2,7 @@ import { ids } from '../../../checker/index.ts'
 import type { Node } from '../../../models/dynamo/node.ts'
 import { valuesOf } from '../../../models/dynamo/versions.ts'
 import type { FaultBudgets, ProtocolFamily } from '../family.ts'
+import { createStagePolicy } from '../nearby/stage-policy.ts'
 import { ample, type CheckContext } from '../simulation/preset.ts'
 import { createDynamoGuide, keyOfTrace } from './guide.ts'
 import { createDynamoModel } from './model.ts'
@@ -53,6 +54,7 @@ export const dynamoFamily: ProtocolFamily = {
   listFaultBudgets,
   listSparedEvents: (_, { nodes, N, quorum }) => (nodes !== N && quorum === 'strict' ? ['requests on nodes that are not replicas'] : []),
   createGuide: createDynamoGuide,
+  createPolicy: (guide) => createStagePolicy(guide),
   // Only replicas are compared, because a stand-in may or may not report its hints as values.
   compare: {
     model: (state, trace) =>

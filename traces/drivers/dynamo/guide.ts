@@ -51,6 +51,7 @@ export function createDynamoGuide(trace: TraceDocument, greeting: NodeGreeting):
     return {
       step: Math.min(index + 1, events.length),
       isRequired: expected !== null && !optionalActions.includes(expected.action),
+      isExpected: expected !== null,
       match: (event) => {
         const { action, node, value } = event
         if (action === 'suspect') return coordinators.includes(node) && isSeparated(node, value as number) ? 'allowed' : null

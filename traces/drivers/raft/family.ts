@@ -10,12 +10,14 @@ import { createRaftGuide } from './guide.ts'
 import { createRaftModel } from './model.ts'
 import { isLeading, logOf, memoryOf, type RaftCell, type RaftNodeState, roleOf } from './node-state.ts'
 import { raftPreset } from './preset.ts'
+import { createRaftPolicy } from './runs.ts'
 
 export const raftFamily: ProtocolFamily = {
   name: 'raft',
   models: raftModelNames,
   createModel: createRaftModel,
   createGuide: createRaftGuide,
+  createPolicy: createRaftPolicy,
   listUnobservable,
   explainUntested,
   simulation: raftPreset,

@@ -7,7 +7,7 @@ import { memoize } from '../../../core/collections.ts'
 import { raft, raftClients, raftLeadership, raftMembership, raftSnapshots } from '../../../models/index.ts'
 import { checkDriver } from '../check-driver.ts'
 import { replayOnDriver } from '../replay-driver.ts'
-import type { ExampleDriver } from '../testing/driver-case.ts'
+import { caseSeeds, type ExampleDriver } from '../testing/driver-case.ts'
 import { etcdRaft, libraft, plantedEtcdRaft, pySyncObj } from './testing/example-drivers.ts'
 import { cases, etcdOptions, maxCaseStates } from './testing/known-bugs.ts'
 
@@ -28,8 +28,8 @@ function describeDriver(title: string, driver: ExampleDriver, declare: (command:
   const command = (...switches: string[]): string => [driver.build(folder), ...switches].join(' ')
   describe.skipIf(missing !== null)(`${title}${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
     for (const { bug, switches, maxStates = maxCaseStates, expect: expected } of cases.filter((one) => one.driver === driver))
-      it(`reproduces ${bug} with a guide`, async () => {
-        const { verdict, property } = await replayOnDriver(traceOf(bug), { driver: command(...switches), maxStates })
+      it.each(caseSeeds)(`reproduces ${bug} near its trace with seed %i`, async (seed) => {
+        const { verdict, property } = await replayOnDriver(traceOf(bug), { driver: command(...switches), maxStates, seed })
         expect({ verdict, violates: property }).toEqual({ verdict: 'reproduced', ...expected })
       })
     declare(command)
@@ -88,11 +88,18 @@ describeDriver("etcd's Raft library", etcdRaft, (command) => {
 
   it.each(allBugs)('violates nothing near the trace of %s', async (bug) => {
     const driver = command(...(etcdOptions[bug] ?? []))
-    expect(await replayOnDriver(traceOf(bug), { driver, maxStates: maxCaseStates })).toMatchObject({ property: null })
+    expect(await replayOnDriver(traceOf(bug), { driver, runs: 50 })).toMatchObject({ property: null })
   })
 })
 
 describeDriver("etcd's Raft library with planted bugs", plantedEtcdRaft, (command) => {
+  it.each([
+    ['vote-not-persisted', ['-bug=vote-not-persisted', '-pre-vote'], 'electionSafety'],
+    ['vote-without-log-check', ['-bug=vote-for-shorter-log'], 'leaderCompleteness'],
+  ])('departs from the trace of %s to show the bug of %j', async (bug, switches, property) => {
+    expect(await replayOnDriver(traceOf(bug), { driver: command(...switches) })).toMatchObject({ property, foundBy: 'trace' })
+  })
+
   it('shows a forgotten vote with the default constants', async () => {
     const { violations } = await checkDriver('raft', { driver: command('-bug=vote-not-persisted'), strategy: 'bfs' })
     expect(violations).toMatchObject([{ property: 'electionSafety' }])

@@ -55,8 +55,16 @@ export class LiveState {
   listArguments(name: string, each: Json): Json[][] {
     const action = this.#findAction(name)
     if (action === undefined || (typeof each === 'number' && !action.each.includes(each))) return []
-    const all = action.over === null ? [[each]] : [...(action.over(this.#view, each) as Iterable<Json>)].map((value) => [each, value])
-    return all.filter((args) => action.when?.(this.#view, ...args) ?? true)
+    return this.#listEnabled(action, each)
+  }
+
+  /** Returns the enabled steps of the selected actions. */
+  listSteps(isSelected: (action: string) => boolean): TraceStep[] {
+    const steps: TraceStep[] = []
+    for (const action of this.program.actions)
+      for (const each of isSelected(action.name) ? action.each : [])
+        for (const args of this.#listEnabled(action, each as Json)) steps.push({ action: action.name, args, process: action.process(each) })
+    return steps
   }
 
   /**
@@ -71,8 +79,9 @@ export class LiveState {
   }
 
   /** Returns the first property that the state or the last step violates. Step properties must be about the nodes. */
-  findViolation(): Omit<Finding, 'message'> | null {
+  findViolation(isChecked: (property: string) => boolean = () => true): Omit<Finding, 'message'> | null {
     for (const [property, definition] of this.program.properties) {
+      if (!isChecked(property)) continue
       if (definition.kind === 'always')
         for (const part in definition.parts)
           if (definition.parts[part]?.(this.#view) !== true) return { property, kind: 'always', part: part || null }
@@ -81,6 +90,11 @@ export class LiveState {
         return { property, kind: 'step', part: null }
     }
     return null
+  }
+
+  #listEnabled(action: Program['actions'][number], each: Json): Json[][] {
+    const all = action.over === null ? [[each]] : [...(action.over(this.#view, each) as Iterable<Json>)].map((value) => [each, value])
+    return all.filter((args) => action.when?.(this.#view, ...args) ?? true)
   }
 
   #findAction(name: string): Program['actions'][number] | undefined {

@@ -1,5 +1,5 @@
 /** Samples long runs of a protocol family's real nodes, far beyond the budgets that an exhaustive search can afford. */
-import { type CheckOptions, type CheckResult, explore, type Program, program, simulation, type Trace } from '../../../checker/index.ts'
+import { type CheckOptions, type CheckResult, explore, type Program, program, type Trace } from '../../../checker/index.ts'
 import { type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan } from '../../../cluster/engine/plan.ts'
 import { addRun, createSample, type RunSample } from '../../../cluster/engine/sample.ts'
 import { shrinkPlan } from '../../../cluster/engine/shrink.ts'
@@ -9,12 +9,11 @@ import { isUserError } from '../../../core/errors.ts'
 import { RandomStream } from '../../../core/random-stream.ts'
 import { yieldToEventLoop } from '../../../core/timers.ts'
 import type { TraceDocument } from '../../document/format.ts'
-import { minimizing } from '../../document/minimize.ts'
-import { pathDocument } from '../../document/path-document.ts'
 import { DriverPool } from '../driver-pool.ts'
 import { explainUntested, type ProtocolFamily } from '../family.ts'
 import { NodeDriver } from '../node-driver.ts'
 import { isSelected, type PropertySelection } from '../property-selection.ts'
+import { minimizeRun } from './minimize-run.ts'
 import type { CheckContext, SimulationPreset } from './preset.ts'
 import { PresetWorkload } from './preset-workload.ts'
 
@@ -268,7 +267,7 @@ class FamilySampler {
   }
 
   /** Returns the minimized trace of some steps, which one process must repeat. */
-  async #minimize(
+  #minimize(
     driver: NodeDriver,
     constants: Program['constants'],
     { property, kind, part, strategy }: Pick<TraceDocument, 'property' | 'kind' | 'part' | 'strategy'>,
@@ -276,14 +275,7 @@ class FamilySampler {
   ): Promise<TraceDocument> {
     const { seed = 1 } = this.#options
     const single = new NodeDriver(driver.process, { usesKeys: false })
-    const instance = this.#instantiate(single, constants)
-    const { record, initialStates } = simulation(instance)
-    const origin = { property, kind, part: part ?? null, strategy, seed, message: '' }
-    const attempts = minimizing(instance.model, pathDocument(instance, origin, record(initialStates()[0] ?? []), steps))
-    for (const mayContinue = this.#createBudget(single); ; ) {
-      const attempt = attempts.next(mayContinue() ? undefined : 'stop')
-      if (attempt.done) return attempt.value
-      await yieldToEventLoop()
-    }
+    const origin = { property, kind, part: part ?? null, strategy, seed }
+    return minimizeRun(this.#instantiate(single, constants), origin, steps, this.#createBudget(single))
   }
 }

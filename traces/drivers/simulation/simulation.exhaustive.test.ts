@@ -88,7 +88,7 @@ it('does not pass a bounded search in which no leader is elected', async () => {
   expect(result).toMatchObject({ verdict: 'inconclusive', reason: 'electionSafety was not tested: no leader was elected' })
 })
 
-it('simulates if a guide finds nothing', async () => {
+it('simulates if the runs near a trace find nothing', async () => {
   const guide = check(raft, { bugs: ['vote-not-persisted'] }).violations[0]?.trace as Trace
   expect(await replayOnDriver(guide, { driver: raftNode('never-wins') })).toMatchObject({ property: 'recovers', foundBy: 'simulation' })
 })

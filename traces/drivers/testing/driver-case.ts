@@ -8,7 +8,10 @@ export interface ExampleDriver {
   readonly build: (folder: string) => string
 }
 
-/** A guided replay of a known bug's shortest counterexample on a driver. */
+/** The seeds with which the tests must reproduce every case. */
+export const caseSeeds: readonly number[] = [1, 2, 3]
+
+/** A replay of a known bug's shortest counterexample on a driver. */
 export interface DriverCase {
   readonly model: string
   readonly bug: string
@@ -17,7 +20,7 @@ export interface DriverCase {
   readonly origin: 'unmodified' | 'planted' | 'example'
   /** Arguments that are appended to the driver's command, such as the switch of the bug. */
   readonly switches: readonly string[]
-  /** Overrides the budgets of the guide. */
+  /** Overrides the budgets that are derived from the trace. */
   readonly constants?: Readonly<Record<string, number | boolean | string>>
   readonly maxStates?: number
   /** The property that the real nodes violate, or why the bug is not reproduced. */

@@ -11,8 +11,8 @@ export const etcdOptions: Readonly<Record<string, readonly string[]>> = {
   'transfer-through-pre-vote': ['-pre-vote', '-check-quorum'],
 }
 
-/** Every bug is found within this many states. It also ends the second search, for the trace's own property. */
-export const maxCaseStates = 30_000
+/** The default runs visit fewer states. A bound keeps a replay from going on to a simulation, which could find another bug. */
+export const maxCaseStates = 100_000
 
 function unmodified(driver: ExampleDriver, model: string, bug: string, violates: string): DriverCase {
   return { model, bug, driver, origin: 'unmodified', switches: [], maxStates: maxCaseStates, expect: { violates } }

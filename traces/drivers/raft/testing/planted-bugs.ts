@@ -19,6 +19,8 @@ function plant(bug: string, file: string, method: string, code: string): Patch {
 
 const libraryPatches: readonly Patch[] = [
   plant('vote-without-log-check', 'log.go', ') isUpToDate(', 'return true'),
+  // The model's shortest counterexample has an empty log, which this variant rightly rejects.
+  plant('vote-for-shorter-log', 'log.go', ') isUpToDate(', 'return term >= l.lastTerm()'),
   plant('commit-earlier-term', 'log.go', ') maybeCommit(', 'term, _ = l.term(maxIndex)'),
   plant('votes-kept-across-terms', 'raft.go', ') Step(', 'if m.Type == pb.MsgVoteResp && !m.Reject { m.Term = r.Term }'),
   plant('votes-counted-not-voters', 'raft.go', ') poll(', 'for other := uint64(1); v && r.prs.Votes[id]; other++ { id = other }'),
