@@ -67,7 +67,8 @@ describe('options without effect', () => {
   const split = (options: string): string[] => options.split(' ').filter(Boolean)
 
   it.each([
-    ['--walks 3 --seed 2 --bug-depth 2', 0, ['--seed', '--walks', '--bug-depth']],
+    ['--walks 3 --seed 2 --bug-depth 2', 0, ['--walks', '--bug-depth']],
+    ['--strategy bfs --seed 2', 0, ['--seed']],
     ['--strategy random --walks 3 --workers 2', 3, ['--workers']],
     ['--set resourceManagers=1', 0, ['--set']],
     ['', 0, []],
