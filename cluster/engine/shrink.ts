@@ -1,6 +1,6 @@
 /** Shrinks a failing plan: first to few calls and faults, and then to a short time, which keeps its diagram short. A steered run only loses steps. */
 import { sortBy } from '../../core/collections.ts'
-import { type RemovalRange, removalCandidates } from '../../core/shrink.ts'
+import { removalCandidates } from '../../core/shrink.ts'
 import type { CallOrFault, ClusterPlan, SteeredStep } from './plan.ts'
 import type { ClusterSimulator } from './simulator.ts'
 
@@ -40,9 +40,15 @@ export async function shrinkPlan<Run extends PlanRun>(
   }
 
   if (failing.simulator.schedule !== undefined) {
-    const ranges = removalCandidates(currentSchedule().length)
-    for (let range = ranges.next(); !range.done; range = ranges.next(currentSchedule().length))
-      await attemptChange({ schedule: removeSteps(currentSchedule(), range.value) }, 1)
+    const remove = (indexes: readonly number[]): Promise<boolean> => attemptChange({ schedule: removeSteps(currentSchedule(), indexes) }, 1)
+    // Most steps depend on the previous ones, so removing ranges rarely succeeds. The last step is the one that fails.
+    for (let index = 0; index < currentSchedule().length; ) {
+      const chain = listConsequences(currentSchedule(), index)
+      if (chain.includes(currentSchedule().length - 1) || !(await remove(chain))) index++
+    }
+    // Without the step that sent its message, a delivery takes another one.
+    for (let index = currentSchedule().length - 2; index >= 0; index = Math.min(index, currentSchedule().length - 1) - 1)
+      await remove([index])
     return best
   }
   for (const seeds of seedsByPass) {
@@ -60,10 +66,20 @@ export function listEffectiveSteps({ effectiveSteps }: ClusterSimulator): CallOr
   return sortBy([...effectiveSteps], ({ atMs }) => atMs)
 }
 
-/** Removes a range of a schedule, and renumbers the steps to which later ones refer. */
-function removeSteps(schedule: readonly SteeredStep[], { from, to }: RemovalRange): SteeredStep[] {
-  const renumber = (number: number): number => (number <= from ? number : number > to ? number - (to - from) : -1)
-  return schedule.toSpliced(from, to - from).map((step) => ('sentIn' in step ? { ...step, sentIn: renumber(step.sentIn) } : step))
+/** Returns the index of a step, and those of all deliveries that follow from its messages. */
+function listConsequences(schedule: readonly SteeredStep[], first: number): number[] {
+  const chain = [first]
+  for (const [index, step] of schedule.entries()) if ('sentIn' in step && chain.includes(step.sentIn - 1)) chain.push(index)
+  return chain
+}
+
+/** Removes steps from a schedule, and renumbers those to which later ones refer. */
+function removeSteps(schedule: readonly SteeredStep[], indexes: readonly number[]): SteeredStep[] {
+  const renumber = (number: number): number =>
+    indexes.includes(number - 1) ? -1 : number - indexes.filter((index) => index < number).length
+  return schedule
+    .filter((_, index) => !indexes.includes(index))
+    .map((step) => ('sentIn' in step ? { ...step, sentIn: renumber(step.sentIn) } : step))
 }
 
 function announceCrash(steps: readonly CallOrFault[], index: number): CallOrFault[] | null {

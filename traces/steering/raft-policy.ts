@@ -174,7 +174,7 @@ class RaftPolicy {
     // A leader's no-op can take the place of a write.
     if (name === 'write' && this.#random.chance(this.#noise)) return false
     if (name !== 'compact' && !(await this.#ensureLeads(node))) return false
-    await this.#classify(await this.#cluster.request(node, name, value))
+    await (name === 'write' ? this.#write(node) : this.#classify(await this.#cluster.request(node, name, value)))
     return true
   }
 
@@ -307,8 +307,15 @@ class RaftPolicy {
     for (const message of queue) if (queue.length < maxExchangeLength) queue.push(...(await this.#deliver(message)).filter(isBetween))
   }
 
+  /** Makes a write, sometimes during a round trip. Most libraries advance their commit index only when a result arrives. */
   async #write(leader: number): Promise<void> {
-    if (this.#cluster.requests.includes('write')) await this.#classify(await this.#cluster.request(leader, 'write'))
+    if (!this.#cluster.requests.includes('write')) return
+    const follower = this.#random.pick(this.#cluster.servers)
+    const isDuringRoundTrip = follower !== leader && this.#random.chance(0.3)
+    if (isDuringRoundTrip) await this.#awaitHeartbeat(leader, follower)
+    const results = isDuringRoundTrip ? await this.#deliverOne(leader, follower, 'append') : null
+    await this.#classify(await this.#cluster.request(leader, 'write'))
+    for (const result of results ?? []) await this.#deliver(result)
   }
 
   async #restart(node: number): Promise<void> {

@@ -1,5 +1,5 @@
 // A Raft node with timers and asynchronous storage, which shares no code with the model. `switches` selects optional features and mistakes.
-export const features = ['pre-vote', 'no-op', 'lease', 'lazy-replication', 'ticks']
+// The features are pre-vote, no-op, lease, lazy-replication and ticks.
 
 export class RaftNode {
   role = 'follower'
@@ -134,7 +134,6 @@ export class RaftNode {
     this.log.push([this.term, value])
     await this.#save()
     if (this.role !== 'leader') return
-    this.#advanceCommit()
     if (!this.has('lazy-replication')) for (const peer of this.peers) this.#replicate(peer)
   }
 
