@@ -10,7 +10,7 @@ import { ids, type Json } from '../../checker/index.ts'
 import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { RandomStream } from '../../core/random-stream.ts'
-import { isLeading, type RaftNodeState, roleOf } from '../drivers/raft/node-state.ts'
+import { isLeading, logOf, type RaftNodeState, roleOf } from '../drivers/raft/node-state.ts'
 import type { MessageKind, RaftPhase, RaftScript } from './raft-phases.ts'
 
 /** Started Raft nodes. Each operation resolves with the messages that it has caused. */
@@ -60,6 +60,8 @@ class RaftPolicy {
   readonly #insists: boolean
   /** Whether old messages on an ordered channel are lost, instead of arriving before the one that a phase needs. */
   readonly #clearsChannels: boolean
+  /** Whether a follower that is brought up to date gets the earlier requests first. A library may recover slowly from their loss. */
+  readonly #replicatesInOrder: boolean
   /** Whether a node that stays silent gets to fire its short timers. */
   readonly #firesShortTimers: boolean
 
@@ -77,6 +79,7 @@ class RaftPolicy {
     this.#insists = random.chance(0.6)
     this.#clearsChannels = faults.includes('drop') && random.chance(0.6)
     this.#firesShortTimers = random.chance(0.6)
+    this.#replicatesInOrder = random.chance(0.5)
   }
 
   async run(): Promise<RaftPhase | null> {
@@ -187,7 +190,9 @@ class RaftPolicy {
     for (let round = 0; round < 2; round++) {
       for (let count = random.pick([0, 0, 2, 6]); count > 0 && this.#cluster.pending.length > 0; count--)
         await this.#deliver(random.pick(this.#cluster.pending))
-      const majority = this.#shuffle(servers).slice(0, Math.floor(servers.length / 2) + 1)
+      // The majority with the shortest logs is the likeliest to lack a committed entry. Its longest log can win.
+      const order = random.chance(0.5) ? sortBy(this.#shuffle(servers), (node) => this.#countEntries(node)) : this.#shuffle(servers)
+      const majority = order.slice(0, Math.floor(servers.length / 2) + 1).reverse()
       const [leader] = majority as [number]
       await this.#elect(leader, majority)
       if (this.#leads(leader) && random.chance(0.6)) await this.#write(leader)
@@ -290,6 +295,8 @@ class RaftPolicy {
   /** Brings a follower up to date, if `leader` leads. */
   async #replicate(leader: number, follower: number): Promise<void> {
     if (leader === follower || !this.#leads(leader)) return
+    if (this.#replicatesInOrder)
+      for (const request of this.#listMessages(leader, follower, 'append')) await this.#continueExchange([request], leader, follower)
     await this.#awaitHeartbeat(leader, follower)
     const request = this.#listMessages(leader, follower, 'append').at(-1)
     if (request !== undefined) await this.#continueExchange([request], leader, follower)
@@ -310,9 +317,13 @@ class RaftPolicy {
   /** Makes a write, sometimes during a round trip. Most libraries advance their commit index only when a result arrives. */
   async #write(leader: number): Promise<void> {
     if (!this.#cluster.requests.includes('write')) return
-    const follower = this.#random.pick(this.#cluster.servers)
-    const isDuringRoundTrip = follower !== leader && this.#random.chance(0.3)
-    if (isDuringRoundTrip) await this.#awaitHeartbeat(leader, follower)
+    const follower = this.#random.pick(this.#cluster.servers.filter((node) => node !== leader))
+    const isDuringRoundTrip = this.#random.chance(0.25)
+    if (isDuringRoundTrip) {
+      // A follower that is behind would reject the heartbeat.
+      await this.#replicate(leader, follower)
+      await this.#awaitHeartbeat(leader, follower)
+    }
     const results = isDuringRoundTrip ? await this.#deliverOne(leader, follower, 'append') : null
     await this.#classify(await this.#cluster.request(leader, 'write'))
     for (const result of results ?? []) await this.#deliver(result)
@@ -420,6 +431,11 @@ class RaftPolicy {
     return this.#cluster.stateOf(node)?.term ?? 0
   }
 
+  #countEntries(node: number): number {
+    const state = this.#cluster.stateOf(node)
+    return state === undefined ? 0 : logOf(state).length
+  }
+
   #leads(node: number): boolean {
     const state = this.#cluster.stateOf(node)
     return state !== undefined && isLeading(state)
@@ -427,6 +443,6 @@ class RaftPolicy {
 
   /** Returns whether a node leads, or may have heard from a leader. */
   #hasLeader(node: number): boolean {
-    return this.#leads(node) || (this.#cluster.stateOf(node)?.log?.length ?? 0) > 0
+    return this.#leads(node) || this.#countEntries(node) > 0
   }
 }
