@@ -9,6 +9,8 @@ const loopback = '127.0.0.1'
 export async function attachDebugger(io: Io): Promise<void> {
   const inspector = await import('node:inspector')
   if (inspector.url() !== undefined) {
+    // With these flags, the process has already waited for a debugger.
+    if (process.execArgv.some((flag) => /^--inspect-(brk|wait)/.test(flag))) return
     io.stderr.write('--break-at stops only if a debugger is attached already. To wait for one, start node without --inspect.\n')
     return
   }

@@ -172,7 +172,7 @@ function formatRows(
     countBy(rows, (row) => (row.otherProperty === undefined ? row.verdict.replace('-', ' ') : 'led to another violation')),
   )
   const { mark, style } = verdictMarks[verdict]
-  const caveat = verdict === 'violated' ? '' : '. Each bug was tried only near its counterexample'
+  const caveat = verdict === 'violated' ? '. One mistake can show in several rows' : '. Each bug was tried only near its counterexample'
   const total = `${plural(rows.length, 'known bug')}: ${counts.map(([text, count]) => `${count} ${text}`).join(', ') || 'none replayed'}${caveat}`
   const heading = [span(visible(target.name), 'bold'), span(` · known bugs of ${model.name}`)]
   return renderLines([heading, [], ...table, [], ...wrap([span(`${mark} `, ['bold', style]), span(total)], { width, indent: 2 })], colour)

@@ -3,7 +3,7 @@ import { formatMs, type LoggedMessage } from '../../cluster/engine/log.ts'
 import type { ClusterSimulator } from '../../cluster/engine/simulator.ts'
 import type { ClusterViolation } from '../../cluster/engine/violation.ts'
 import { sortBy } from '../../core/collections.ts'
-import type { Json } from '../../core/json.ts'
+import { type Json, sameJson } from '../../core/json.ts'
 import { plural } from '../../core/text/quantities.ts'
 import type { StepRecord, TraceDocument } from '../document/format.ts'
 import { listMessageSteps, type MessageStep } from './cluster-messages.ts'
@@ -33,7 +33,7 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number, en
   const lanes = [...new Array(plan.nodes + Number(hasPropertyLane)).keys()]
   const names = simulator.roles || hasPropertyLane ? lanes.map((lane) => simulator.nameOf(lane < plan.nodes ? lane : -1)) : []
   const roles = names.map((name) => ({ name, count: 1, isNumbered: false }))
-  const shown = selectSteps(all, maxSteps, endsInViolation)
+  const shown = selectSteps(all, maxSteps, endsInViolation, simulator.schedule !== undefined)
   const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : [step.sent, step.taken].flat())))
   const steps: DocumentStep[] = []
   const serials: number[] = []
@@ -73,13 +73,18 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number, en
 
 /**
  * Selects the steps to draw if there are more than `maxSteps`. It prefers the steps that follow a call or fault, and those that lead up to
- * a result or, if `endsInViolation`, to the end.
+ * a result or, if `endsInViolation`, to the end. In a steered run, every delivery and change of state has been chosen, and so comes first.
  */
-function selectSteps(steps: readonly MessageStep[], maxSteps: number, endsInViolation: boolean): Set<MessageStep> {
+function selectSteps(steps: readonly MessageStep[], maxSteps: number, endsInViolation: boolean, isSteered: boolean): Set<MessageStep> {
   const landmarks = [...steps.keys()].filter((i) => steps[i]?.isLandmark)
   const distanceOf = (i: number): number =>
     Math.min((steps.length - 1 - i) * (endsInViolation ? 0.3 : 8), ...landmarks.map((at) => (i >= at ? i - at : 2 * (at - i))))
-  const nearest = sortBy([...steps.keys()], distanceOf).slice(0, maxSteps)
+  const isChosen = (i: number): boolean => {
+    const { node, state, taken, sent, isLandmark } = steps[i] as MessageStep
+    const earlier = steps.findLast((other, at) => at < i && other.node === node && other.state !== undefined)
+    return isLandmark || taken.length + sent.length > 0 || (state !== undefined && !sameJson(state, earlier?.state))
+  }
+  const nearest = sortBy([...steps.keys()], (i) => distanceOf(i) + (isSteered && !isChosen(i) ? 8 * steps.length : 0)).slice(0, maxSteps)
   return new Set(nearest.map((i) => steps[i] as MessageStep))
 }
 

@@ -12,8 +12,8 @@ import { bookkeeping } from '../drivers/cluster.ts'
 import { isLeading, logOf, type RaftCell, type RaftNodeState, raftStateSchema, updateMemory } from '../drivers/raft/node-state.ts'
 import { declareNodeProperties } from '../drivers/raft/properties.ts'
 
-/** Checks a property after a node has gone from `before` to `after`. `cells` contains the latter. */
-type NodeCheck = (cells: readonly RaftCell[], before: RaftCell | undefined, after: RaftCell) => PredicateResult
+/** Checks a property after the node `name` has gone from `before` to `after`. `cells` contains the latter. */
+type NodeCheck = (cells: readonly RaftCell[], before: RaftCell | undefined, after: RaftCell, name: string) => PredicateResult
 
 /** The properties that one kind of state exercises. */
 interface Precondition {
@@ -83,7 +83,7 @@ export class RaftRun implements MonitoredRun {
     for (const { properties, isMet } of preconditions) if (isMet(after)) for (const name of properties) this.exercised.add(name)
     const cells = ids(this.#simulator.plan.nodes).map((id) => this.#viewCell(id))
     for (const [property, check] of this.#checks) {
-      const result = check(cells, before, after)
+      const result = check(cells, before, after, this.#simulator.nameOf(node.id))
       if (result !== true) this.#simulator.fail({ property, message: String(result) })
     }
   }
@@ -135,7 +135,10 @@ function declareChecks(nodes: number): Record<string, NodeCheck> {
         }
         return true
       },
-      step: (_, __, check) => (_cells, before, after) => before === undefined || check(before, after),
+      step: (_, __, check) => (_cells, before, after, name) => {
+        const result = before === undefined || check(before, after)
+        return result === true || `on ${name}, ${result}`
+      },
     },
     nodes,
   )
