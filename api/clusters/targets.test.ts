@@ -190,7 +190,10 @@ describe('actions', () => {
     [{ actions: { resend: 'timeout', drop: null } }, "drop belongs to the model's network, and needs no mapping"],
     [{ see: undefined }, 'add see: { real'],
     [{ see: { real: (): number => 0 } }, 'see needs two functions'],
-    [{ see: { real: async (): Promise<number> => 0, model: (): number => 0 } }, /^the cluster: see.real returned a promise; make it synchronous/],
+    [
+      { see: { real: async (): Promise<number> => 0, model: (): number => 0 } },
+      /^the cluster: see.real returned a promise; make it synchronous/,
+    ],
     [{ nodes: 3 }, 'has 3 nodes, but the network of mirror has 2; set nodes: 2'],
     [{ network: 'fifo' }, "the model's net reorders messages"],
   ])('are rejected with %o', async (changes, message) => {

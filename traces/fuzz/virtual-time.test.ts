@@ -64,9 +64,9 @@ it('skips the timers of code without real I/O, and removes its patches afterward
 
 it('advances the date with the timers', async () => {
   const wait = async (system: Ticker): Promise<void> => {
-    const start = new Date()
+    const startMs = Date.now()
     await sleep(60_000)
-    system.ticks += (Number(new Date()) - Number(start)) / 60_000
+    system.ticks += (Date.now() - startMs) / 60_000
   }
   expect((await fuzzTicker({ actions: { wait } })).verdict).toBe('conforms')
 })
