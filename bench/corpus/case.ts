@@ -17,6 +17,7 @@ export interface CorpusCase {
     | 'assertConsistency'
     | 'assertSerializable'
     | 'fuzz'
+    | 'replay'
   readonly variation: string
   /** A suffix for the title of a case that cannot run here. It names the missing package. */
   readonly skipNote?: string

@@ -7,6 +7,7 @@ import { listLockCases, listObjectCases } from './object-cases.ts'
 import { listOperationsCases } from './operations-cases.ts'
 import { createModelCase, listClusterCases } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
+import { raftCases } from './raft-cases.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
@@ -26,5 +27,6 @@ export const corpus: readonly CorpusCase[] = [
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
   ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
+  ...raftCases,
   ...deepModelNames.map(createModelCase),
 ]
