@@ -1,4 +1,5 @@
 /** The option `--break-at`, which needs a debugger that is attached to this process. */
+import { badOption } from '../../core/errors.ts'
 import type { Io } from '../io.ts'
 
 export const breakAtOption = ['--break-at <step>', 'stop in the debugger just before this step of the final run'] as const
@@ -14,9 +15,11 @@ export async function attachDebugger(io: Io): Promise<void> {
     io.stderr.write('--break-at stops only if a debugger is attached already. To wait for one, start node without --inspect.\n')
     return
   }
-  // Another process may be using the usual port.
-  for (const port of [process.debugPort, 0]) if (inspector.url() === undefined) inspector.open(port, loopback)
-  const { host } = new URL(inspector.url() as string)
-  io.stderr.write(`Waiting for a debugger. Attach your editor to ${host}, open chrome://inspect, or run: node inspect ${host}\n`)
-  inspector.waitForDebugger()
+  // The hint comes first: a debugger that attaches between the opening and the wait would not end the wait.
+  io.stderr.write(
+    'Waiting for a debugger. Attach your editor to the address below, open chrome://inspect, or run: node inspect HOST:PORT\n',
+  )
+  // Another process may be using the usual port. Node then prints an error, and returns without an inspector.
+  for (const port of [process.debugPort, 0]) if (inspector.url() === undefined) inspector.open(port, loopback, true)
+  if (inspector.url() === undefined) throw badOption(`--break-at: no inspector could listen on ${loopback}; start node with --inspect-brk`)
 }

@@ -117,7 +117,7 @@ describe('replay --break-at', () => {
     expect(result).toMatchObject({
       status: 1,
       pauses: 1,
-      stderr: expect.stringMatching(/Waiting for a debugger.*node inspect 127\.0\.0\.1:\d+/),
+      stderr: expect.stringMatching(/Waiting for a debugger.*node inspect.*ws:..127\.0\.0\.1:\d+/s),
     })
     expect(result.stdout).toContain('✗ reproduced')
   })

@@ -71,9 +71,11 @@ async function attach(url: string, onPause: (paused: PausedProcess) => Promise<v
   const isIn = (frame: CallFrame | undefined, file: string): boolean => scripts.get(frame?.location.scriptId ?? '')?.endsWith(file) === true
   send('NodeRuntime.notifyWhenWaitingForDisconnect', { enabled: true })
   send('Debugger.enable')
-  send('Runtime.runIfWaitingForDebugger')
+  // Node announces its address just before it begins to wait, and ignores a request that arrives in between.
+  const starter = setInterval(() => send('Runtime.runIfWaitingForDebugger'), 100)
+  const first = await awaitPause().finally(() => clearInterval(starter))
   let pauses = 0
-  for (let frame = await awaitPause(); frame !== undefined; frame = await awaitPause()) {
+  for (let frame = first; frame !== undefined; frame = await awaitPause()) {
     const evaluate = async (expression: string): Promise<unknown> => {
       const id = send('Debugger.evaluateOnCallFrame', { callFrameId: frame?.callFrameId, expression, returnByValue: true })
       const { result } = (await receive((message) => message.id === id)).result
