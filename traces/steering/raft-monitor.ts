@@ -15,8 +15,8 @@ import { declareNodeProperties } from '../drivers/raft/properties.ts'
 /** Checks a property after the node `name` has gone from `before` to `after`. `cells` contains the latter. */
 type NodeCheck = (cells: readonly RaftCell[], before: RaftCell | undefined, after: RaftCell, name: string) => PredicateResult
 
-/** The properties that one kind of state exercises. */
-interface Precondition {
+/** A kind of state, and the properties that it exercises. */
+interface ExercisingState {
   readonly properties: readonly string[]
   readonly isMet: (state: RaftNodeState) => boolean
   /** The reason why the properties are untested without such a state, or `null` if they need an optional field. */
@@ -24,7 +24,7 @@ interface Precondition {
 }
 
 /** `preVoteKeepsTerms` is missing, because it needs the kinds of the messages. */
-const preconditions: readonly Precondition[] = [
+const exercisingStates: readonly ExercisingState[] = [
   { properties: ['electionSafety', 'termGrows'], isMet: isLeading, reason: 'no leader was elected' },
   { properties: ['leaderAppendOnly', 'logMatching'], isMet: (state) => logOf(state).length > 0, reason: 'no entry was appended' },
   {
@@ -44,7 +44,7 @@ const blankCell = createCell(undefined, { role: 'follower', term: 0, log: [], co
 export function createRaftMonitor(show: (node: unknown) => unknown, skipped: readonly string[] = []): ProtocolMonitor {
   const all = Object.assign(
     {},
-    ...preconditions.map(({ properties, reason }) => fillRecord(properties, reason)),
+    ...exercisingStates.map(({ properties, reason }) => fillRecord(properties, reason)),
   ) as ProtocolMonitor['properties']
   const unknown = skipped.find((name) => !Object.hasOwn(all, name))
   if (unknown !== undefined)
@@ -80,7 +80,7 @@ export class RaftRun implements MonitoredRun {
     const after = createCell(before, this.#parseState(node, text), source?.node !== node)
     this.cells[node.id] = after
     this.#sources[node.id] = { node, text, isStale: false }
-    for (const { properties, isMet } of preconditions) if (isMet(after)) for (const name of properties) this.exercised.add(name)
+    for (const { properties, isMet } of exercisingStates) if (isMet(after)) for (const name of properties) this.exercised.add(name)
     const cells = ids(this.#simulator.plan.nodes).map((id) => this.#viewCell(id))
     for (const [property, check] of this.#checks) {
       const result = check(cells, before, after, this.#simulator.nameOf(node.id))
