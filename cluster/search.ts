@@ -73,8 +73,8 @@ interface SteeringCoverage {
   readonly tested: readonly string[]
   /** The other properties, each with the reason. */
   readonly untested: ReadonlyMap<string, string>
-  /** The calls that have thrown and never succeeded, each with its last error. */
-  readonly failingCalls: ReadonlyMap<string, unknown>
+  /** The calls that were made and never succeeded, each with the reason. */
+  readonly failingCalls: ReadonlyMap<string, string>
   readonly warnings: readonly string[]
 }
 
@@ -229,12 +229,15 @@ export class ClusterSearch {
   }
 
   concludeSteering(): SteeringCoverage {
-    const { errors, sample } = this.#coverage
+    const { errors, sample, acceptedCalls } = this.#coverage
+    const failing = Object.entries(sample.calls).filter(([name]) => !acceptedCalls.includes(name))
+    const explain = (name: string, ok: number): string =>
+      ok > 0 ? 'every result looks like a refusal' : name in errors ? thrownText(errors[name]) : 'it never returned'
     const untested = this.#explainUntested([])
     return {
       tested: this.#listProperties().filter((name) => !untested.has(name)),
       untested,
-      failingCalls: new Map(Object.entries(errors).filter(([name]) => sample.calls[name]?.ok === 0)),
+      failingCalls: new Map(failing.map(([name, { ok }]) => [name, explain(name, ok)])),
       warnings: this.#createResult(untested).warnings,
     }
   }

@@ -21,7 +21,8 @@ export type GivenOptions = AnyClusterOptions & Partial<DriverOption & MaelstromO
 
 /** Tests structurally whether a value is meant as the options of `checkCluster`. */
 export function isClusterOptions(value: unknown): value is GivenOptions {
-  return ['programs', 'start', 'driver', 'maelstrom'].some((name) => name in Object(value))
+  // A handwritten target may have a member with one of these names.
+  return !('plan' in Object(value)) && ['programs', 'start', 'driver', 'maelstrom'].some((name) => name in Object(value))
 }
 
 /** @param callerFiles the paths or URLs of the files that entries are relative to */

@@ -52,7 +52,7 @@ export async function replayNearTrace(
     return runAndReport(cluster, [['trace', file]], flags, io, (settings) =>
       replayRaftTrace(withoutReport(cluster), trace, { ...pick(flags, ['runs', 'seed', 'breakAt']), ...settings }),
     )
-  rejectFlags(flags, ['level', 'target', 'keep', 'breakAt'])
+  rejectFlags(flags, ['model', 'level', 'target', 'keep', 'breakAt'])
   const [{ withDriverProcess }, { replayOnNodes }] = await Promise.all([
     import('../../traces/drivers/driver-process.ts'),
     import('./replay-nodes.ts'),
@@ -106,7 +106,7 @@ async function runAndReport(
   run: (settings: { readonly signal: AbortSignal; readonly onProgress: (text: string) => void }) => Promise<ClusterReplayOutcome>,
 ): Promise<number> {
   const { html = options.html, json = false, breakAt, failOnWarning = options.failOnWarning ?? false } = flags
-  rejectFlags(flags, ['level', 'target', 'keep', 'out', 'record'])
+  rejectFlags(flags, ['model', 'level', 'target', 'keep', 'out', 'record'])
   const writes: readonly OutputFile[] = [['--html', html]]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [...inputs, ['implementation', name]], io.cwd)

@@ -80,7 +80,12 @@ export async function replayKnownBugsOnCluster(cluster: ClusterDescription, flag
     })
     return { verdict: verdict === 'inconclusive' ? 'not-reached' : verdict, reason, otherProperty, replay: run.replay, warnings }
   }
-  return replayKnownBugs(model, { name, options: [['--on', name]], replay }, flags, io)
+  return replayKnownBugs(
+    model,
+    { name, options: [['--on', name]], replay },
+    { failOnWarning: cluster.options.failOnWarning ?? false, ...flags },
+    io,
+  )
 }
 
 /** @param warnings the warnings about the driver's options */

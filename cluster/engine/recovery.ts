@@ -35,7 +35,7 @@ const patience = { minMs: 60_000, timers: 40 } as const
 const shutdownPollMs = 100
 
 export class RecoveryWatch {
-  /** Whether the cluster has recovered. */
+  /** Whether the cluster has recovered, or its time for that is over. */
   isComplete = false
   /** The system timers that are pending or have fired. */
   readonly systemTimers: Set<SystemTimer> = new Set()
@@ -96,7 +96,11 @@ export class RecoveryWatch {
     const extensionMs = graceMs ?? (waitedMs >= limitMs ? this.#measureGrace() : undefined)
     const leftMs = limitMs + (extensionMs ?? 0) - waitedMs
     if (this.#unrecovered === null) this.isComplete = true
-    else if (leftMs <= 0) this.#fail(this.#unrecovered)
+    else if (leftMs <= 0) {
+      this.#fail(this.#unrecovered)
+      // A run that looks for another property would otherwise go on.
+      this.isComplete = true
+    }
     // The intervals grow slowly and share no period with the nodes, so a condition that holds only part of the time is seen.
     else
       this.#hooks.schedule(this.#run.nowMs + Math.min(Math.ceil(waitedMs / 16), leftMs), () => this.#poll(healedMs, limitMs, extensionMs))

@@ -21,6 +21,23 @@ describe('checkCluster with the option raft', { tags: 'slow' }, () => {
     expect(property).toBe('leaderCompleteness')
   })
 
+  it.each([
+    [2, undefined],
+    [500, 'electionSafety'],
+  ])('counts a leader that steps down %d ms after it has stored a later term as violating %s', async (delayMs, property) => {
+    const start = ({ id }: { id: number }) => {
+      const state = { role: id === 0 ? 'leader' : 'follower', term: 1, log: [], committed: 0 }
+      setInterval(() => {}, 30)
+      setTimeout(() => {
+        Object.assign(state, { term: 2 }, id === 1 && { role: 'leader' })
+        if (id === 0) setTimeout(() => Object.assign(state, { role: 'follower' }), delayMs)
+      }, 10)
+      return state
+    }
+    const outcome = checkBriefly({ start, raft: (state) => state, faults: [], runs: 1 })
+    expect(await outcome.then(() => undefined).catch((error) => error.property ?? error)).toBe(property)
+  })
+
   it('checks no property of skipProperties', async () => {
     const { property } = await findFailure({ ...describeRaftObjects('commit-on-half'), skipProperties: ['leaderCompleteness'] })
     expect(property).toMatch(/^(stateMachineSafety|committedStays)$/)

@@ -37,6 +37,8 @@ const exercisingStates: readonly ExercisingState[] = [
   { properties: ['nextBeyondMatch'], isMet: ({ match, next }) => Array.isArray(match) && Array.isArray(next), reason: null },
 ]
 
+/** The time for which a leader may show a later term without counting as its leader. */
+const maxStepDownMs = 20
 const expectedState = 'return { role, term, vote, log, committed }, with each entry of the log as [term, value]'
 const blankCell = createCell(undefined, { role: 'follower', term: 0, log: [], committed: 0 }, false)
 
@@ -51,7 +53,7 @@ export function createRaftMonitor(show: (node: unknown) => unknown, skipped: rea
     throw badOption(`checkCluster: skipProperties lists the unknown "${unknown}"${suggest(unknown, Object.keys(all))}`)
   const properties = Object.fromEntries(Object.entries(all).filter(([name]) => !skipped.includes(name)))
   const listChecks = memoize((nodes: number) => Object.entries(declareChecks(nodes)).filter(([name]) => name in properties))
-  return { properties, createRun: (simulator) => new RaftRun(simulator, show, listChecks(simulator.plan.nodes)) }
+  return { properties, createRun: (simulator) => new RaftRun(simulator, show, listChecks(listServers(simulator).length)) }
 }
 
 export class RaftRun implements MonitoredRun {
@@ -61,8 +63,8 @@ export class RaftRun implements MonitoredRun {
   readonly #simulator: ClusterSimulator
   readonly #show: (node: unknown) => unknown
   readonly #checks: readonly (readonly [name: string, check: NodeCheck])[]
-  /** For each cell, the life from which it stems, its JSON text, and whether the node may have changed since. */
-  readonly #sources: { readonly node: Incarnation; readonly text: string; isStale: boolean }[] = []
+  /** For each cell, the life from which it stems, its JSON text, whether the node may have changed since, and when it left its term. */
+  readonly #sources: { readonly node: Incarnation; readonly text: string; isStale: boolean; steppingDownMs?: number }[] = []
 
   constructor(simulator: ClusterSimulator, show: (node: unknown) => unknown, checks: readonly (readonly [string, NodeCheck])[]) {
     this.#simulator = simulator
@@ -78,10 +80,16 @@ export class RaftRun implements MonitoredRun {
     if (text === undefined || (source?.node === node && source.text === text && !source.isStale)) return
     const before = this.cells[node.id]
     const after = createCell(before, this.#parseState(node, text), source?.node !== node)
+    if (source?.node === node && before !== undefined && isLeading(before) && isLeading(after) && after.term > before.term) {
+      // A leader may store a new term before it steps down. If its storage waits for a timer, only the time shows whether it ever does.
+      source.steppingDownMs ??= node.uptimeMs
+      source.isStale = true
+      if (node.uptimeMs - source.steppingDownMs <= maxStepDownMs) return
+    }
     this.cells[node.id] = after
     this.#sources[node.id] = { node, text, isStale: false }
     for (const { properties, isMet } of exercisingStates) if (isMet(after)) for (const name of properties) this.exercised.add(name)
-    const cells = ids(this.#simulator.plan.nodes).map((id) => this.#viewCell(id))
+    const cells = listServers(this.#simulator).map((id) => this.#viewCell(id))
     for (const [property, check] of this.#checks) {
       const result = check(cells, before, after, this.#simulator.nameOf(node.id))
       if (result !== true) this.#simulator.fail({ property, message: String(result) })
@@ -118,6 +126,11 @@ export class RaftRun implements MonitoredRun {
       throw reject('committed exceeds the log', 'count the committed entries of the log, and set compacted if it omits its first entries')
     return data
   }
+}
+
+/** Returns the IDs of the nodes that are not mere clients. */
+export function listServers({ plan, roles }: ClusterSimulator): number[] {
+  return ids(plan.nodes).filter((id) => !roles?.[id]?.isClient)
 }
 
 function createCell(before: RaftCell | undefined, state: RaftNodeState, hasRestarted: boolean): RaftCell {

@@ -96,6 +96,18 @@ describe('a replay of a Raft trace', () => {
       { calls: { write: () => Promise.reject(new Error('no such method')) } },
       /write never succeeded: .*no such method/,
     ],
+    [
+      'every write is refused',
+      'vote-not-persisted',
+      { calls: { write: () => ({ error: 'not the leader' }) } },
+      /write never succeeded: .*refusal/,
+    ],
+    [
+      'no write returns',
+      'vote-not-persisted',
+      { calls: { write: () => new Promise(() => {}) } },
+      /write never succeeded: it never returned/,
+    ],
     ['nodes may not crash', 'vote-not-persisted', { faults: ['drop'] }, /allow no crash/],
     ['its property is skipped', 'vote-not-persisted', { skipProperties: ['electionSafety'] }, /electionSafety.*was not tested/],
     [

@@ -1,16 +1,16 @@
 /** Searches for a violation on the nodes of `checkCluster`, in seeded random runs near a counterexample of a bundled Raft model. */
-import { ids, type Json } from '../../checker/index.ts'
+import type { Json } from '../../checker/index.ts'
 import type { ClusterPlan } from '../../cluster/engine/plan.ts'
 import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
 import type { NodeHost } from '../../cluster/node-host.ts'
 import { type AnyClusterOptions, selectNodes } from '../../cluster/options.ts'
 import { type ClusterSearch, type FailedRun, withClusterSearch } from '../../cluster/search.ts'
-import { thrownText } from '../../core/errors.ts'
+import { badOption } from '../../core/errors.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { stepText } from '../document/replay.ts'
-import type { RaftRun } from './raft-monitor.ts'
+import { listServers, type RaftRun } from './raft-monitor.ts'
 import { planRaftScript, type RaftPhase, type RaftScript } from './raft-phases.ts'
 import { type RaftCluster, steerRaft } from './raft-policy.ts'
 
@@ -99,7 +99,12 @@ async function searchNearTrace(
     }
     const { simulator } = await search.steerRun(index, plan, async (steering, run) => {
       await steering.start()
-      const missed = await steerRaft(createCluster(steering, run.monitor as RaftRun, options, search), script, random)
+      const cluster = createCluster(steering, run.monitor as RaftRun, options, search)
+      if (cluster.servers.length < script.servers && !steering.simulator.isOver)
+        throw badOption(
+          `the trace needs ${plural(script.servers, 'node')}, but raft shows a state for ${cluster.servers.length}; raise count`,
+        )
+      const missed = steering.simulator.isOver ? null : await steerRaft(cluster, script, random)
       if (missed === null) faithfulRuns++
       if (furthest !== null && (missed === null || missed.step > (furthest?.step ?? 0))) furthest = missed
       if (options.eventually !== undefined && random.chance(0.2)) await steering.release()
@@ -115,8 +120,8 @@ async function searchNearTrace(
   const conclude = (verdict: RaftReplay['verdict'], reason: string): RaftReplay => ({ verdict, reason, runs, warnings })
   if (hasBudget()) return conclude('inconclusive', `the time limit ended the search after ${plural(runs, 'run')}; raise timeMs`)
   if (furthest) return conclude('inconclusive', describeMiss(trace, furthest, untested))
-  const [failing] = failingCalls
-  if (failing !== undefined) return conclude('inconclusive', `the call ${failing[0]} never succeeded: ${thrownText(failing[1])}`)
+  const write = mapRequests(options).get('write') ?? ''
+  if (failingCalls.has(write)) return conclude('inconclusive', `the call ${write} never succeeded: ${failingCalls.get(write)}`)
   const coverage = `no violation in ${plural(runs, 'run')} near the trace, of which ${formatCount(faithfulRuns)} took all of its steps`
   if (trace.kind === 'path' || trace.kind === 'sometimes')
     return conclude('inconclusive', `${coverage}, but it has no violation to prevent`)
@@ -149,13 +154,13 @@ function describeMiss({ steps }: TraceDocument, phase: RaftPhase, untested: Read
 }
 
 /** Presents the started nodes of a steering to the policy. */
-function createCluster(steering: Steering, { cells }: RaftRun, options: AnyClusterOptions, { size, faults }: ClusterSearch): RaftCluster {
+function createCluster(steering: Steering, { cells }: RaftRun, options: AnyClusterOptions, { faults }: ClusterSearch): RaftCluster {
   const { simulator } = steering
   const { roles } = simulator
   const calls = mapRequests(options)
   const hasState = (id: number): boolean =>
     cells.some((cell, other) => cell !== undefined && roles?.[other]?.program === roles?.[id]?.program)
-  const servers = ids(size).filter((id) => !roles?.[id]?.isClient && (cells.length === 0 || hasState(id)))
+  const servers = listServers(simulator).filter((id) => cells.length === 0 || hasState(id))
   /** The time of the first campaign, which is about one election timeout. */
   let timeoutMs = 0
   const advance = async (node: number, maxTimers?: number): Promise<HeldMessage[]> => {
@@ -167,8 +172,10 @@ function createCluster(steering: Steering, { cells }: RaftRun, options: AnyClust
     const name = calls.get(f) as string
     const call = options.calls?.[name]
     const callers = selectNodes(options, name, typeof call === 'function' ? undefined : call?.nodes)
-    // A retry repeats the first write, whose value is that of the first call.
-    return steering.call(callers.includes(node) ? node : (callers[0] as number), name, f === 'retry' ? 1 : value)
+    const write = options.calls?.[calls.get('write') ?? '']
+    // A retry repeats the first write, which is the first call.
+    const argument = f !== 'retry' ? value : (typeof write === 'object' && (write.value?.(1) as Json)) || 1
+    return steering.call(callers.includes(node) ? node : (callers[0] as number), name, argument)
   }
   return {
     servers,
