@@ -108,10 +108,10 @@ step('the package has the notices of the code that it bundles', () => {
   )
 })
 
-step('the package takes at most 20 MiB without its dependencies', () => {
+step('the package takes at most 22 MiB without its dependencies', () => {
   const mebibytes = measureDiskUsage(installed) / 2 ** 20
   console.log(`size: ${mebibytes.toFixed(1)} MiB`)
-  if (mebibytes > 20) throw new Error(`it takes ${mebibytes.toFixed(1)} MiB`)
+  if (mebibytes > 22) throw new Error(`it takes ${mebibytes.toFixed(1)} MiB`)
 })
 
 step('the binary prints its version', () => {

@@ -52,9 +52,9 @@ it('accepts every setting, and as many nodes as the limit allows', () => {
 
 it('numbers the hosts of a program only if it has several, and spares a program without an entry from crashes', () => {
   expect(listRoles({ app: { entry, count: 2 }, client: { spare: ['pause'] } })).toEqual([
-    { program: 'app', host: 'app-0', spared: [] },
-    { program: 'app', host: 'app-1', spared: [] },
-    { program: 'client', host: 'client', spared: ['pause', 'crash', 'stop'] },
+    { program: 'app', host: 'app-0', isClient: false, spared: [] },
+    { program: 'app', host: 'app-1', isClient: false, spared: [] },
+    { program: 'client', host: 'client', isClient: true, spared: ['pause', 'crash', 'stop'] },
   ])
 })
 
