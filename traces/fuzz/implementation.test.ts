@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import {
   bag,
   cell,
@@ -192,7 +192,9 @@ it('a saved walk conforms if the implementation takes another allowed branch', a
     steps as never,
   )
   const walk = replay(pool, document)
-  const ready = await new ReusableTarget(lifo, {}).ready(scenarioOf(lifo, walk), walk)
+  const target = new ReusableTarget(lifo, {})
+  onTestFinished(() => target.close())
+  const ready = await target.ready(scenarioOf(lifo, walk), walk)
   expect(await replayWalk(lifo, ready, walk)).toMatchObject({ verdict: 'conforms', steps: { length: 3 } })
 })
 
