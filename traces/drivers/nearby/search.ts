@@ -81,7 +81,7 @@ export async function searchNearby(
       best = { run, finding: wanted }
       break
     }
-    if (other !== null && other.length < (best?.finding.length ?? Number.POSITIVE_INFINITY)) best = { run, finding: other }
+    if (other !== null && (best === null || isPreferable(other, best.finding))) best = { run, finding: other }
   }
   const { states, actions, limit } = coverage
   const summary = { constants: instance.constants, alsoViolated, runs, states, actions }
@@ -93,6 +93,12 @@ export async function searchNearby(
   const mayContinue = (): boolean => attempts++ < minimization.attempts && driver.calls < maxCalls && coverage.bounds.exceeded() === null
   const trace = await minimizeRun(instance, { ...finding, strategy: 'simulate', seed }, best.run.state.steps.slice(0, length), mayContinue)
   return { ...summary, trace, limit: null }
+}
+
+/** A violated property names the cause of a bug, whereas a panic often only follows from it. Otherwise the shorter run is better. */
+function isPreferable(one: RunFinding, other: RunFinding): boolean {
+  const [panics, otherPanics] = [one.property === 'noFailure', other.property === 'noFailure']
+  return panics === otherPanics ? one.length < other.length : otherPanics
 }
 
 function isSafetyProperty({ properties }: Program, name: string): boolean {

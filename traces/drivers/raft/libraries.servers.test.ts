@@ -68,8 +68,10 @@ describeDriver('libraft', libraft, (command) => {
   })
 
   it('differs from a trace at the restart that keeps its vote, although its terms start at 1', async () => {
-    const { verdict, divergence } = await replayOnDriver(traceOf('vote-not-persisted'), { driver: command(), maxStates: maxCaseStates })
-    expect(verdict).toBe('prevented')
+    // Runs near the trace also meet the library's known bug, which commits entries of earlier terms.
+    const options = { driver: command(), maxStates: maxCaseStates, properties: ['electionSafety'] }
+    const { verdict, divergence, reason } = await replayOnDriver(traceOf('vote-not-persisted'), options)
+    expect(verdict, reason).toBe('prevented')
     expect(divergence).toMatchObject({ step: 4, differences: [{ path: 'node[1].vote', before: null, after: 0 }] })
   })
 })
