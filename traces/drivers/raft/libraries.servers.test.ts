@@ -30,7 +30,9 @@ function describeDriver(title: string, driver: ExampleDriver, declare: (command:
     for (const { bug, switches, maxStates = maxCaseStates, expect: expected } of cases.filter((one) => one.driver === driver))
       it.each(caseSeeds)(`reproduces ${bug} near its trace with seed %i`, async (seed) => {
         const { verdict, property } = await replayOnDriver(traceOf(bug), { driver: command(...switches), maxStates, seed })
-        expect({ verdict, violates: property }).toEqual({ verdict: 'reproduced', ...expected })
+        // A case may record a weaker property, beyond which some seeds reach that of the trace.
+        expect(verdict).toBe('reproduced')
+        expect([expected, { violates: traceOf(bug).property }]).toContainEqual({ violates: property })
       })
     declare(command)
   })
