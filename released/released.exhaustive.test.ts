@@ -19,6 +19,12 @@ const correctedStatuses: Readonly<Record<string, number>> = {
   "replay driver-raft.json --driver 'node inputs/drivers/raft/election-driver.mjs' --json": 0,
 }
 
+/**
+ * The contents of two slots that depend on which counterexample a search near a trace finds: the position of a budget's counter, which
+ * follows from the run's budgets, and the calls that the monitor has linearized before they return.
+ */
+const absentBookkeeping = /^trace\.steps\[\]\.did\.writes\.(spent\[\d+\]|clients\.possible\[\]\.placed\[\]).*, now undefined$/
+
 describe.each(readReleases())('compatibility with $version', ({ folder: released, inputs, surface }) => {
   let cwd = ''
   beforeAll(() => {
@@ -51,7 +57,8 @@ describe.each(readReleases())('compatibility with $version', ({ folder: released
       const run = (): Promise<CliResult> => runCli(splitCommand(command), { cwd })
       const ran = await (/\.[a-z]/.test(command) ? run() : getOrMake(sharedResults, command, run))
       expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([correctedStatuses[command] ?? status, status === 2])
-      if (Object.keys(fields).length > 0) expect(findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout)))).toEqual([])
+      const broken = Object.keys(fields).length > 0 ? findBrokenFields(fields, collectFieldTypes(JSON.parse(ran.stdout))) : []
+      expect(broken.filter((field) => !(/^replay traces\/.* --driver/.test(command) && absentBookkeeping.test(field)))).toEqual([])
       const graph = /--graph (\S+\.json)/.exec(command)?.[1]
       if (graph !== undefined) expect(findBrokenFields(readFieldTypes(join(released, graph)), readFieldTypes(join(cwd, graph)))).toEqual([])
       if (out !== undefined && /^maelstrom .*--seed/.test(command))
