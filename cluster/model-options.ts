@@ -14,10 +14,10 @@ export interface ClusterActionSpec {
   readonly value?: (...args: Untyped[]) => unknown
 }
 
-/** What the nodes do for an action of a model: make one of `calls`, reach a `timeout`, `restart`, or nothing if it is `null`. */
+/** The counterpart of a model's action on the nodes: one of `calls`, a `timeout`, a `restart`, or nothing if it is `null`. */
 export type ClusterAction = string | ClusterActionSpec | null
 
-/** What is compared with a model after each step. */
+/** The views of the nodes and of a model that are compared after each step. */
 export interface ClusterObservation<Nodes> {
   /** Returns JSON that must equal the result of `model`. It gets the same arguments as a property in `always`. */
   readonly real: (nodes: Nodes, history: readonly Untyped[], files: Untyped) => unknown

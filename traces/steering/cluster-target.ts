@@ -178,7 +178,7 @@ function isSafety(kind: Replay['trace']['kind']): boolean {
   return kind === 'always' || kind === 'step'
 }
 
-/** What the model says about a request. */
+/** The model's predictions for a request. */
 interface Prediction {
   /** Absent if only the nodes' own properties are checked. */
   readonly expected?: ClusterStepValue

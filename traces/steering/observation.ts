@@ -1,4 +1,4 @@
-/** What is compared with a model after each step of a steered cluster: the user's view of the state, and the messages that were sent. */
+/** The values that are compared with a model after each step of a steered cluster: the user's view of the state, and the messages that were sent. */
 import { sortBy } from '../../core/collections.ts'
 import { type Json, sameJson } from '../../core/json.ts'
 import { literal } from '../drawing/literal.ts'
