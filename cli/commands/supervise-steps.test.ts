@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { CallAdapter } from '../../traces/fuzz/call-adapter.ts'
 import type { RealStep } from '../../traces/replay/adapter.ts'
 import type { Io } from '../io.ts'
@@ -18,6 +18,7 @@ it('reports a step that never returns, and abandons it after an interrupt', asyn
   const adapter = superviseSteps(new CallAdapter('service', { start: () => null, calls }), controller.signal, io)
   const call = (operation: string) => adapter.step({ kind: 'operation', operation, argument: [] } as unknown as RealStep)
   await adapter.setup()
+  onTestFinished(() => adapter.teardown())
   await call('quick')
   const failure = call('stuck').catch((error: Error) => error.message)
   await vi.runAllTimersAsync()

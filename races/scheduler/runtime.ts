@@ -11,36 +11,42 @@ import type { ManagedRun, RunCall } from './run.ts'
 import { findTimerStarter } from './timers.ts'
 import type { DelegatingStrategy } from './types.ts'
 
-const patches = new Patches()
+const watchers = new Patches()
 let users = 0
+/** The number of users that have virtual clocks. The offsets of the clocks must not change under them. */
+let clockUsers = 0
 
 /**
  * Calls `body` with the virtual clock and the I/O watcher installed. Calls may overlap.
  * @param keepsFakeTimers whether timers and clocks that a test has replaced stay under the test's control
  */
 export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeTimers = false): Promise<T> {
+  const time = new Patches()
   try {
     if (users++ === 0) {
-      installVirtualTime(keepsFakeTimers)
-      watchUncontrolledIo(patches)
-      watchMicrotasks(patches)
+      watchUncontrolledIo(watchers)
+      watchMicrotasks(watchers)
     }
+    // Each user asks for virtual time itself, because an earlier one may have kept its fake timers.
+    installVirtualTime(time, keepsFakeTimers)
     return await body()
   } finally {
+    time.restore()
     if (--users === 0) {
-      patches.restore()
+      watchers.restore()
       stopTrackingContexts()
     }
   }
 }
 
-function installVirtualTime(keepsFakeTimers: boolean): void {
+function installVirtualTime(patches: Patches, keepsFakeTimers: boolean): void {
   // Vitest, Jest and Sinon mark their functions with `clock`, and those of `node:test` are bound.
   const areTimersFake = 'clock' in setTimeout || setTimeout.name.startsWith('bound ')
   if (keepsFakeTimers && areTimersFake) return
   installTimers(patches, findTimerStarter)
   if (keepsFakeTimers && !String(Date).includes('[native code]')) return
-  measureClockOffsets()
+  if (clockUsers++ === 0) measureClockOffsets()
+  patches.onRestore(() => clockUsers--)
   installClocks(patches, () => rawContext()?.call.run.clock)
 }
 
