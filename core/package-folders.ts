@@ -1,4 +1,5 @@
 /** The folders of this package that its code refers to by name. */
+import { pathToFileURL } from 'node:url'
 
 /** The top-level folders of the package's source, which `dist/` mirrors. */
 export const sourceFolders: readonly string[] = [
@@ -20,6 +21,12 @@ export const sourceFolders: readonly string[] = [
   'api',
   'cli',
 ]
+
+/** Returns whether an absolute path lies in the code of the running copy of the package. Its examples count as a user's code. */
+export function isPackageCode(path: string): boolean {
+  const { href } = pathToFileURL(path)
+  return sourceFolders.some((folder) => href.startsWith(new URL(`../${folder}/`, import.meta.url).href))
+}
 
 /** A part of this package that must be told from the user's code in a stack trace. */
 export type FrameOwner = 'checker' | 'bundledModels' | 'scheduler'

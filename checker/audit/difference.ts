@@ -1,10 +1,8 @@
 /** The wording of the audit's warnings. */
 import { inspect } from 'node:util'
-import { actionBuilder } from '../language/actions.ts'
-import { errorWithCallers } from '../language/call.ts'
 import { isHiddenCell } from '../language/decoded-cells.ts'
+import { locateDefinitions } from '../language/definition-sites.ts'
 import type { Program } from '../language/program.ts'
-import { propertyBuilder } from '../language/properties.ts'
 import { modelLocation } from '../language/source-location.ts'
 import type { Mismatch } from './compare.ts'
 import { listPrefixes, listSteps, type Path } from './paths.ts'
@@ -50,7 +48,8 @@ export function formatCall(name: string, args: readonly unknown[]): string {
 
 export function formatWarning(program: Program, { path, text, definition, error }: AuditFinding): string {
   const { slots } = program.shape
-  const location = modelLocation(error) || (definition === null ? '' : locateDefinition(program, definition))
+  const location =
+    modelLocation(error) || (definition === null ? '' : (locateDefinitions(program, definition.section).get(definition.name) ?? ''))
   const steps = listSteps(path).map(({ action, args }) => formatCall(program.actions[action]?.name as string, args))
   if (steps.length > shownStepsMax + 1) steps.splice(0, steps.length - shownStepsMax, `${steps.length - shownStepsMax} steps`)
   const { values } = (listPrefixes(path)[0] as Path).state
@@ -63,24 +62,4 @@ export function formatWarning(program: Program, { path, text, definition, error 
 
 function formatValue(value: unknown): string {
   return inspect(value, { depth: 5, breakLength: Number.POSITIVE_INFINITY, compact: true })
-}
-
-/** Returns the source location of a definition, by declaring its section again with a builder that records its callers. */
-function locateDefinition({ model: { spec }, parameters }: Program, { section, name }: Definition): string {
-  const callers = new Map<unknown, Error>()
-  const recordCallers = <B extends object>(builder: B): B =>
-    new Proxy(builder, {
-      get:
-        (_, method) =>
-        (...args: unknown[]) => {
-          const defined: unknown = Reflect.apply(Reflect.get(builder, method) as () => unknown, builder, args)
-          callers.set(defined, errorWithCallers('bad-model', ''))
-          return defined
-        },
-    })
-  const definitions =
-    section === 'actions'
-      ? spec.actions(recordCallers(actionBuilder(spec.state(...parameters))), ...parameters)
-      : spec.properties(recordCallers(propertyBuilder), ...parameters)
-  return modelLocation(callers.get(definitions[name]))
 }

@@ -125,6 +125,7 @@ export function disk(options: DiskOptions<unknown> = {}): Slot<unknown, unknown>
         DiskHandle.crash(handleOf(s[name], node))
         return spec.then(s, node)
       },
+      narrate: (before, after, node) => spec.narrate?.(before, after, nodes === undefined ? 0 : node),
     })
     control.handlers.add(action)
     return action
@@ -193,6 +194,11 @@ export function withCrashes(layout: Layout, actions: ActionRecord, warnings: Set
   const wrap = (action: Action): Action =>
     typeof action?.then === 'function' ? { ...action, then: (s, ...args) => run(action.then, s, args) } : action
   return Object.fromEntries(Object.entries(actions).map(([name, action]) => [name, wrap(action)]))
+}
+
+/** Returns whether an argument of a step is the choice of a crash inside a sync. */
+export function isInterruptedSync(argument: Json): boolean {
+  return typeof argument === 'string' && /^sync .*: crash$/.test(argument)
 }
 
 type Budget = 'crashes' | 'syncFailures'

@@ -21,6 +21,7 @@ const functionKeys = [
   'premises',
   'roles',
   'calls',
+  'display',
   'itf',
   'tlc',
   'direct',

@@ -8,6 +8,7 @@ import type { ActionBuilder, ActionRecord } from './actions.ts'
 import type { ConstantDecls, Constants } from './constants.ts'
 import type { DeprecatedConstants } from './deprecated-constants.ts'
 import type { DirectEvaluator, ValueIds } from './direct-evaluator.ts'
+import type { Display } from './display.ts'
 import type { FairSteps } from './fairness.ts'
 import type { PropertyBuilder, PropertyRecord } from './properties.ts'
 import type { ModelQuestions } from './questions.ts'
@@ -313,6 +314,13 @@ export interface ModelSpec<
   readonly roles?: (c: Constants<C>, bug: BugSwitch<B>) => Roles
   /** Returns the messages of a step that no network slot holds, such as a request that is answered at once. Affects only diagrams. */
   readonly calls?: (before: StateView<L>, after: StateView<L>, step: StepTaken, c: Constants<C>) => readonly Call[]
+  /**
+   * Returns a compact view of each participant's state, which traces show as a table in place of the raw state. No search calls it.
+   *
+   * @example
+   * display: (s) => ({ server: s.servers.map(({ role, log }) => ({ role, log: log.map((entry) => entry.term) })) })
+   */
+  readonly display?: (s: StateView<L>, c: Constants<C>) => Display
   /** The names of the slots, and of the record fields at any depth, that diagrams and reports omit. */
   readonly internal?: InternalState
   /** Returns the variables of a state for ITF traces. By default, they are the slots. */
@@ -422,6 +430,7 @@ export interface ErasedSpec {
   readonly premises?: (c: object) => Readonly<Record<string, TemporalFormula>>
   readonly roles?: (c: object, bug: (name: string) => boolean) => Roles
   readonly calls?: (before: StateObject, after: StateObject, step: StepTaken, c: object) => unknown
+  readonly display?: (s: StateObject, c: object) => Display
   readonly internal?: InternalState
   readonly itf?: (s: StateObject, c: object) => Readonly<Record<string, unknown>>
   readonly tlc?: (c: object) => TlcFormat

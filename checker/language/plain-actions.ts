@@ -37,7 +37,7 @@ const disabled: readonly unknown[] = []
 const enabledWithoutArgument: readonly unknown[] = [undefined]
 
 export function adaptAction(name: string, action: Action, classes: Classifier): AdaptedAction {
-  const { over, when, by } = action
+  const { over, when, by, narrate } = action
   const each = action.each && new LabelledArguments(action.each, classes)
   const hasObjects = each?.labels.some(isReference) === true
   const withEach = (f: ActionFunction): ActionFunction => (hasObjects ? (s, label, ...rest) => f(s, each.find(label), ...rest) : f)
@@ -139,6 +139,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
     },
     bindMember: needsLabels ? undefined : bindMember,
     by: typeof by === 'function' ? withArguments(by) : by,
+    narrate: narrate && ((before, after, ...labels) => withArguments((_, ...args) => narrate(before, after, ...args))(before, ...labels)),
   }
 }
 

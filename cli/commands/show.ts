@@ -28,6 +28,7 @@ import { openDrawing, readDocument } from './trace-file.ts'
 interface Flags {
   readonly model?: string
   readonly width?: number
+  readonly verbose?: boolean
   readonly inputs?: number
   readonly html?: string
   readonly mermaid?: string
@@ -47,6 +48,7 @@ export const defineShow: Command = (command, io, end) => {
   command
     .option('--model <model>', 'model name or file (default: the model named in the trace)')
     .option('--width <columns>', 'width of the diagram (default: the terminal width, or 80)', integerAtLeast(40))
+    .option('--verbose', 'show raw states, changes and messages, even if the model narrates its steps')
     .optionsGroup('Export (- as the file writes to standard output):')
     .option('--html <file>', 'export a self-contained HTML report')
     .option('--mermaid <file>', 'export a Mermaid sequence diagram')
@@ -58,9 +60,13 @@ export const defineShow: Command = (command, io, end) => {
       'after',
       '\nExamples:\n  counterpoint show trace.json\n  counterpoint show trace.json --width 100 > report.txt\n  counterpoint show trace.json --html report.html\n  counterpoint show real.json --inputs 1 | python3 driver.py',
     )
-    .action(async (file: string, { model, width, inputs, ...flags }: Flags) => {
+    .action(async (file: string, { model, width, verbose = false, inputs, ...flags }: Flags) => {
       if (inputs !== undefined) {
-        rejectOptions(command, ['model', ...specificationOptions, 'width', ...Object.keys(exporters)], 'cannot be combined with --inputs')
+        rejectOptions(
+          command,
+          ['model', ...specificationOptions, 'width', 'verbose', ...Object.keys(exporters)],
+          'cannot be combined with --inputs',
+        )
         io.stdout.write(formatInputs(readDocument(file, io.cwd), inputs, file))
         return end(exitStatus.holds)
       }
@@ -78,7 +84,9 @@ export const defineShow: Command = (command, io, end) => {
       }
       if (requested.length === 0) {
         const next = suggestNextCommands(replayed, file, model, 'report.html').slice(1)
-        io.stdout.write(`${showReplay(replayed, { ...textOptionsFor(io), ...(width !== undefined && { width }) })}\n${commandLines(next)}`)
+        io.stdout.write(
+          `${showReplay(replayed, { ...textOptionsFor(io), verbose, ...(width !== undefined && { width }) })}\n${commandLines(next)}`,
+        )
       }
       end(exitStatus.holds)
     })

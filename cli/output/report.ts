@@ -55,7 +55,7 @@ export function reportText(result: CheckResult, instance: Program, context: Repo
 function drawTrace(model: Model, trace: TraceDocument, { verbose, printing }: ReportContext): string {
   const replayed = replay(model, trace)
   const isBrief = !verbose && model.spec.questions !== undefined
-  return showReplay(isBrief ? { ...replayed, trace: { ...replayed.trace, constants: {} } } : replayed, printing)
+  return showReplay(isBrief ? { ...replayed, trace: { ...replayed.trace, constants: {} } } : replayed, { ...printing, verbose })
 }
 
 /** A warning that puts a pass in doubt, and the command that settles it. */

@@ -183,25 +183,29 @@ const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
   interrupted: () => 'interrupted',
 }
 
-/** @param stoppedEarly whether the search stopped at a violation; if so, several undecided properties are folded into one line */
+/** @param stoppedEarly whether the search stopped at a violation; if so, undecided and witnessed properties are folded into a line each */
 function propertyRows(result: CheckResult, width: number, stoppedEarly: boolean): StyledText[] {
   const { properties, unchecked } = result
   const findings = listProbeFindings(result)
   const shown = Object.entries(properties).filter(([name, property]) => !isPlaceholder(name, property))
   const undecided = shown.filter(([, { verdict }]) => verdict === 'inconclusive').length
   const isFolded = stoppedEarly && undecided > 1
-  const names = shown.map(([name]) => name)
-  const column = Math.min(Math.max(0, ...names.map(textWidth)), 28)
+  const witnessed = shown.flatMap(([name, { kind, verdict }]) =>
+    stoppedEarly && result.verdict === 'violated' && kind === 'sometimes' && verdict === 'holds' ? [name] : [],
+  )
+  const listed = shown.filter(([name, { verdict }]) => !witnessed.includes(name) && !(isFolded && verdict === 'inconclusive'))
+  const drawn = new Set(reportedFindings(result).flatMap(({ trace }) => (trace.kind === 'sometimes' ? [] : [trace.property])))
+  const column = Math.min(Math.max(0, ...listed.map(([name]) => textWidth(name))), 28)
   const others = unchecked.length === 0 ? [] : wrap([span(visible(`not checked: ${unchecked.join(', ')}`), 'yellow')], { width, indent: 2 })
-  const rows = shown.flatMap(([name, property]) => {
-    if (isFolded && property.verdict === 'inconclusive') return []
+  const rows = listed.flatMap(([name, property]) => {
     const beyond = findings.find((finding) => finding.property === name)
     const { mark, style } = beyond ? doubtfulMark : verdictMarks[property.verdict]
     // A property without a description has its failure message as one.
     const description = property.verdict !== 'violated' && property.sentence === `${name}${doesNotHold}` ? '' : property.sentence
-    const sentence = [description, beyond ? `(but violated ${beyond.where})` : propertyDetail(name, property)]
-      .filter((part) => part !== '')
-      .join(' ')
+    // A counterexample has already stated the property and its violation.
+    const sentence = drawn.has(name)
+      ? describeLength(property)
+      : [description, beyond ? `(but violated ${beyond.where})` : propertyDetail(name, property)].filter((part) => part !== '').join(' ')
     const row: StyledText = [
       span(`${mark} ${name.padEnd(column)}  `, style),
       span((beyond ? 'holds here' : property.verdict).padEnd(12), ['bold', style]),
@@ -211,15 +215,22 @@ function propertyRows(result: CheckResult, width: number, stoppedEarly: boolean)
     return wrap(row, { width, indent: width - hanging >= 32 ? hanging : 4 })
   })
   const left = isFolded ? [[span(`? ${undecided} undecided: the search stopped at the violation`, 'yellow')]] : []
-  return [...rows, ...left, ...others]
+  const found = witnessed.length === 0 ? [] : wrap([span(visible(`✓ witnessed: ${witnessed.join(', ')}`), 'green')], { width, indent: 2 })
+  return [...rows, ...found, ...left, ...others]
+}
+
+/** Describes how long the trace of a property is. */
+function describeLength({ kind, depth, trace }: PropertyResult): string {
+  if (isLiveness(kind) && trace !== null) return lassoText(trace)
+  return depth === 1 ? 'initially' : `after ${formatSteps(depth ?? 0)}`
 }
 
 function propertyDetail(name: string, property: PropertyResult): string {
   const { kind, verdict, depth, part, message, trace } = property
-  const when = depth === 1 ? 'initially' : `after ${formatSteps(depth ?? 0)}`
+  const when = describeLength(property)
   if (isLiveness(kind)) {
     if (message === null) return ''
-    return trace === null ? `(${message})` : `(${lassoText(trace)}: ${message})`
+    return trace === null ? `(${message})` : `(${when}: ${message})`
   }
   if (kind === 'sometimes' && verdict === 'holds') return `(witnessed ${when})`
   if (kind === 'sometimes') return `(${message ?? 'no witness so far'})`

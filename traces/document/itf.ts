@@ -1,7 +1,7 @@
 /**
  * Exports a trace in the Informal Trace Format (ITF) of Apalache and Quint; see Apalache's ADR 015. Each slot or slot family becomes a
  * variable. An extra variable, `action`, holds the step that produced the state. Underscores are appended to its name if the model already
- * uses it.
+ * uses it. The sentence of a narrated step is the `description` in its state's `#meta`.
  */
 import type { Json, State } from '../../checker/index.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
@@ -40,7 +40,7 @@ export function traceItf(replayed: Replay | Drawable): string {
       })
     const values = customEncoding === null ? Object.fromEntries(slotValues()) : customEncoding.of(customEncoding.view(state))
     return {
-      '#meta': { index: i },
+      '#meta': { index: i, description: execution.steps[i - 1]?.sentence },
       [actionName]:
         step === undefined ? 'init' : stepText({ ...step, args: displayArguments(execution, step.args) }, Number.POSITIVE_INFINITY),
       ...values,

@@ -4,6 +4,7 @@ import { paint, span, wrap } from '../../core/text/text.ts'
 import { type Drawable, drawable, includeFailedStep } from '../drawing/drawable.ts'
 import { explainEnding } from '../drawing/ending.ts'
 import { literal } from '../drawing/literal.ts'
+import { describeParticipants } from '../drawing/show-state.ts'
 import { buildTimeline, type DrawnMessage, type SlotChange } from '../drawing/timeline.ts'
 import { type Replay, stepText } from './replay.ts'
 
@@ -18,15 +19,18 @@ export function traceMermaid(replayed: Replay | Drawable): string {
   const [first, last] = [nodes[0], nodes.at(-1)]
   const over = (lane: number | null): string =>
     lane !== null && nodes.includes(lane) ? `n${lane}` : first === last ? `n${first ?? 0}` : `n${first},n${last}`
-  const arrow = ({ from, to, content }: DrawnMessage, line: string, suffix = ''): string =>
-    `n${from ?? to}${line}n${to}: ${escapeMermaid(`${literal(content, 80)}${suffix}`)}`
-  const stepLines = steps.flatMap(({ lane, arrived, lost, called, operations, ...step }, i) => [
+  const arrow = ({ from, to, content, label }: DrawnMessage, line: string, suffix = ''): string =>
+    `n${from ?? to}${line}n${to}: ${escapeMermaid(`${label ?? literal(content, 80)}${suffix}`)}`
+  const stepLines = steps.flatMap(({ lane, arrived, lost, called, operations, sentence, ...step }, i) => [
     ...(loop === i ? ['loop forever'] : []),
     ...arrived.map((message) => arrow(message, '->>')),
     ...lost.map((message) => arrow(message, '-x', ' (lost)')),
-    `Note over ${over(lane)}: ${[`${i + 1} ${stepText(step)}${step.isFailed ? ' (throws)' : ''}`, ...operations.flatMap(contentText)].map(escapeMermaid).join('<br/>')}`,
+    sentence !== undefined
+      ? `Note over ${over(lane)}: ${wrapNote(`${i + 1} ${sentence}`)}`
+      : `Note over ${over(lane)}: ${[`${i + 1} ${stepText(step)}${step.isFailed ? ' (throws)' : ''}`, ...operations.flatMap(contentText)].map(escapeMermaid).join('<br/>')}`,
     ...called.map((call) => (call.content === null ? `n${call.from}->>n${call.to}: ${escapeMermaid(step.action)}` : arrow(call, '->>'))),
   ])
+  const finalState = describeParticipants(drawn.execution.displays?.at(-1) ?? []).map((line) => escapeMermaid(paint(line, false)))
   const end = loop === undefined ? [] : loop === steps.length ? [`Note over ${over(null)}: then stuttering forever`] : ['end']
   return `${[
     'sequenceDiagram',
@@ -35,6 +39,7 @@ export function traceMermaid(replayed: Replay | Drawable): string {
       : nodes.map((node) => `participant n${node} as ${escapeMermaid(parties.nameOf(node))}`)),
     ...stepLines,
     ...end,
+    ...(finalState.length === 0 ? [] : [`Note over ${over(null)}: ${finalState.join('<br/>')}`]),
     ...explainEnding(replayed).map((text) => `Note over ${over(null)}: ${wrapNote(text)}`),
     ...inFlight.map((message) => arrow(message, '--)', ' (in flight)')),
   ].join('\n  ')}\n`

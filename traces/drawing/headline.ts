@@ -1,4 +1,5 @@
 /** Summarizes a trace in two sentences: the specific failure and the general rule that it violates. */
+import { doesNotHold } from '../../checker/internal.ts'
 import { visible } from '../../core/text/text.ts'
 import { rewordViolation } from '../../properties/in-models/wording.ts'
 import { findingText } from '../document/replay.ts'
@@ -16,14 +17,15 @@ export function buildHeadline(
 ): Headline {
   const { property, kind, loop, steps } = trace
   const name = visible(property)
-  const rule = visible(sentence)
+  // A property without a description has its failure message as one, which would only repeat the headline.
+  const rule = sentence === `${property}${doesNotHold}` ? '' : visible(sentence)
   const verb = kind === 'sometimes' ? 'is witnessed' : 'is violated'
   // A property without a specific message reports its description instead, which should not be printed twice.
   const hasSpecificMessage = kind === 'sometimes' || (finding.message !== '' && !(sentence !== '' && finding.message.endsWith(sentence)))
   if (!hasSpecificMessage || (finding.message === '' && rule === ''))
     return {
       headline: `${name} ${verb}${finding.part ? `: ${visible(finding.part)}` : ''}`,
-      rule: rule === '' ? null : { name: null, text: rule },
+      rule: rule === '' ? null : { name: null, text: `it requires: ${rule}` },
     }
   // The part of a step property is the cell that changed, which the message does not include.
   const message = kind === 'step' ? findingText(finding) : finding.message
@@ -31,7 +33,7 @@ export function buildHeadline(
   const where = finding.part && kind !== 'step' && !finding.message.startsWith(finding.part) ? ` (${visible(finding.part)})` : ''
   return {
     headline: loop === undefined ? happened : `${happened}: ${loopText(loop, steps.length)}`,
-    rule: { name, text: `${verb}${where}${rule === '' || rule === happened ? '' : `: ${rule}`}` },
+    rule: { name, text: rule === '' || rule === happened ? `${verb}${where}` : `${where} requires: ${rule}`.trimStart() },
   }
 }
 

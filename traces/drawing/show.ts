@@ -19,7 +19,7 @@ import { laneWords, type WordRun } from './lane-state.ts'
 import { Lanes, laneLines } from './lanes.ts'
 import { kindOf, literal } from './literal.ts'
 import type { Parties } from './parties.ts'
-import { describeState, renderLastState, stateRecord } from './show-state.ts'
+import { describeParticipants, describeState, renderLastState, renderParticipants, stateRecord } from './show-state.ts'
 import { stepRows, type TextRow } from './show-step.ts'
 import { strategyNames } from './strategies.ts'
 import { buildTimeline, type DrawnMessage, isEnvironmentStep, type TraceTimeline } from './timeline.ts'
@@ -32,9 +32,11 @@ export interface ShowOptions {
   readonly colour?: boolean
   /** Whether to print the initial and final states. Defaults to true. */
   readonly states?: boolean
+  /** Whether to print raw states, state changes and messages even if the model has `display` or `narrate`. Defaults to false. */
+  readonly verbose?: boolean
 }
 
-const showOptionNames: OptionRules<ShowOptions> = { width: true, colour: true, states: true }
+const showOptionNames: OptionRules<ShowOptions> = { width: true, colour: true, states: true, verbose: true }
 
 /**
  * Replays a trace and renders it as a text sequence diagram.
@@ -51,26 +53,30 @@ export function showTrace(model: Model, trace: TraceDocument, options: ShowOptio
 /** Like `showTrace`, for a trace that has already been replayed. */
 export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {}): string {
   validateOptions('showReplay', options, showOptionNames, badHistoryOption)
-  const { width: requestedWidth = 80, colour = false, states = true } = options
+  const { width: requestedWidth = 80, colour = false, states = true, verbose = false } = options
   const width = Math.max(requestedWidth, widthMin)
   const completed = drawable(replayed)
   const drawn: Drawable = { ...completed, execution: includeFailedStep(completed) }
   const { trace, execution } = drawn
   const timeline = buildTimeline(execution)
-  const { rows, symbols } = renderDiagram(drawn, timeline, width)
+  const { rows, symbols } = renderDiagram(drawn, timeline, width, verbose)
+  const displays = verbose ? [] : (execution.displays ?? [])
+  const [first, last] = [displays[0], displays.at(-1)]
+  const initial = first ? describeParticipants(first) : describeState(execution, timeline, 0)
+  const final = last ? renderParticipants(last, endLabel(drawn), width) : renderLastState(execution, timeline, endLabel(drawn), width)
   const isEmpty = execution.steps.length === 0 && trace.loop === undefined
   const lines: StyledText[] = [
     ...renderTitle(drawn, width),
     [],
-    ...(states ? withLabel('initially', describeState(execution, timeline, 0), width) : []),
+    ...(states ? withLabel('initially', initial, width) : []),
     [],
     ...(isEmpty ? [] : rows),
     ...explainEnding(replayed).flatMap((text) => renderParagraph(text, width)),
     ...renderVerdict(drawn).flatMap((text) => wrap(text, { width, indent: 2 })),
     [],
     ...renderClientHistory(drawn, width),
-    ...(isEmpty || !states ? [] : renderFinalState(drawn, timeline, width)),
-    ...('simulation' in replayed ? [...renderLabels(replayed, width), ...renderAlias(replayed, width)] : []),
+    ...(isEmpty || !states ? [] : layOutState(endLabel(drawn), final, width)),
+    ...('simulation' in replayed ? renderAlias(replayed, width) : []),
   ]
   lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(timeline.parties)), width, 1))
   const seen = Object.entries(symbols).filter(([symbol]) => rows.some((row) => row.some(({ text }) => text.includes(symbol))))
@@ -78,24 +84,16 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   const legend = [...(hasAbbreviations ? timeline.parties.legend() : []), ...seen]
   const meanings = legend.map(([symbol, meaning]) => [span(`${symbol} ${meaning}`, 'dim')])
   lines.push([], ...packLines(meanings, width, '   ').flatMap((line) => wrap(line, { width, indent: 2 })))
+  for (const error of execution.narrationErrors ?? []) lines.push(...wrap([span(`! ${visible(error)}`, 'yellow')], { width, indent: 2 }))
   const { real } = trace
   const run = real === undefined ? '' : `\n${showRun(real, { width, colours: colour })}`
   return `${renderLines(lines, colour).replace(/\n{3,}/g, '\n\n')}${run}`
 }
 
-function renderFinalState(drawn: Drawable, timeline: TraceTimeline, width: number): StyledText[] {
-  const { tables, others } = renderLastState(drawn.execution, timeline, endLabel(drawn), width)
-  if (tables.length === 0) return withLabel(endLabel(drawn), others, width)
+/** Renders the last state. `others` follow the tables, or stand beside the label if there are none. */
+function layOutState(label: string, { tables, others }: ReturnType<typeof renderLastState>, width: number): StyledText[] {
+  if (tables.length === 0) return withLabel(label, others, width)
   return [...tables, ...others.flatMap((text) => wrap(text, { width, indent: 2, linesMax })), []]
-}
-
-/** Lists where the PlusCal labels of the steps are. Returns no lines for other models. */
-function renderLabels({ program: { tlc }, trace }: Replay, width: number): StyledText[] {
-  const texts = [...new Set(trace.steps.map(({ action }) => action))].flatMap((action) => {
-    const source = tlc?.sourceOf?.(action)
-    return source ? [[span(visible(`${action} at ${source}`))]] : []
-  })
-  return texts.length === 0 ? [] : [[], ...withLabel('PlusCal', packLines(texts, width - margin, '   '), width)]
 }
 
 /** Renders the value of a TLA+ specification's ALIAS in each state. Returns no lines if there is no ALIAS. */
@@ -176,10 +174,10 @@ function withLabel(label: string, texts: readonly StyledText[], width: number, m
  * no sending step.
  */
 function inFlightFormatter(parties: Parties): (message: DrawnMessage, i: number, all: readonly DrawnMessage[]) => StyledText[] {
-  return ({ from, to, content, sent }, i, all) => {
+  return ({ from, to, content, label, sent }, i, all) => {
     if (i >= inFlightMax && all.length > inFlightMax + 1) return i === inFlightMax ? [[span(`and ${all.length - inFlightMax} more`)]] : []
     const way = `${from === null ? '' : ` from ${parties.nameOf(from)}`} to ${parties.relativeNameOf(to, from)}`
-    const what = sent === 0 ? literal(content) : kindOf(content)
+    const what = label !== undefined ? visible(label) : sent === 0 ? literal(content) : kindOf(content)
     return [[span(what, 'cyan'), span(`${way}${sent === 0 ? '' : `, sent in step ${sent}`}`)]]
   }
 }
@@ -188,12 +186,17 @@ function renderDiagram(
   { trace, execution, hidesState, spellsOutLanes }: Drawable,
   timeline: TraceTimeline,
   width: number,
+  verbose: boolean,
 ): { rows: StyledText[]; symbols: Readonly<Record<string, string>> } {
   const { loop = null } = trace
   const outside = timeline.steps.some(isEnvironmentStep)
   const nodes = [...timeline.nodes, ...(outside ? [environment] : [])]
   const margin = Math.max(4, String(timeline.steps.length).length + 1)
-  const gap = laneGap(nodes.length, width - margin - 2)
+  const gap = laneGap(
+    nodes.length,
+    width - margin - 2,
+    timeline.steps.some(({ sentence }) => sentence !== undefined),
+  )
   const lanes = new Lanes(gap === null ? [] : nodes, gap ?? 2)
   const textWidthMax = width - margin - 2 - lanes.width
   const put = (number: string, { lane, text, indent }: TextRow, bracket: string): StyledText[] =>
@@ -224,6 +227,7 @@ function renderDiagram(
       ownedSlots,
       updateLanes: become,
       hidesState,
+      verbose,
     }).flatMap((row, line) => put(line === 0 ? String(i + 1) : '', row, bracket(line)))
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, timeline.steps.length), 'bold')], { width, indent: 6 }))
@@ -251,8 +255,8 @@ function endText(loop: number, steps: number): string {
 }
 
 /** Returns the widest lane spacing that leaves enough room for the text, or null if the lanes do not fit at all. */
-function laneGap(nodes: number, width: number): number | null {
-  const roomy = [6, 5, 4, 3].find((gap) => width - nodes * gap >= 44)
+function laneGap(nodes: number, width: number, isNarrated: boolean): number | null {
+  const roomy = [6, 5, 4, 3].find((gap) => width - nodes * gap >= (isNarrated ? 64 : 44))
   return roomy ?? [3, 2].find((gap) => width - nodes * gap >= 26) ?? null
 }
 

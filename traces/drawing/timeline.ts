@@ -18,12 +18,14 @@ import { Parties } from './parties.ts'
 import { diffTlaValues } from './tla-diff.ts'
 
 export interface DrawnMessage {
-  /** The message's label: `m1`, `m2` and so on, in sending order. Instantaneous calls are named `call 1`, `call 2` and so on. */
+  /** The message's ID: `m1`, `m2` and so on, in sending order. Instantaneous calls are named `call 1`, `call 2` and so on. */
   readonly name: string
   /** The sender's lane, or null if unknown. */
   readonly from: number | null
   readonly to: number
   readonly content: Json
+  /** The network's phrase for the message, if it has a `narrate`. */
+  readonly label?: string | undefined
   /** The 1-based number of the sending step, or 0 if the message was in the initial state. */
   readonly sent: number
   /** The message as stored in its mailbox, including any envelope. */
@@ -129,7 +131,7 @@ class MessageTracker {
     for (const slot of boxes.keys()) for (const element of (initial[slot] ?? []) as readonly Json[]) this.put(slot, element, null)
   }
 
-  put(slot: number, element: Json, sender: number | null): DrawnMessage {
+  put(slot: number, element: Json, sender: number | null, label?: string): DrawnMessage {
     const box = this.boxes.get(slot) as Mailbox
     const enveloped = isEnvelope(element)
     const from = box.from ?? (enveloped ? element.from : sender)
@@ -138,6 +140,7 @@ class MessageTracker {
       from,
       to: box.to,
       content: enveloped ? element.message : element,
+      label,
       sent: this.step,
       element,
     }
@@ -253,21 +256,21 @@ class TimelineStepBuilder {
     else if (typeof after === 'number') this.#budget = after
   }
 
-  #operate({ kind, slot, operation, argument }: SlotOperation): void {
+  #operate({ kind, slot, operation, argument, label }: SlotOperation): void {
     if (!this.#tracker.boxes.has(slot) || kind === 'operate') {
       const sign = kind === 'send' ? '+' : kind === 'take' ? '-' : ''
       const { name = '', type = null } = this.#slots[slot] ?? {}
       const words = classifyMonitor(type) === 'operations' ? describeClientEvent(operation, argument) : null
       this.#operations.push({ slot: name, sign, text: operation, argument, words })
-    } else if (kind === 'take') this.#taken.push(this.#tracker.take(slot, argument))
-    else this.#send(slot, argument)
+    } else if (kind === 'take') this.#taken.push({ ...this.#tracker.take(slot, argument), label })
+    else this.#send(slot, argument, label)
   }
 
-  #send(slot: number, element: Json): void {
+  #send(slot: number, element: Json, label: string | undefined): void {
     const original = this.#step.lane === null ? this.#tracker.find(slot, element) : undefined
-    const message = this.#tracker.put(slot, element, this.#step.lane)
+    const message = this.#tracker.put(slot, element, this.#step.lane, label)
     if (original === undefined) this.#sent.push(message)
-    else this.#copied.push({ original, copy: message })
+    else this.#copied.push({ original: { ...original, label }, copy: message })
   }
 }
 

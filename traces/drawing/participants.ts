@@ -1,0 +1,34 @@
+/** Arranges the participants of a model's `display` in tables. This module also runs in browsers and must not import Node APIs. */
+import type { Participant } from '../../checker/internal.ts'
+import { groupsOf } from '../../core/groups.ts'
+
+/** A table with one row for each participant. */
+export interface ParticipantTable {
+  readonly headings: readonly string[]
+  readonly rows: readonly Participant[]
+}
+
+/**
+ * Returns one table for each kind of participant. Participants are of one kind if their names differ only in a final number. Blank columns
+ * are left out.
+ */
+export function tabulateParticipants(participants: readonly Participant[]): ParticipantTable[] {
+  return [...groupsOf(participants, ({ name }) => name.replace(/\d+$/, '')).values()].flatMap((all) => {
+    const headings = [...new Set(all.flatMap(({ fields }) => Object.keys(fields)))].filter((heading) =>
+      all.some(({ fields }) => formatField(fields[heading]) !== ''),
+    )
+    return headings.length === 0 ? [] : [{ headings, rows: all }]
+  })
+}
+
+/** Formats a field as plain text. A list becomes a row of boxes, such as `[1][1][2]`. */
+export function formatField(value: Participant['fields'][string] = ''): string {
+  return typeof value === 'string' ? value : value.map((element) => `[${element}]`).join('')
+}
+
+/** Formats the fields that are not blank on one line, such as `role leader, log [1][2]`. */
+export function formatFields({ fields }: Participant): string {
+  return Object.entries(fields)
+    .flatMap(([heading, value]) => (value.length === 0 ? [] : [`${heading} ${formatField(value)}`]))
+    .join(', ')
+}
