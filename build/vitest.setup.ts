@@ -20,3 +20,7 @@ delete process.env['FORCE_COLOR']
 
 // Progress is printed by real time, so it must stay out of the output that tests compare, also in child processes.
 process.env['COUNTERPOINT_PROGRESS'] = '0'
+
+// Printed commands must not depend on how the test runner was started, or from which directory.
+process.env['COUNTERPOINT_COMMAND'] = 'counterpoint'
+delete process.env['INIT_CWD']

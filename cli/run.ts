@@ -2,6 +2,7 @@
 
 import { Command, CommanderError } from 'commander'
 import { isUserError } from '../core/errors.ts'
+import { insertLauncher } from '../core/launcher.ts'
 import { redactText } from '../core/redact.ts'
 import { visible } from '../core/text/text.ts'
 import { commands } from './commands.ts'
@@ -43,8 +44,8 @@ export async function createProgram(argv: readonly string[], io: Io, end: (statu
     .helpOption('-h, --help', 'print this help')
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => io.stdout.write(text),
-      writeErr: (text) => io.stderr.write(text),
+      writeOut: (text) => io.stdout.write(insertLauncher(text)),
+      writeErr: (text) => io.stderr.write(insertLauncher(text)),
       getOutHelpWidth: () => printWidth(io.stdout),
       getErrHelpWidth: () => printWidth(io.stderr),
       outputError: () => {},

@@ -5,6 +5,7 @@ import { Command as Commander, CommanderError } from 'commander'
 import { program } from '../checker/index.ts'
 import { deadlockProperty, prepareWithinLimits } from '../checker/internal.ts'
 import { isUserError } from '../core/errors.ts'
+import { launcher } from '../core/launcher.ts'
 import { shellQuote } from '../core/text/shell-quote.ts'
 import { defineCheck } from './commands/check.ts'
 import { foldOptions, type SpecificationFlags } from './commands/configuration.ts'
@@ -58,13 +59,13 @@ const tlcFlags: ReadonlyMap<string, TlcFlag> = new Map(
     '-debug': defineFlag(0, noEquivalent()),
     '-debugger': defineFlag(
       (next) => Number(/^(nosuspend|nohalt|port=)/.test(next)),
-      noEquivalent('counterpoint explore steps through a specification'),
+      noEquivalent(`${launcher()} explore steps through a specification`),
     ),
     '-depth': defineFlag(1, translateForWalks('--max-depth', 1)),
     '-dfid': defineFlag(1, noEquivalent('the default search also finds shortest traces, and --max-depth bounds it')),
     '-difftrace': defineFlag(0, notNeeded('traces show only what changes')),
     '-dump': defineFlag((next) => (/^(dot|json)(,|$)/.test(next) ? 2 : 1), translateDump),
-    '-dumpTrace': defineFlag(2, noEquivalent('save the trace with --out, and convert it with counterpoint show --tlc')),
+    '-dumpTrace': defineFlag(2, noEquivalent(`save the trace with --out, and convert it with ${launcher()} show --tlc`)),
     '-fp': tuningFlag,
     '-fpbits': tuningFlag,
     '-fpmem': tuningFlag,
@@ -78,7 +79,7 @@ const tlcFlags: ReadonlyMap<string, TlcFlag> = new Map(
         ? noEquivalent('select the other properties with --property')
         : notNeeded('liveness checks are scheduled automatically'),
     ),
-    '-loadTrace': defineFlag(2, noEquivalent('counterpoint replay replays a trace that was saved with --out')),
+    '-loadTrace': defineFlag(2, noEquivalent(`${launcher()} replay replays a trace that was saved with --out`)),
     '-maxSetSize': defineFlag(1, noEquivalent()),
     '-messagesAsErrors': defineFlag(1, noEquivalent('--fail-on-warning applies to all warnings')),
     '-metadir': defineFlag(1, notNeeded('states stay in memory, unless --disk DIR is given')),
@@ -129,7 +130,7 @@ export async function explainTlcArguments(argv: readonly string[], io: Io): Prom
   const cause = flags.length === 0 ? 'the command is missing' : `${flags[0]?.name} is a flag of TLC`
   return [
     `${cause}; the ${isExact ? 'equivalent' : 'closest'} command is:`,
-    `  ${['counterpoint', 'check', module, ...listOptions()].map(shellQuote).join(' ')}`,
+    `  ${launcher()} ${['check', module, ...listOptions()].map(shellQuote).join(' ')}`,
     ...(given === undefined ? ['Replace Spec.tla with the path of your specification.'] : []),
     ...[...translations].flatMap(([name, { note }]) => (note === undefined ? [] : [`${shellQuote(name)}: ${note}`])),
   ]

@@ -1,6 +1,7 @@
 /** The file format of a saved schedule. It holds the violation and everything needed to replay it, except the program itself. */
 import { z } from 'zod'
 import { UserError } from '../checker/index.ts'
+import { launcher } from '../core/launcher.ts'
 import { normalizeText } from '../io/text-file.ts'
 import type { Value } from '../properties/index.ts'
 import type { ScheduleStep } from './schedule.ts'
@@ -52,7 +53,7 @@ export function writeSchedule({ steps, ...head }: ScheduleDocument): string {
  * @throws UserError `bad-trace` if the text is not a valid schedule
  */
 export function readSchedule(text: string, where: string): ScheduleDocument {
-  const remedy = 'pass a file saved with counterpoint maelstrom --out'
+  const remedy = `pass a file saved with ${launcher()} maelstrom --out`
   let data: unknown
   try {
     data = JSON.parse(normalizeText(text))

@@ -2,6 +2,7 @@
 import { type CheckResult, checkTable, type Program, type Table } from '../../checker/index.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { TextOutputOptions } from '../io.ts'
+import { toPortableCommand, toRunnableCommand } from '../output/command-text.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
 
 /** An anomaly, and the command that looks for it. */
@@ -55,7 +56,9 @@ export function surveyAnomalies(
   const checks: AnomalyReport['checks'][number][] = []
   const undecided: AnomalyCheck[] = []
   for (const { name, property, constants: needed } of anomalies) {
-    const command = reproduceCommand({ model: request.model, constants: { ...design, ...needed }, properties: [property] })
+    const command = toPortableCommand(
+      reproduceCommand({ model: request.model, constants: { ...design, ...needed }, properties: [property] }),
+    )
     const verdict = cells.find(({ column }) => column === name)?.verdict
     if (verdict === 'holds' || verdict === 'violated') checks.push({ name, property, isAllowed: verdict === 'violated', command })
     else undecided.push({ name, property, command })
@@ -77,6 +80,7 @@ export function formatAnomalies(report: AnomalyReport, { width, colour }: TextOu
     ...(undecided.length > 0 ? [[span(`  undecided  ${list(undecided)}, because a search reached its limit`, 'yellow')]] : []),
   ]
   const wrapped = lines.flatMap((line) => wrap(line, { width, indent: 13 }))
-  const formatCommand = (label: string, check?: AnomalyCheck): string => (check === undefined ? '' : `  ${label}${check.command}\n`)
+  const formatCommand = (label: string, check?: AnomalyCheck): string =>
+    check === undefined ? '' : `  ${label}${toRunnableCommand(check.command)}\n`
   return `${renderLines(wrapped, colour)}${formatCommand('example    ', allowed[0])}${formatCommand('decide     ', undecided.at(-1))}`
 }

@@ -5,6 +5,7 @@ import { mergeCaveats } from '../../core/caveats.ts'
 import { badOption, isUserError, UserError } from '../../core/errors.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { canonicalKey } from '../../core/json.ts'
+import { launcher } from '../../core/launcher.ts'
 import { suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -13,6 +14,7 @@ import type { Configuration, Product, ProductGuarantee } from '../../models/prod
 import { resolveSettings } from '../../models/products/settings.ts'
 import { clock, exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadBundledModel } from '../loading/load-model.ts'
+import { toPortableCommand } from '../output/command-text.ts'
 import { requireWritableFolder } from '../output/files.ts'
 import { formatProductReport, type GuaranteeReport, type ProductReport } from '../output/product-text.ts'
 import { createCommandProgress } from '../output/progress.ts'
@@ -68,7 +70,7 @@ export async function checkProduct(request: CheckRequest, options: ProductComman
   }
   io.stdout.write(options.json ? `${JSON.stringify(report, null, 2)}\n` : formatProductReport(report, textOptionsFor(io)))
   if (!options.json && out !== undefined) {
-    const hint = written[0] === undefined ? '' : `; to view one: counterpoint show ${shellQuote(written[0])}`
+    const hint = written[0] === undefined ? '' : `; to view one: ${launcher()} show ${shellQuote(written[0])}`
     io.stdout.write(`${plural(written.length, 'trace')} in ${out}${hint}\n`)
   }
   // Throw only after printing, so that a full disk does not lose the result.
@@ -89,7 +91,9 @@ function configureProduct(
     const active = Object.keys(product.settings).filter((setting) => !inactive.includes(setting))
     return { configuration, settings: Object.fromEntries(active.map((setting) => [setting, derived[setting] ?? resolved.get(setting)])) }
   } catch (error) {
-    throw isUserError(error) ? new UserError(error.code, `${name}: ${error.message} ("counterpoint list ${name}" has the settings)`) : error
+    throw isUserError(error)
+      ? new UserError(error.code, `${name}: ${error.message} ("${launcher()} list ${name}" has the settings)`)
+      : error
   }
 }
 
@@ -145,7 +149,7 @@ function reportGuarantee({ guarantee, loaded, checks }: CheckedGuarantee): Guara
     sentence,
     answer: decisive === undefined ? 'yes' : decisive.verdict === 'inconclusive' ? 'undecided' : condition === null ? 'no' : 'only',
     condition,
-    command: decisive === undefined ? null : formatShortestCommand(loaded.model, property, decisive),
+    command: decisive === undefined ? null : toPortableCommand(formatShortestCommand(loaded.model, property, decisive)),
     model,
     property,
     checks: checks.map(({ constants, bugs, verdict, limit, distinct }) => ({ constants, bugs, verdict, limit, distinct })),

@@ -5,6 +5,7 @@ import { requireTables } from '../../checker/internal.ts'
 import { mergeCaveats } from '../../core/caveats.ts'
 import { countBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
@@ -46,7 +47,7 @@ export async function checkTables(request: CheckRequest, options: TableCommandOp
     const texts = results.map((result) => `${tableText(result, definitionOf(result), request, printing)}${caveatsText(result, printing)}`)
     if (out !== undefined)
       texts.push(
-        `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to view one: counterpoint show ${shellQuote(written[0])}`}\n`,
+        `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to view one: ${launcher()} show ${shellQuote(written[0])}`}\n`,
       )
     io.stdout.write(`${texts.join('\n')}\nreproduce: ${reproduceCommand(request)}\n`)
   }

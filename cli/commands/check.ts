@@ -18,6 +18,7 @@ import {
 } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { unlimitedWalks } from '../../core/progress.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -199,7 +200,7 @@ async function runProductCommand(name: string, flags: CheckFlags, command: Comma
   rejectTableConflicts(
     command,
     ['property'],
-    `a product, whose table runs several checks; add it to one of the commands that "counterpoint check ${name}" prints`,
+    `a product, whose table runs several checks; add it to one of the commands that "${launcher()} check ${name}" prints`,
   )
   const { checkProduct } = await import('./check-product.ts')
   const request = requestOf(name, flags)
@@ -248,7 +249,7 @@ async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io)
   if (html !== undefined)
     throw new UserError(
       'bad-option',
-      '--html requires a single local check; save the counterexample with --out, then run counterpoint show',
+      `--html requires a single local check; save the counterexample with --out, then run ${launcher()} show`,
     )
   if (disk !== undefined || resume !== undefined)
     throw new UserError('bad-option', '--disk and --resume require a single local check; remove them')
@@ -274,7 +275,7 @@ async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io)
 /** Returns a factory for the job runner: local threads, or a queue. */
 async function createRunnerFactory({ queue, workers }: CheckFlags, io: Io): Promise<(loaded: LoadedModel) => Promise<CheckRunner>> {
   if (queue !== undefined && workers !== undefined)
-    throw new UserError('bad-option', '--workers cannot be combined with --queue; pass it to counterpoint worker instead')
+    throw new UserError('bad-option', `--workers cannot be combined with --queue; pass it to ${launcher()} worker instead`)
   if (queue === undefined) {
     const { createLocalRunner } = await import('../jobs/local-runner.ts')
     return async ({ model }) => createLocalRunner(workers ?? usableCores(), model, io)

@@ -2,6 +2,7 @@
 import { type CellCheck, type Model, program, type Table, type TableCell, type TableResult } from '../../checker/index.ts'
 import { UserError } from '../../core/errors.ts'
 import { groupsOf } from '../../core/groups.ts'
+import { launcher } from '../../core/launcher.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -10,7 +11,7 @@ import { findProductName } from '../../models/by-name.ts'
 import { editionOf } from '../../models/stores/editions.ts'
 import { stores } from '../../models/stores/stores.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
-import { commandText } from '../output/command-text.ts'
+import { commandText, toPortableCommand } from '../output/command-text.ts'
 import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { modelOptions } from '../output/reproduce.ts'
@@ -124,7 +125,7 @@ function comparisonText(result: TableResult, { width, colour }: TextOutputOption
   const { cells, columns, rows, searches, distinct } = result
   const transposed = { rows: columns, columns: rows, cells: cells.map((cell) => ({ ...cell, row: cell.column, column: cell.row })) }
   const cost = `${plural(searches, 'search', 'searches')} (${plural(distinct, 'state')})`
-  const searched = `Based on ${cost} of the ${stores.name} model, not on tests of the products. "counterpoint list ${stores.name}" explains the settings.`
+  const searched = `Based on ${cost} of the ${stores.name} model, not on tests of the products. "${launcher()} list ${stores.name}" explains the settings.`
   const legend = [...columns.map(({ name, sentence }) => ({ name, value: sentence })), ...legendEntries(result)]
   const isLong = rows.length > maxNamedSystems
   const hint = isLong ? `For traces, name up to ${maxNamedSystems} systems or add --html FILE.` : 'These commands print the traces:'
@@ -135,7 +136,7 @@ function comparisonText(result: TableResult, { width, colour }: TextOutputOption
       [],
       ...wrap([span(visible(name), 'bold'), span(`: ${settingsText(constants)}`)], { width, indent: 2 }),
       ...(others.length === 0 ? [] : wrap([span(`  other configurations: ${others.join('; ')}`, 'dim')], { width, indent: 4 })),
-      ...(product === null ? [] : [[span(`  for today's version and your settings: counterpoint check ${product}`, 'dim')]]),
+      ...(product === null ? [] : [[span(`  for today's version and your settings: ${launcher()} check ${product}`, 'dim')]]),
       ...cells.flatMap((cell) => (cell.row === name ? commandLinesOf(cell) : [])).flat(),
     ]
   })
@@ -196,7 +197,9 @@ function toJsonDocument({ rows, cells, untested, warnings }: TableResult): objec
       constants,
       promises: cells.flatMap(({ row, column, property, word, checks }) => {
         const shown = checks.find(({ trace }) => trace !== null)
-        return row === name ? [{ promise: column, word, property, command: shown === undefined ? null : commandFor(shown, property) }] : []
+        return row === name
+          ? [{ promise: column, word, property, command: shown === undefined ? null : toPortableCommand(commandFor(shown, property)) }]
+          : []
       }),
     })),
     untested,

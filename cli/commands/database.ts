@@ -3,6 +3,7 @@
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { launcher } from '../../core/launcher.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
@@ -90,7 +91,7 @@ function renderReport({ model, verdicts }: DatabaseWorkload, file: string): stri
   const found = spec
     ? verifyFile(file, { spec, levels: levelNames.filter((level) => level in verdicts) })
     : verifyTransactionsFile(file, { levels: isolationLevels.filter((level) => level in verdicts), anomalies: true })
-  return reportHtml(verdictReport(found, `counterpoint verify ${shellQuote(file)} --model ${model} --level all`))
+  return reportHtml(verdictReport(found, `${launcher()} verify ${shellQuote(file)} --model ${model} --level all`))
 }
 
 const signs: Readonly<Record<DatabaseGuarantee['verdict'], readonly [sign: string, style: Style, summary: string]>> = {

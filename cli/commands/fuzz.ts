@@ -1,6 +1,7 @@
 /** `counterpoint fuzz`: runs random walks of a model on an implementation, and compares the outcome of every step with the model. */
 
 import { UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { fuzzProcess } from '../../traces/drivers/implementation/run-implementation.ts'
 import { describeFuzzProgress, type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../../traces/fuzz/fuzz.ts'
 import { showFuzz } from '../../traces/fuzz/show-fuzz.ts'
@@ -85,7 +86,7 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
   if (isSystem(target))
     throw new UserError(
       'bad-option',
-      `fuzz compares a model's actions, but ${on} has client operations; use counterpoint replay --on instead`,
+      `fuzz compares a model's actions, but ${on} has client operations; use ${launcher()} replay --on instead`,
     )
   validateOutputs(
     writes,

@@ -1,13 +1,15 @@
 /** `counterpoint init`: adds a first model and its test to a project. It creates files, and never changes one. */
 import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
-import { basename, join, relative, resolve, sep } from 'node:path'
+import { basename, join, relative, resolve } from 'node:path'
 import { Option } from 'commander'
 import { thrownText, UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { visible } from '../../core/text/text.ts'
+import { chooseProjectLauncher, locateShell, quotePath } from '../detect-launcher.ts'
 import { detectProject, type ProjectSetup } from '../init/project.ts'
 import { createStarterFiles, loadTemplate, type Protocol, protocolBugs } from '../init/templates.ts'
-import { exitStatus } from '../io.ts'
+import { exitStatus, type Io } from '../io.ts'
 import { packageFolder } from '../package.ts'
 import type { Command } from './command.ts'
 
@@ -54,28 +56,31 @@ export const defineInit: Command = (command, io, end) => {
       }
       io.stdout.write(`created ${visible(displayPath(path))}\n`)
     }
-    io.stdout.write(formatNextSteps(project, modelPath, testPath, template.bug, io.cwd))
+    io.stdout.write(formatNextSteps(project, modelPath, testPath, template.bug, io))
     end(exitStatus.holds)
   })
 }
 
 /** The commands run in the project's root, where the test runner finds its configuration. */
-function formatNextSteps(project: ProjectSetup, model: string, test: string, bug: string, cwd: string): string {
+function formatNextSteps(project: ProjectSetup, model: string, test: string, bug: string, io: Io): string {
   const { directory, runner, isTypeScript, dependencies, installCommand, hasCounterpoint } = project
   const root = project.root ?? directory
-  const quotePath = (from: string, to: string): string => shellQuote(relative(from, to).split(sep).join('/').replace(/^-/, './-'))
+  const shell = locateShell(io)
+  const isInstalled = hasCounterpoint || root === packageFolder()
   const missing = (isTypeScript ? (typeScriptNeeds[runner] ?? []) : []).filter((name) => !dependencies.has(name))
   const preparation = [
-    ...(root === resolve(cwd) ? [] : [`cd ${quotePath(cwd, root)}`]),
+    ...(root === shell ? [] : [`cd ${quotePath(relative(shell, root))}`]),
     // The running copy is already built, and may lack the tools that its build script needs.
-    ...(hasCounterpoint ? [] : [`${installCommand} --ignore-scripts ${shellQuote(packageFolder())}`]),
+    ...(isInstalled ? [] : [`${installCommand} --ignore-scripts ${shellQuote(packageFolder())}`]),
     ...(missing.length === 0 ? [] : [`${installCommand} ${missing.join(' ')}`]),
   ]
-  const check = `npx counterpoint check ${quotePath(root, model)}`
+  // The current launcher works only for the current directory; otherwise, the project's own copy runs.
+  const start = isInstalled && root === resolve(io.cwd) ? launcher() : chooseProjectLauncher(io.env)
+  const check = `${start} check ${quotePath(relative(root, model))}`
   const steps: readonly (readonly [title: string, commands: readonly string[]])[] = [
     ['First:', preparation],
     ['Check the model, then enable its known bug to see a counterexample:', [check, `${check} --bug ${bug}`]],
-    ['Run its test:', [`${chooseTestCommand(project)} ${quotePath(root, test)}`]],
+    ['Run its test:', [`${chooseTestCommand(project)} ${quotePath(relative(root, test))}`]],
     ['Check it again whenever you save:', [`${check} --watch`]],
   ]
   return steps.map(([title, commands]) => (commands.length === 0 ? '' : `\n${[title, ...commands].join('\n  ')}\n`)).join('')

@@ -12,6 +12,7 @@ import {
 import { pick } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { groupsOf } from '../../core/groups.ts'
+import { launcher } from '../../core/launcher.ts'
 import { nearest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
@@ -23,6 +24,7 @@ import { mentions, modelsCalled, themes } from '../../models/themes.ts'
 import { exitStatus, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { loadModel } from '../loading/load-model.ts'
+import { toRunnableCommand } from '../output/command-text.ts'
 import { titleOf } from '../output/summary.ts'
 import type { Command } from './command.ts'
 import { addSpecificationOptions } from './configuration.ts'
@@ -82,7 +84,7 @@ async function findModels(name: string, cwd: string): Promise<readonly Model[]> 
   const found = models.filter((model) => (called.length > 0 ? called.includes(model.name) : matchesText(model, name)))
   if (found.length > 0) return found
   const near = nearest(name, checkableNames)
-  const remedy = '"counterpoint list" shows all of them, and "counterpoint init" starts your own (for a file, give its path)'
+  const remedy = `"${launcher()} list" shows all of them, and "${launcher()} init" starts your own (for a file, give its path)`
   throw badOption(`no bundled model matches "${name}"; ${near === null ? remedy : `did you mean "${near}"? ${remedy}`}`)
 }
 
@@ -104,7 +106,7 @@ function formatCatalogue(chosen: readonly Model[], { width, colour }: TextOutput
     )
     return within.length === 0 ? [] : [[[span(theme, 'dim')], ...lines, []]]
   })
-  const more = wrap([span('counterpoint list MODEL shows its constants, known bugs, properties and tables')], { width })
+  const more = wrap([span(`"${launcher()} list MODEL" shows its constants, known bugs, properties and tables`)], { width })
   return renderLines([...blocks.flat(), ...footer, ...more], colour)
 }
 
@@ -139,7 +141,7 @@ function formatProduct({ name, title, source, settings }: ProductDescription, { 
     `${value || 'empty'} (${oneOf?.join(' | ') ?? 'text'}); ${about}${aliases === undefined ? '' : `; also called ${aliases.join(', ')}`}`,
   ])
   const lines = [
-    ...wrap([span(name, 'bold'), span(`: ${title}. "counterpoint check ${name}" prints its guarantees.`)], { width, indent: 2 }),
+    ...wrap([span(name, 'bold'), span(`: ${title}. "${launcher()} check ${name}" prints its guarantees.`)], { width, indent: 2 }),
     ...formatSection('source', [['', source]], width),
     ...formatSection('settings', entries, width),
   ]
@@ -255,7 +257,7 @@ function formatQuestions(questions: readonly ExampleQuestion[], width: number): 
   const blocks = questions.flatMap(({ question, answer, command }): StyledText[] => [
     [],
     ...wrap([span(`  ${question}`, 'bold'), span(` ${answer}`)], { width, indent: 2 }),
-    [span(`    ${command}`)],
+    [span(`    ${toRunnableCommand(command)}`)],
   ])
   return blocks.length === 0 ? [] : [...blocks, []]
 }

@@ -2,6 +2,7 @@
 
 import { Option } from 'commander'
 import { UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { jsonText } from '../../histories/verdicts/verdict-document.ts'
 import { readSchedule, writeSchedule } from '../../maelstrom/document.ts'
@@ -141,7 +142,7 @@ function saveSchedule(document: string, out: string, io: Io): true {
 function formatResult(result: MaelstromResult, { out, replay }: Flags, isSaved: boolean, io: Io): string {
   const printing = textOptionsFor(io)
   const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), warningsText(result.warnings, printing)]
-  if (isSaved && out !== undefined) lines.push(`replay: counterpoint maelstrom --replay ${shellQuote(out)}\n`)
+  if (isSaved && out !== undefined) lines.push(`replay: ${launcher()} maelstrom --replay ${shellQuote(out)}\n`)
   else if (result.document !== null && replay === undefined) lines.push('to save this schedule and replay it, add --out FILE\n')
   return lines.join('')
 }

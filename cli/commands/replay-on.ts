@@ -5,6 +5,7 @@ import { findFamilyDriver, isRaftReplay } from '../../api/clusters/description.t
 import { modelForTrace } from '../../checker/internal.ts'
 import { countBy } from '../../core/collections.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { writeHistory } from '../../histories/formats/write.ts'
@@ -294,7 +295,7 @@ function saveOutputs(
     // An adapted trace is recorded as it was saved, so that the record tests the same steps when it is replayed.
     if (replayed.saved === undefined) saveTrace(trace, record, io, { model: replayed.program.model, file: modelFile })
     else saveText(writeTrace(linkModel({ ...replayed.saved, real: recorded }, resolve(io.cwd, record), modelFile)), record, io)
-    notes.push(`trace with observed outcomes: counterpoint show ${shellQuote(record)}`)
+    notes.push(`trace with observed outcomes: ${launcher()} show ${shellQuote(record)}`)
   }
   if (html !== undefined) {
     const command = commandText('replay', [file], targetOptions(flags))

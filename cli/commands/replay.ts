@@ -5,6 +5,7 @@ import type { Replay } from '../../api/traces.ts'
 import type { State, Verdict } from '../../checker/index.ts'
 import { isLiveness } from '../../checker/internal.ts'
 import { badOption, UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
@@ -151,7 +152,7 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
     if (findDriverKind(process) === 'node') {
       if (trace.file !== undefined && findEditableProtocol(trace.model) === null)
         throw badOption(
-          `${file} is a trace of the model in ${trace.file}, but a node driver accepts only traces of bundled models, and of those of init --from under their own names; replay it with an implementation driver ("implementation": 1), or test the nodes with counterpoint check MODEL --driver CMD`,
+          `${file} is a trace of the model in ${trace.file}, but a node driver accepts only traces of bundled models, and of those of init --from under their own names; replay it with an implementation driver ("implementation": 1), or test the nodes with ${launcher()} check MODEL --driver CMD`,
         )
       rejectOptions(command, ['model', ...specificationOptions], 'cannot be combined with a node driver')
       const { replayOnNodes } = await import('./replay-nodes.ts')
@@ -224,7 +225,7 @@ function formatReplay(replayed: Replay, file: string, { width, colour }: TextOut
       width,
       indent: 2,
     })
-    const replay = `counterpoint replay ${shellQuote(file)}`
+    const replay = `${launcher()} replay ${shellQuote(file)}`
     return `${renderLines(message, colour)}replay on an implementation: ${replay} --on TARGET\nor on a driver: ${replay} --driver COMMAND\n`
   }
   const verdictSpans =
@@ -237,7 +238,7 @@ function formatReplay(replayed: Replay, file: string, { width, colour }: TextOut
           ),
         ]
   const lines = wrap(verdictSpans, { width, indent: 2 })
-  return `${steps}\n${renderLines(lines, colour)}diagram: counterpoint show ${shellQuote(file)}\n`
+  return `${steps}\n${renderLines(lines, colour)}diagram: ${launcher()} show ${shellQuote(file)}\n`
 }
 
 function lassoText({ steps, loop }: Replay['trace']): string {

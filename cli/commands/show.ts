@@ -2,6 +2,7 @@
 import { dirname, join } from 'node:path'
 import type { Replay, TraceDocument, TraceReportOptions } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { escapeInvisible } from '../../core/text/characters.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
@@ -122,7 +123,7 @@ function formatInputs({ driver, model }: TraceDocument, node: number, file: stri
   if (driver === undefined)
     throw new UserError(
       'bad-option',
-      `--inputs requires a trace of real nodes, but ${file} is of the model ${model}; save one with counterpoint replay --driver CMD --out real.json`,
+      `--inputs requires a trace of real nodes, but ${file} is of the model ${model}; save one with ${launcher()} replay --driver CMD --out real.json`,
     )
   const inputs = driver.inputs[node]
   if (inputs === undefined)
@@ -135,7 +136,7 @@ function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string
   const { constants, bugs, property, kind, strategy, seed, fairness, boundary } = trace
   if (trace.driver !== undefined) return onDriver('replay', file)
   // A plain path violates and witnesses nothing, so no search would report it.
-  if (kind === 'path') return `counterpoint replay ${shellQuote(file)}`
+  if (kind === 'path') return `${launcher()} replay ${shellQuote(file)}`
   const recorded =
     trace.file === undefined ? trace.model : mapModelPath(trace.file, (path) => (file === '-' ? path : join(dirname(file), path)))
   return reproduceCommand({

@@ -5,6 +5,7 @@ import type { TraceDocument } from '../../api/traces.ts'
 import type { CheckResult, Model } from '../../checker/index.ts'
 import { reportedFindings } from '../../checker/internal.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import type { AdaptedReplay } from '../../traces/document/adapt-trace.ts'
 import { writeTrace } from '../../traces/document/format.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
@@ -49,7 +50,7 @@ export async function openDrawing(file: string, cwd: string, override: string | 
 }
 
 export function readDocument(file: string, cwd: string): TraceDocument {
-  return readTrace(readText(file, cwd, 'the path of a trace saved with counterpoint check --out'), file)
+  return readTrace(readText(file, cwd, `the path of a trace saved with ${launcher()} check --out`), file)
 }
 
 /** A trace and its model, before the steps are executed. */

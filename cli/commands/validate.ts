@@ -4,6 +4,7 @@ import type { LogHeader, ValidateOptions, Validation } from '../../api/drivers.t
 import type { Model } from '../../checker/index.ts'
 import { findIneffectiveOptions, upgradeConstants } from '../../checker/internal.ts'
 import { UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { readLog } from '../../traces/validation/log.ts'
@@ -103,7 +104,7 @@ async function runValidate(file: string, flags: Flags, baseIo: Io): Promise<numb
   if (json) io.stdout.write(`${JSON.stringify({ file, ...validation, warnings }, null, 2)}\n`)
   else {
     const printing = { where: file, ...textOptionsFor(io) }
-    const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndiagram: counterpoint show ${shellQuote(flags.out)}\n`
+    const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndiagram: ${launcher()} show ${shellQuote(flags.out)}\n`
     io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${showHint}`)
   }
   return validation.limit === 'interrupted'

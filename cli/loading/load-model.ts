@@ -4,6 +4,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import type { Model } from '../../checker/index.ts'
 import { isModel } from '../../checker/index.ts'
 import { UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { suggest } from '../../core/names.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { checkableNames, findModelAlias, findProductName, modelNamed, modelNames } from '../../models/by-name.ts'
@@ -62,7 +63,7 @@ async function loadByKind(name: string, cwd: string, options: LoadOptions): Prom
   if (!looksLikeFile(name)) return loadBundledModel(name)
   const loaded = await loadScript(name, cwd, options)
   if ('model' in loaded) return loaded
-  throw new UserError('bad-file', `${name}: exports the options of checkCluster, not a model; run: counterpoint check ${shellQuote(name)}`)
+  throw new UserError('bad-file', `${name}: exports the options of checkCluster, not a model; run: ${launcher()} check ${shellQuote(name)}`)
 }
 
 /** Returns whether a name is that of a TLA+ specification without its extension. Only a bundled model's own name takes precedence. */
@@ -141,6 +142,6 @@ export async function loadBundledModel(name: string): Promise<LoadedModel> {
 function suggestModel(name: string): string {
   const alias = findModelAlias(name)
   if (alias !== null) return `; use ${[alias.model, ...alias.set].join(' --set ')}`
-  if (findProductName(name) !== null) return `; it is a product, and "counterpoint check ${name}" names the models that cover it`
+  if (findProductName(name) !== null) return `; it is a product, and "${launcher()} check ${name}" names the models that cover it`
   return suggest(name, checkableNames)
 }

@@ -1,4 +1,6 @@
 /** Formats `counterpoint` commands for users to paste into a shell. */
+
+import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { splitModelName } from '../loading/specification-name.ts'
 
@@ -16,5 +18,15 @@ export function commandText(name: string, args: readonly string[], options: read
     if (flag === '--model') return expandModel(`${value}`, flag)
     return value === true ? [flag] : [flag, `${value}`]
   })
-  return ['counterpoint', name, ...args.flatMap((arg) => expandModel(arg)), ...words].map(shellQuote).join(' ')
+  return `${launcher()} ${[name, ...args.flatMap((arg) => expandModel(arg)), ...words].map(shellQuote).join(' ')}`
+}
+
+/** Converts a result of `commandText` to the form in JSON output, which begins with `counterpoint` however the CLI was started. */
+export function toPortableCommand(command: string): string {
+  return `counterpoint${command.slice(launcher().length)}`
+}
+
+/** Converts a command that begins with `counterpoint` to one that the user can run. Its arguments are unchanged. */
+export function toRunnableCommand(command: string): string {
+  return command.replace(/^counterpoint(?= )/, launcher)
 }

@@ -1,10 +1,12 @@
 /** Formats the table of a product's guarantees. */
 import type { CellCheck, Verdict } from '../../checker/index.ts'
 import type { Caveats } from '../../core/caveats.ts'
+import { insertLauncher } from '../../core/launcher.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import type { TextOutputOptions } from '../io.ts'
+import { toRunnableCommand } from './command-text.ts'
 import { caveatsText } from './warnings.ts'
 
 /** The result of `check PRODUCT`, and its JSON output. */
@@ -47,7 +49,7 @@ export function formatProductReport(report: ProductReport, printing: TextOutputO
   const margin = Math.max(...guarantees.map(({ name }) => name.length)) + 4
   // Commands are not wrapped, so that they can be copied.
   const commands = guarantees.flatMap(({ name, command }) =>
-    command === null ? [] : [[span(`  ${name}`.padEnd(margin)), span(command, 'dim')]],
+    command === null ? [] : [[span(`  ${name}`.padEnd(margin)), span(toRunnableCommand(command), 'dim')]],
   )
   const isDecided = guarantees.every(({ answer }) => answer !== 'undecided')
   const effort = `${plural(searches, 'search', 'searches')} (${plural(distinct, 'state')})`
@@ -63,7 +65,7 @@ export function formatProductReport(report: ProductReport, printing: TextOutputO
       : [[span(isDecided ? 'counterexamples:' : 'counterexamples and undecided checks:', 'bold')], ...commands, []]),
     ...formatParagraph('design', assumptions.join('; ')),
     [span('limits:', 'bold')],
-    ...[...limits, basis].flatMap((limit) => wrap([span(`  - ${limit}`)], { width, indent: 4 })),
+    ...[...limits, basis].flatMap((limit) => wrap([span(`  - ${insertLauncher(limit)}`)], { width, indent: 4 })),
     ...formatParagraph('source', source),
   ]
   return `${renderLines(lines, colour)}${caveatsText(report, printing)}`

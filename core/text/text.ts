@@ -1,5 +1,6 @@
 /** Styled terminal text: spans, word wrapping and rendering. */
 import { styleText } from 'node:util'
+import { launcher } from '../launcher.ts'
 import { columnsOf, endIsolate, escapeInvisible, isolate, textWidth } from './characters.ts'
 import { quotedOptionPattern } from './shell-quote.ts'
 
@@ -66,7 +67,14 @@ export interface WrapOptions {
 /** Matches a word and the space after it. The group captures a quoted option, which counts as one word. */
 const wordPattern = new RegExp(`(?!$)(${quotedOptionPattern.source})?[^ ]* ?`, 'g')
 
-/** Wraps text at spaces, and splits words that are wider than a line. A quoted option is never split, so that it can be pasted. */
+/** Returns `wordPattern`, whose group also captures the commands in `text`: those in double quotes, and one that ends the text. */
+function chooseWordPattern(text: string): RegExp {
+  if (!text.includes(launcher())) return wordPattern
+  const start = `${launcher().replace(/\W/g, '\\$&')} [a-z]`
+  return new RegExp(`(?!$)(${quotedOptionPattern.source}|"${start}[^"]*"|(?<=: | run )${start}.*$)?[^ ]* ?`, 'g')
+}
+
+/** Wraps text at spaces, and splits words that are wider than a line. Commands and quoted options stay whole, so that they can be pasted. */
 export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.POSITIVE_INFINITY }: WrapOptions): StyledText[] {
   const lines: Span[][] = [[]]
   let columns = 0
@@ -82,7 +90,7 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
     columns = indent
   }
   for (const { text: whole, style } of text) {
-    for (const [token, option] of whole.matchAll(wordPattern)) {
+    for (const [token, option] of whole.matchAll(chooseWordPattern(whole))) {
       const bare = textWidth(token.trimEnd())
       if (columns + bare > width && columns > indent && (bare <= width - indent || option !== undefined)) next()
       let rest = token

@@ -1,5 +1,6 @@
 /** Detects the format of a history, and the specification that it names, from the start of the text. The file name is never used. */
 import { HistoryError } from '../../core/history-error.ts'
+import { launcher } from '../../core/launcher.ts'
 import { isAwditStep } from './awdit.ts'
 import { modelOfObject } from './container-names.ts'
 import { findCsvHeader } from './csv-records.ts'
@@ -102,7 +103,7 @@ function jsonFormat(start: string, file: string): FormatName {
   if (/"counterpoint"\s*:\s*"history"/.test(start)) return 'counterpoint'
   const hasEvents = /"type"\s*:\s*"(?:invoke|ok|fail|info)"/.test(start)
   if (!hasEvents && /"schema"\s*:/.test(start) && /"model"\s*:/.test(start))
-    throw syntaxError(file, 'this is a model trace, not a recorded history; view it with counterpoint show, or pass a history')
+    throw syntaxError(file, `this is a model trace, not a recorded history; view it with ${launcher()} show, or pass a history`)
   if (isPorcupineJson(start)) return 'porcupine-json'
   // A row may report its outcome as a type, but names its operation differently from Jepsen.
   const mayBeRows = !hasEvents || (/"op(?:eration)?"\s*:/.test(start) && !/"f"\s*:/.test(start) && /"start\w*"\s*:/.test(start))

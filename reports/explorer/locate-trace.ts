@@ -1,6 +1,7 @@
 /** Converts a saved trace to an explorer path. */
 import { type Json, UserError } from '../../checker/index.ts'
 import { sameJson } from '../../core/json.ts'
+import { launcher } from '../../core/launcher.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { stepText } from '../../traces/document/replay.ts'
@@ -28,7 +29,7 @@ export function locateTrace(walker: Walker, trace: TraceDocument, maxSteps: numb
   if (start < 0)
     throw new UserError(
       'bad-trace',
-      `the trace does not start in an initial state of model ${model.name} with these constants; run counterpoint check --out to write a new one`,
+      `the trace does not start in an initial state of model ${model.name} with these constants; run ${launcher()} check --out to write a new one`,
     )
   const path = [start]
   for (const [i, step] of trace.steps.entries()) {

@@ -4,6 +4,7 @@
  * A unit is a top-level item of a module, such as a declaration or a definition.
  */
 import { isUserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import type { ReadModule } from '../resolve/modules.ts'
 import { parseConfiguration, type TlcConfiguration } from '../syntax/configuration.ts'
@@ -151,7 +152,7 @@ function describeDifferences(differences: readonly Named[], path: string): strin
   const list = names.length > 5 ? `${names.slice(0, 4).join(', ')} and ${names.length - 4} more` : names.join(', ')
   const hint = list === 'Spec' ? ' If its fairness came from a translator option, add a comment such as "PlusCal options (-wf)".' : ''
   const problem = `the PlusCal algorithm differs from its translation in ${list}, and only the translation is checked.${hint}`
-  const remedy = `Check the algorithm with --retranslate, or update the file with: counterpoint translate ${shellQuote(path)}`
+  const remedy = `Check the algorithm with --retranslate, or update the file with: ${launcher()} translate ${shellQuote(path)}`
   return `${placeText((differences[0] as Named).place)}: ${problem} ${remedy}`
 }
 

@@ -1,5 +1,6 @@
 /** The operators of the modules TLC, TLCExt and _Possible that are not functions of their arguments' values. */
 import { isUserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { isEagerDomain } from '../semantics/binders.ts'
 import { combineDependencies, noLocals, withLocation } from '../semantics/code.ts'
 import type { Binding, Callable, Code, Mode, Native } from '../semantics/scope.ts'
@@ -289,7 +290,7 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
     evaluate: (_, condition: Thunk) => {
       if (isTrue(condition())) return true
       throw new TlaEvaluationError(
-        'PickSuccessor cannot ask which successor to take; remove it, and choose steps with counterpoint explore',
+        `PickSuccessor cannot ask which successor to take; remove it, and choose steps with ${launcher()} explore`,
       )
     },
   }),

@@ -26,6 +26,7 @@ import {
   withDeprecatedConstants,
 } from '../../checker/internal.ts'
 import { sameJson } from '../../core/json.ts'
+import { launcher } from '../../core/launcher.ts'
 import { clip } from '../../core/text/text.ts'
 import { isHistoryViolation, rewordViolation } from '../../properties/in-models/wording.ts'
 import { literal } from '../drawing/literal.ts'
@@ -150,7 +151,7 @@ export function programOf(model: Model, trace: TraceDocument): Program {
   if (loop !== undefined && loop > steps.length)
     throw new UserError(
       'bad-trace',
-      `loop: ${loop} exceeds the number of steps, ${steps.length}; write the trace again with counterpoint check --out`,
+      `loop: ${loop} exceeds the number of steps, ${steps.length}; write the trace again with ${launcher()} check --out`,
     )
   return instance
 }
@@ -195,6 +196,6 @@ function describeMismatch(sim: Simulation, states: readonly State[], initial: Re
 export function mismatchError(trace: TraceDocument, what: string): UserError {
   return new UserError(
     'bad-trace',
-    `model ${trace.model} no longer allows this trace: ${what}; run counterpoint check --out to write a new one`,
+    `model ${trace.model} no longer allows this trace: ${what}; run ${launcher()} check --out to write a new one`,
   )
 }

@@ -1,5 +1,6 @@
 /** Distinguishes the two kinds of driver by their first line. */
 import { badOption } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import type { DriverProcess } from './driver-process.ts'
 import { hasField } from './protocol.ts'
 
@@ -26,7 +27,7 @@ export function requireDriverKind(process: DriverProcess, kind: DriverKind): voi
   if (findDriverKind(process) === kind) return
   throw badOption(
     kind === 'node'
-      ? 'the driver is an implementation driver ("implementation": 1), but this needs a node driver; use counterpoint fuzz MODEL --driver CMD, or counterpoint replay with a trace of the model'
-      : 'the driver is a node driver, but this needs an implementation driver; use counterpoint check MODEL --driver CMD, adding --strategy random for random walks',
+      ? `the driver is an implementation driver ("implementation": 1), but this needs a node driver; use ${launcher()} fuzz MODEL --driver CMD, or ${launcher()} replay with a trace of the model`
+      : `the driver is a node driver, but this needs an implementation driver; use ${launcher()} check MODEL --driver CMD, adding --strategy random for random walks`,
   )
 }

@@ -5,6 +5,7 @@ import type { Model } from '../../checker/index.ts'
 import { type Caveats, enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
 import { type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { launcher } from '../../core/launcher.ts'
 import { suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
@@ -234,6 +235,6 @@ function readTraceFile(file: string | URL): TraceDocument {
     return readTrace(decodeText(readFileSync(file)), String(file))
   } catch (error) {
     if (isUserError(error)) throw error
-    throw new UserError('bad-file', `${file}: cannot read the trace (${thrownText(error)}); save one with counterpoint check --out`)
+    throw new UserError('bad-file', `${file}: cannot read the trace (${thrownText(error)}); save one with ${launcher()} check --out`)
   }
 }

@@ -3,6 +3,7 @@
 import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../../api/histories.ts'
 import { pick } from '../../../core/collections.ts'
 import { UserError } from '../../../core/errors.ts'
+import { launcher } from '../../../core/launcher.ts'
 import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
 import { describeUnusedOptions } from '../../../histories/reading/history-files.ts'
 import { historyKind } from '../../../histories/reading/history-kind.ts'
@@ -131,7 +132,7 @@ async function checkTransactions({ path, isBrief: _, ...source }: HistorySource,
   if (levels.length === 0)
     throw new UserError(
       'bad-option',
-      `--level ${flags.level}: does not apply to transactions; choose an isolation level (see counterpoint verify --help)`,
+      `--level ${flags.level}: does not apply to transactions; choose an isolation level (see ${launcher()} verify --help)`,
     )
   rejectFlags(flags, ['fail', 'nil', 'deleted', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
   rejectFlags(flags, ['negativeBalances'], '--level invariant')

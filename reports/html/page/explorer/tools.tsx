@@ -69,7 +69,7 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
       if (isErrorResponse(answer)) return answer
       const name = `${model.replace(/[^\w-]+/g, '-').slice(0, 60)}-trace.json`
       if (answer.file === null) save(new Blob([answer.text], { type: 'application/json' }), name)
-      return `saved${answer.file === null ? '' : ` as ${answer.file}`}: ${answer.message}; open it with counterpoint show or replay`
+      return `saved${answer.file === null ? '' : ` as ${answer.file}`}: ${answer.message}; open it with the command show or replay`
     })
   useKeys({ n: () => void next(), r: () => void walk(), '/': () => field.current?.focus() })
   const isBusy = stop !== null
