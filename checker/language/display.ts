@@ -1,5 +1,6 @@
 /** The compact view of a state that a model's `display` returns. It does not affect the search. */
 import { badModel } from '../../core/errors.ts'
+import type { Participant } from '../../core/participant.ts'
 import { kindOf } from './actions.ts'
 import { requireRecord } from './blame.ts'
 
@@ -11,15 +12,6 @@ export type DisplayFields = Readonly<Record<string, string | number | boolean | 
 
 /** The participants of a state, by name. The elements of a list are numbered, so `server: [a, b]` stands for server 0 and server 1. */
 export type Display = Readonly<Record<string, DisplayFields | readonly DisplayFields[]>>
-
-/**
- * A participant of a `Display`, with its fields as text.
- * @hidden
- */
-export type Participant = {
-  readonly name: string
-  readonly fields: Readonly<Record<string, string | readonly string[]>>
-}
 
 /**
  * Validates the result of a model's `display`, and lists its participants.

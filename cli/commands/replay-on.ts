@@ -19,12 +19,14 @@ import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import type { RealVerdict, RecordedRun } from '../../traces/document/recorded-run.ts'
 import { type Replay, replay } from '../../traces/document/replay.ts'
 import { drawClusterComparison } from '../../traces/drawing/cluster-comparison.ts'
+import { executionOf } from '../../traces/drawing/execution.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { runTrace } from '../../traces/fuzz/walked-target.ts'
 import type { Adapter } from '../../traces/replay/adapter.ts'
 import { requireDebuggable, warnOfMissedBreakpoint } from '../../traces/replay/break-at.ts'
 import { findEditableProtocol } from '../../traces/replay/editable/vocabulary.ts'
+import { narrateRun } from '../../traces/replay/narrate-run.ts'
 import { recordedRun } from '../../traces/replay/recorded-run.ts'
 import type { RealRun } from '../../traces/replay/replayer.ts'
 import { ReusableTarget } from '../../traces/replay/reusable-target.ts'
@@ -195,7 +197,7 @@ function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, printi
   io.stdout.write(
     request.json
       ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...details, kept, warnings }, null, 2)}\n`
-      : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
+      : `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
   )
   return run === first ? statuses[run.verdict] : exitStatus.inconclusive
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Json } from '../../core/json.ts'
+import type { Participant } from '../../core/participant.ts'
 import type { ChangeText, Phrase, StepComparison, StepMark } from '../../traces/drawing/phrases.ts'
 
 /**
@@ -77,6 +78,10 @@ export interface TraceView {
   readonly partitions: readonly Partition[]
   /** The initial value of each slot. */
   readonly initial: Readonly<Record<string, Json>>
+  /** The result of the model's `display` in each state, if it has one. */
+  readonly displays?: readonly (readonly Participant[])[]
+  /** The errors of the model's `narrate` and `display` functions, if there were any. */
+  readonly narrationErrors?: readonly string[]
   readonly properties: readonly PropertyStrip[]
   /** The number of steps before the cycle of a lasso (all steps if the last state stutters), or null if the trace is not a lasso. */
   readonly loop: number | null
@@ -103,6 +108,10 @@ export interface DrawnStep {
   readonly text: string
   /** The step in prose: `server 1 receives requestVote from 2`. */
   readonly words: readonly Phrase[]
+  /** Whether `words` is the model's own sentence, which diagrams show without the changes. */
+  readonly isNarrated?: true
+  /** The file and line of the action, if it is in a user's model. */
+  readonly source?: string
   /** The lane of the acting process, or null if there is none. */
   readonly lane: number | null
   /** Highlights faults and timers. */
@@ -124,6 +133,8 @@ export interface TraceMessage {
   readonly to: number
   readonly text: string
   readonly content: Json
+  /** The network's phrase for the message, if it has a `narrate`. */
+  readonly label?: string
   /** The step that sent the message, or 0 if it is in the initial state. */
   readonly sent: number
   /** The step that delivered or dropped the message, or null if it is still in flight. */
@@ -323,6 +334,8 @@ export interface ReplayRow {
   /** The trace step that the row belongs to, or 0 before the first step. */
   readonly of: number
   readonly text: string
+  /** The model's sentence for the step, if it has one and `text` is not that. */
+  readonly sentence?: string
   /** The outcomes the model allows. Empty when a blocked operation resumes. */
   readonly model: string
   /** The system's outcome, or null if the replay did not reach this row. */

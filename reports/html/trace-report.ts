@@ -5,6 +5,7 @@ import type { Replay } from '../../traces/document/replay.ts'
 import { type Drawable, drawable } from '../../traces/drawing/drawable.ts'
 import { headerConstants, titleOf } from '../../traces/drawing/headline.ts'
 import { strategyNames } from '../../traces/drawing/strategies.ts'
+import { narrateRun } from '../../traces/replay/narrate-run.ts'
 import { clientHistoryViews } from './client-history-view.ts'
 import type { Fact, NextCommand, ReportDocument, ReportHeader, ReportView } from './document.ts'
 import { buildSummary } from './opening.ts'
@@ -49,7 +50,12 @@ export function traceReport(replayed: Replay | Drawable, options: TraceReportOpt
       ],
       command: command ?? null,
     },
-    views: [...(real === undefined ? [] : [replayView(real)]), traceView(replayed, drawn), ...clientHistoryViews(drawn), ...views],
+    views: [
+      ...(real === undefined ? [] : [replayView(narrateRun(real, drawn.execution.steps))]),
+      traceView(replayed, drawn),
+      ...clientHistoryViews(drawn),
+      ...views,
+    ],
   }
 }
 

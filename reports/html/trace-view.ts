@@ -34,11 +34,14 @@ export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawabl
 
 /** Builds the view of an executed trace, without properties or exports. */
 export function pathView(execution: Execution): Omit<TraceView, 'properties' | 'loop' | 'exports'> {
+  const { displays, narrationErrors } = execution
   const timeline = buildTimeline(execution)
   const lanes = new Map(timeline.nodes.map((node, i) => [node, i]))
   const environment = timeline.steps.some(isEnvironmentStep) ? lanes.size : null
   return {
     kind: 'trace',
+    ...(displays && { displays }),
+    ...(narrationErrors && { narrationErrors }),
     lanes: [
       ...timeline.nodes.map((node): Lane => laneOf(timeline, node)),
       ...(environment === null ? [] : [{ name: 'env', short: 'env', kind: 'environment', slots: [] } as const]),
@@ -60,11 +63,13 @@ function laneOf({ parties, slotsOf }: TraceTimeline, lane: number): Lane {
 
 function stepOf(execution: Execution, { steps, parties, slotsOf }: TraceTimeline, i: number): Omit<DrawnStep, 'lane'> {
   const step = steps[i] as TimelineStep
-  const { action, lane, changes, operations } = step
+  const { action, lane, changes, operations, sentence, source } = step
   return {
     action,
     text: textOfStep(step),
     words: stepWords(step, parties),
+    ...(sentence !== undefined && { isNarrated: true }),
+    ...(source !== undefined && { source: visible(source) }),
     mark: markOf(step),
     writes: writesOf(execution, i),
     changes: [
@@ -104,12 +109,13 @@ function messagesOf({ steps, inFlight }: TraceTimeline, lanes: ReadonlyMap<numbe
     for (const { original, copy } of copied) recordSent(copy, i + 1, original.name)
   }
   for (const message of inFlight) recordSent(message, 0)
-  return [...sent.values()].map(({ message: { name, from, to, content }, at, copyOf }) => ({
+  return [...sent.values()].map(({ message: { name, from, to, content, label }, at, copyOf }) => ({
     name,
     from: from === null ? null : (lanes.get(from) ?? null),
     to: lanes.get(to) ?? 0,
     text: calls.has(name) && content === null ? '' : literal(content),
     content,
+    ...(label !== undefined && { label: visible(label) }),
     sent: at,
     ended: ended.get(name)?.at ?? null,
     isLost: ended.get(name)?.isLost ?? false,

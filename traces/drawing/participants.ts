@@ -1,6 +1,7 @@
 /** Arranges the participants of a model's `display` in tables. This module also runs in browsers and must not import Node APIs. */
-import type { Participant } from '../../checker/internal.ts'
+
 import { groupsOf } from '../../core/groups.ts'
+import type { Participant } from '../../core/participant.ts'
 
 /** A table with one row for each participant. */
 export interface ParticipantTable {
@@ -10,14 +11,15 @@ export interface ParticipantTable {
 
 /**
  * Returns one table for each kind of participant. Participants are of one kind if their names differ only in a final number. Blank columns
- * are left out.
+ * are left out, unless they had a value in `earlier`.
  */
-export function tabulateParticipants(participants: readonly Participant[]): ParticipantTable[] {
-  return [...groupsOf(participants, ({ name }) => name.replace(/\d+$/, '')).values()].flatMap((all) => {
+export function tabulateParticipants(participants: readonly Participant[], earlier: readonly Participant[] = []): ParticipantTable[] {
+  return [...groupsOf(participants, ({ name }) => name.replace(/\d+$/, '')).values()].flatMap((rows) => {
+    const all = [...rows, ...earlier.filter((one) => rows.some(({ name }) => name === one.name))]
     const headings = [...new Set(all.flatMap(({ fields }) => Object.keys(fields)))].filter((heading) =>
       all.some(({ fields }) => formatField(fields[heading]) !== ''),
     )
-    return headings.length === 0 ? [] : [{ headings, rows: all }]
+    return headings.length === 0 ? [] : [{ headings, rows }]
   })
 }
 

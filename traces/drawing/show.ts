@@ -10,6 +10,7 @@ import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { packLines, renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { type Replay, replay } from '../document/replay.ts'
+import { narrateRun } from '../replay/narrate-run.ts'
 import { showRun } from '../replay/show-run.ts'
 import { renderClientHistory } from './client-history.ts'
 import { type Drawable, drawable, includeFailedStep } from './drawable.ts'
@@ -86,7 +87,7 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   lines.push([], ...packLines(meanings, width, '   ').flatMap((line) => wrap(line, { width, indent: 2 })))
   for (const error of execution.narrationErrors ?? []) lines.push(...wrap([span(`! ${visible(error)}`, 'yellow')], { width, indent: 2 }))
   const { real } = trace
-  const run = real === undefined ? '' : `\n${showRun(real, { width, colours: colour })}`
+  const run = real === undefined ? '' : `\n${showRun(verbose ? real : narrateRun(real, execution.steps), { width, colours: colour })}`
   return `${renderLines(lines, colour).replace(/\n{3,}/g, '\n\n')}${run}`
 }
 

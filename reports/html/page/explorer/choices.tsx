@@ -67,35 +67,37 @@ interface ChoiceProperties {
   readonly onChoose: (choice: number) => void
 }
 
-function Choice({ one: { choice, step, messages, isOutside, isIdle }, number, isSeen, onChoose }: ChoiceProperties): JSX.Element {
+function Choice({ one: { choice, who, step, messages, isOutside, isIdle }, number, isSeen, onChoose }: ChoiceProperties): JSX.Element {
   const remarks = [isOutside && "outside the model's boundary", isIdle && 'changes nothing', isSeen && !isIdle && 'seen'].filter(Boolean)
   return (
     <li>
       <button type="button" class="choice" disabled={isOutside} onClick={() => onChoose(choice)}>
-        {number !== null && <kbd>{number}</kbd>} <bdi>{textWithoutActor(step.words)}</bdi>
+        <bdi>{textWithoutActor(step.words, who)}</bdi> {number !== null && <kbd>key {number}</kbd>}
       </button>{' '}
       <span class="faint">{remarks.join(', ')}</span>
-      <ul class="effects" title={step.text}>
-        {step.brief.map((change, i) => (
-          <li key={`${i} ${change.path}`}>
-            <Change change={change} />
-          </li>
-        ))}
-        {messages.map((message, i) => (
-          <li key={`${i} ${message}`}>
-            <code>
-              <bdi>{message}</bdi>
-            </code>
-          </li>
-        ))}
-      </ul>
+      {!step.isNarrated && (
+        <ul class="effects" title={step.text}>
+          {step.brief.map((change, i) => (
+            <li key={`${i} ${change.path}`}>
+              <Change change={change} />
+            </li>
+          ))}
+          {messages.map((message, i) => (
+            <li key={`${i} ${message}`}>
+              <code>
+                <bdi>{message}</bdi>
+              </code>
+            </li>
+          ))}
+        </ul>
+      )}
     </li>
   )
 }
 
 /** Returns a step's text without its process, which the heading already shows. */
-function textWithoutActor(words: readonly Phrase[]): string {
-  const text = words.flatMap(({ text: one, is }) => (is === 'who' ? [] : [one])).join('')
+function textWithoutActor(words: readonly Phrase[], who: string): string {
+  const text = words.flatMap(({ text: one, is }) => (is === 'who' && one === who ? [] : [one])).join('')
   return text.replace(/^:? /, '')
 }
 

@@ -45,6 +45,11 @@ export function ReplayTable({ view: { target, rows, firstDifference }, onStep, n
                 </td>
                 <td data-column="model">
                   <bdi>{row.model}</bdi>
+                  {row.sentence !== undefined && (
+                    <div class="faint">
+                      <bdi>{row.sentence}</bdi>
+                    </div>
+                  )}
                 </td>
                 <td data-column="system">
                   {i === firstDifference && <strong>first difference: </strong>}

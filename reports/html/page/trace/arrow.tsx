@@ -17,7 +17,7 @@ interface Properties {
 }
 
 export function Arrow({ message, scale, y, reach, isOwn, step, head }: Properties): JSX.Element {
-  const { name, isCall, from, to, text, sent, ended, isLost, copyOf } = message
+  const { name, isCall, from, to, text, label = text, sent, ended, isLost, copyOf } = message
   const { gap } = scale
   const way = from === null ? 1 : Math.sign(to - from)
   const x1 = from === null ? laneX(to, scale) - gap / 2 : laneX(from, scale) + way * (isOwn ? reach(from, sent) : 0)
@@ -43,7 +43,7 @@ export function Arrow({ message, scale, y, reach, isOwn, step, head }: Propertie
       {!isOwn && <circle class="source" cx={x1} cy={y1} r="3" />}
       {kind === 'waiting' && <circle class="waiting-end" cx={endX} cy={endY} r="3" />}
       {isLost && <path class="lost-end" d={`M${endX - 5},${endY - 5} l10,10 m0,-10 l-10,10`} />}
-      <title>{`${isCall ? (text === '' ? 'a call' : 'synchronous') : name}${copyOf === null ? '' : `, a copy of ${copyOf}`}: ${text}${isLost ? ' (lost)' : ended === null ? ' (in flight)' : ''}`}</title>
+      <title>{`${isCall ? (text === '' ? 'a call' : 'synchronous') : name}${copyOf === null ? '' : `, a copy of ${copyOf}`}: ${label}${isLost ? ' (lost)' : ended === null ? ' (in flight)' : ''}`}</title>
     </g>
   )
 }

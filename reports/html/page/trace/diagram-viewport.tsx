@@ -17,7 +17,8 @@ export function useDiagram(view: DiagramData, step: number): ScrolledDiagram {
   const [opened, setOpened] = useState<ReadonlySet<number>>(new Set())
   const rows = useMemo(() => rowsOf(view.steps, view.messages, opened, step), [view, opened, step])
   const scroller = useRef<HTMLElement>(null)
-  const scale = scaleOf(view, useWidth(scroller))
+  const width = useWidth(scroller)
+  const scale = useMemo(() => scaleOf(view, width), [view, width])
   const { rowHeight } = scale
   const visible = useVisibleRows(scroller, rows.length, rowHeight)
   useScrollToRow(scroller, rowIndex(rows)[step] ?? 0, rowHeight, view)

@@ -56,7 +56,7 @@ function LaneNames({ lanes, scale }: { readonly lanes: readonly Lane[]; readonly
         )
       })}
       <text class="heading" x={scale.textX} y="19">
-        {cut('step and state changes', Math.floor((scale.width - scale.textX) / letterWidth))}
+        step
       </text>
     </>
   )

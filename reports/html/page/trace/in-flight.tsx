@@ -21,9 +21,9 @@ export function InFlight({
         In flight <span class="faint">{waiting.length === 1 ? '1 message' : `${waiting.length} messages`}</span>
       </h2>
       <ul>
-        {waiting.slice(0, listedMax).map(({ name, content, from, to, sent }) => (
+        {waiting.slice(0, listedMax).map(({ name, content, label, from, to, sent }) => (
           <li key={name}>
-            <bdi class="message-name">{kindOf(content)}</bdi>{' '}
+            <bdi class="message-name">{label ?? kindOf(content)}</bdi>{' '}
             <span>
               <bdi>{nameOf(from)}</bdi> → <bdi>{nameOf(to)}</bdi>
             </span>{' '}

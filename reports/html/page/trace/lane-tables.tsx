@@ -13,6 +13,7 @@ import {
 import { literal, wordOf } from '../../../../traces/drawing/literal.ts'
 import type { Lane } from '../../document.ts'
 import { Folded } from '../folded.tsx'
+import { type RecordTable, tabulateRecords } from './records.ts'
 import type { StateRecord } from './states.ts'
 
 interface Properties {
@@ -123,6 +124,8 @@ function SlotList({
 const beforeMax = 24
 
 function Value({ before, after }: { readonly before: Json | undefined; readonly after: Json | undefined }): JSX.Element {
+  const records = tabulateRecords(after)
+  if (records !== null) return <Records table={records} />
   const was = shortText(before)
   return (
     <>
@@ -140,13 +143,47 @@ function Value({ before, after }: { readonly before: Json | undefined; readonly 
   )
 }
 
+/** The most rows of a table of records. The last ones are shown, because most arrays grow at their end. */
+const recordsMax = 12
+
+function Records({ table: { keys, rows } }: { readonly table: RecordTable }): JSX.Element {
+  const first = Math.max(0, rows.length - recordsMax)
+  return (
+    <table class="records">
+      {first > 0 && <caption>… {first} earlier</caption>}
+      <thead>
+        <tr>
+          <td />
+          {keys.map((key) => (
+            <th key={key} scope="col">
+              <bdi>{literal(key)}</bdi>
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.slice(first).map((row, i) => (
+          <tr key={i}>
+            <th scope="row">{first + i}</th>
+            {row.map((value, column) => (
+              <td key={column}>
+                <bdi>{value === undefined ? '—' : cut(literal(value))}</bdi>
+              </td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
 function shortText(value: Json | undefined): string {
   return value === undefined ? '—' : (wordOf(value) ?? literal(value))
 }
 
 const [linesMax, lineMax] = [3, 90]
 
-/** Formats a value as lines. A list of records, such as a log, gets one line per entry. */
+/** Formats a value as lines. A list of lists or of dissimilar records gets one line per element. */
 function linesOf(value: Json | undefined): readonly string[] {
   const isList = Array.isArray(value) && value.length > 1 && value.every((one) => typeof one === 'object' && one !== null)
   if (!isList) return [cut(shortText(value))]

@@ -5,7 +5,7 @@ import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
 import type { DrawnStep } from '../../document.ts'
 import { fitChanges, fitWords } from './fit-text.ts'
 import type { Row } from './rows.ts'
-import { type DiagramData, laneX, letterWidth, type Scale, top, wordWidth } from './scale.ts'
+import { countLetters, type DiagramData, laneX, type Scale, top, wordWidth } from './scale.ts'
 
 /** A lane's status over a range of states. */
 export interface LaneWord extends WordRun {
@@ -40,15 +40,15 @@ export function RowPicture({ row, changed, at, view, scale, violated, onStep, on
       ? [{ text: 'initially', is: 'aside' }]
       : row.kind === 'run'
         ? [{ text: `${row.last - row.first + 1} local steps: expand`, is: 'message' }]
-        : (step?.words ?? [])
-  const letters = Math.floor((width - textX - 8) / letterWidth)
+        : [...(step?.words ?? []), ...describeSource(step?.source)]
+  const letters = countLetters(scale)
   // The initial row consists of an aside, so it must not be dropped.
-  const lines = row.kind === 'start' ? [words] : fitWords(words, letters, textLines)
+  const lines = row.kind === 'start' ? [words] : fitWords(words, letters, textLines + (step?.isNarrated ? 1 : 0))
   const changes = step?.brief ?? []
-  const { shown, more } = fitChanges(changes, Math.floor((width - textX - 8) / codeWidth))
+  const { shown, more } = fitChanges(step?.isNarrated ? [] : changes, Math.floor((width - textX - 8) / codeWidth))
   const isViolated = row.kind !== 'run' && violated.has(row.kind === 'start' ? 0 : row.step)
   const number = row.kind === 'start' ? '0' : row.kind === 'run' ? `${row.first}–${row.last}` : String(row.step)
-  const firstLine = middle + (changes.length === 0 ? 5 : -3) - (lines.length - 1) * 8
+  const firstLine = middle + (shown.length === 0 ? 5 : -3) - (lines.length - 1) * 8
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: a shortcut for the mouse; the slider and the keys reach every step, too
     <g
@@ -98,6 +98,11 @@ export function RowPicture({ row, changed, at, view, scale, violated, onStep, on
       </title>
     </g>
   )
+}
+
+/** Returns the name of an action's file and its line as an aside. The state's panel has the whole path. */
+function describeSource(source: string | undefined): Phrase[] {
+  return source === undefined ? [] : [{ text: ` · ${source.replace(/^.*[\\/]/, '')}`, is: 'aside' }]
 }
 
 function ChangeSpans({

@@ -23,7 +23,8 @@ export function rowsOf(
   shown: number,
 ): readonly Row[] {
   const messageSteps = new Set(messages.flatMap(({ sent, ended }) => [sent, ended ?? sent]))
-  const isLocal = (step: number): boolean => !messageSteps.has(step) && steps[step - 1]?.mark === null
+  // A narrated step is a part of the story, so it is never hidden.
+  const isLocal = (step: number): boolean => !messageSteps.has(step) && steps[step - 1]?.mark === null && !steps[step - 1]?.isNarrated
   const rows: Row[] = [{ kind: 'start' }]
   for (let first = 1; first <= steps.length; ) {
     let last = first

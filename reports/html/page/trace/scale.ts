@@ -1,6 +1,7 @@
 /** The geometry of the diagram: lane spacing, row height and text position. */
 import { laneWords, type WordRun } from '../../../../traces/drawing/lane-state.ts'
 import type { TraceView } from '../../document.ts'
+import { fitWords } from './fit-text.ts'
 import type { Row } from './rows.ts'
 import { type StateRecord, statesOf } from './states.ts'
 
@@ -21,7 +22,7 @@ export interface Scale {
   readonly left: number
   readonly textX: number
   readonly rowHeight: number
-  /** The lines per row for a step's description, excluding its changes. */
+  /** The lines per row for a step's description, excluding its changes. A narrated step uses that line too. */
   readonly textLines: number
   /** True if the lanes are wide enough for status labels. */
   readonly hasWords: boolean
@@ -37,6 +38,8 @@ const nameLetterWidth = 7.4
 const [textMin, narrowTextMin] = [330, 180]
 /** The width in pixels below which step descriptions take two lines. */
 const narrowMax = 480
+/** Rows grow to fit the longest sentence, up to this many lines. */
+const maxSentenceLines = 6
 
 /** Chooses the geometry for an available width, which the result may exceed. */
 export function scaleOf({ lanes, words, loop, steps }: Pick<DiagramData, 'lanes' | 'words' | 'loop' | 'steps'>, width: number): Scale {
@@ -50,20 +53,23 @@ export function scaleOf({ lanes, words, loop, steps }: Pick<DiagramData, 'lanes'
   )
   const scale = (gap: number, most: number, isNarrow: boolean): Scale => {
     const textX = left + count * gap + 16
-    return {
-      width: Math.max(width, textX + most),
-      gap,
-      left,
-      textX,
-      rowHeight: isNarrow ? 62 : 44,
-      textLines: isNarrow ? 2 : 1,
-      hasWords: gap >= longest,
-    }
+    const size = { width: Math.max(width, textX + most), textX }
+    const sentenceLines = steps.reduce(
+      (lines, step) => (step.isNarrated ? Math.max(lines, fitWords(step.words, countLetters(size), maxSentenceLines).length) : lines),
+      0,
+    )
+    const textLines = Math.max(isNarrow ? 2 : 1, sentenceLines - 1)
+    return { ...size, gap, left, rowHeight: 26 + 18 * textLines, textLines, hasWords: gap >= longest }
   }
   const roomy = Math.min(longest, 140)
   // The width is 0 before the container is mounted.
   if (left + count * roomy + 16 + textMin <= (width || 800)) return scale(roomy, textMin, false)
   return width > 0 && width < narrowMax ? scale(28, narrowTextMin, true) : scale(38, textMin, false)
+}
+
+/** Returns the number of characters in a line of step text. */
+export function countLetters({ width, textX }: Pick<Scale, 'width' | 'textX'>): number {
+  return Math.floor((width - textX - 8) / letterWidth)
 }
 
 /** Returns the width of a status label. */

@@ -4,6 +4,7 @@ import { Folded } from '../folded.tsx'
 import { Changes } from './changes.tsx'
 import { InFlight } from './in-flight.tsx'
 import { LaneTables } from './lane-tables.tsx'
+import { ParticipantTables } from './participant-tables.tsx'
 import type { DiagramData } from './scale.ts'
 import { StateTree } from './state-tree.tsx'
 import type { StateRecord } from './states.ts'
@@ -19,7 +20,9 @@ interface Properties {
 
 export function StateCard({ view, states, step, compared = null, compare }: Properties): JSX.Element {
   const last = states.length - 1
-  const before = states[compared ?? Math.max(0, step - 1)] ?? view.initial
+  const earlier = compared ?? Math.max(0, step - 1)
+  const source = view.steps[step - 1]?.source
+  const before = states[earlier] ?? view.initial
   const after = states[step] ?? view.initial
   return (
     <>
@@ -30,7 +33,21 @@ export function StateCard({ view, states, step, compared = null, compare }: Prop
             {(step > 0 || compared !== null) && <mark>changed</mark>} {sinceText(step, compared)}
           </span>
         </h2>
-        <LaneTables lanes={view.lanes} initial={view.initial} before={before} after={after} />
+        {source !== undefined && (
+          <p class="faint source">
+            action at <bdi>{source}</bdi>
+          </p>
+        )}
+        {view.narrationErrors?.map((error) => (
+          <p key={error} class="unsure">
+            <bdi>{error}</bdi>
+          </p>
+        ))}
+        {view.displays === undefined ? (
+          <LaneTables lanes={view.lanes} initial={view.initial} before={before} after={after} />
+        ) : (
+          <ParticipantTables before={view.displays[earlier] ?? []} after={view.displays[step] ?? []} />
+        )}
         {step > 0 && (
           <Folded summary={`Step ${step} in full`}>
             <Changes view={view} step={step} />
