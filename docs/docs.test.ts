@@ -97,7 +97,7 @@ describe('the manual', () => {
     const lines: string[] = []
     const status = await run(['check', `./${file}`], io(folder, lines))
     expect(lines.join('')).toContain('reproduce: counterpoint check')
-    expect(status).toBe(['lost-update.ts', 'primary-backup.ts', 'seats.ts'].includes(file) ? 1 : 0)
+    expect(status).toBe(['backup.ts', 'lost-update.ts', 'primary-backup.ts', 'seats.ts'].includes(file) ? 1 : 0)
   })
 
   it.each(witnesses)('$page: $command shows a witness', async ({ command }) => {

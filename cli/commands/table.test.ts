@@ -145,7 +145,7 @@ describe('counterpoint check --table', () => {
       'locks-short-lock-stuck-for-ever-2.json',
     ])
     const shown = await runCli(['show', 'traces/locks-no-lock-lost-update.json'], { cwd: folder })
-    expect(shown.stdout).toContain('✗ noLostUpdate is violated\n  no update is lost\n')
+    expect(shown.stdout).toContain('✗ noLostUpdate is violated\n  it requires: no update is lost\n')
     expect(await runCheck('./counter.ts', '--table', '--out', 'nowhere')).toMatchObject({
       status: 2,
       stdout: '',

@@ -75,7 +75,7 @@ describe('a file named -', () => {
   it('goes to stdout, and all other output goes to stderr', async () => {
     const { stdout, stderr } = await cli('check', './lock.ts', '--bug', 'no-guard', '--html', '-')
     expect(stdout).toMatch(/^<!doctype html>.*<\/html>\s*$/s)
-    expect(stderr).toContain('exclusive is violated')
+    expect(stderr).toContain('exclusive requires')
     expect(JSON.parse((await cli('check', './lock.ts', '--bug', 'no-guard', '--out', '-')).stdout)).toMatchObject({ property: 'exclusive' })
     expect((await cli('show', 'trace.json', '--mermaid', '-')).stdout).toMatch(/^sequenceDiagram\n/)
     expect(JSON.parse((await cli('verify', 'history.jsonl', '--out', '-')).stdout)).toMatchObject({ file: 'history.jsonl' })

@@ -43,7 +43,7 @@ describe('the summary of a report', () => {
   })
 
   it("uses the property's name as the headline if it returns no message", () => {
-    expect(openingOf(growing('it is 1'))).toMatchObject({ headline: 'it is 1', rule: { name: 'zero', text: 'is violated: it stays 0' } })
+    expect(openingOf(growing('it is 1'))).toMatchObject({ headline: 'it is 1', rule: { name: 'zero', text: 'requires: it stays 0' } })
     expect(openingOf(growing(false))).toMatchObject({ headline: 'zero is violated', rule: { name: null, text: 'it stays 0' } })
   })
 

@@ -98,8 +98,8 @@ describe('showTrace on a lasso', () => {
             such a step, declare \`fair: 'strong'\`.
       ✗ triggered after step 1, never satisfied afterwards: steps 5 to 6 repeat
         forever
-        process0GetsIn is violated: process 0 eventually enters after it has raised
-        its flag
+        process0GetsIn requires: process 0 eventually enters after it has raised its
+        flag
 
       loops from  process 0  process 1
       at          waiting    waiting
@@ -127,7 +127,7 @@ describe('showTrace on a lasso', () => {
             The action go is enabled, but not fair. If the real system must eventually
             take such a step, declare \`fair: 'weak'\`.
       ✗ no state of this execution satisfies it: no further progress
-        goes is violated: it goes
+        goes requires: it goes
 
       "
     `)

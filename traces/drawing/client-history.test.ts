@@ -69,7 +69,7 @@ describe('the trace of a violated monitor', () => {
             │       at: 3 → 4, ops: + client 1 calls read, ops: + client 1 gets null
       ✗ no order of the earlier operations explains read → null by client 1: it should
         have returned 1
-        correct is violated: it is correct
+        correct requires: it is correct
 
           step  1 2            2 4                 4
       client 0  ├─ write 1 ╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌ ?
@@ -101,7 +101,7 @@ describe('the trace of a violated monitor', () => {
     expect(showEnding(scripted(history(queue), steps, linearizable))).toMatchInlineSnapshot(`
       "✗ no order of the earlier operations explains dequeue → 2 by client b: with the
         object in state [1], it would have returned 1
-        correct is violated: it is correct
+        correct requires: it is correct
 
          step  1             1 2                 2
             a  ├─ enqueue 1 ─┤

@@ -158,7 +158,7 @@ describe('parties', () => {
             │     │     │     │     │       arrive
             │     │     │     │     │       letters[0]: 1 → 2
       ✗ quiet is violated
-        all is quiet
+        it requires: all is quiet
 
       "
     `)

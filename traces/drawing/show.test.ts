@@ -60,7 +60,7 @@ describe('showTrace', () => {
          6  ├────►●     │     node 1 receives grant from 0, sent in step 3
             ┃     ┃     │       role: candidate → leader, votes: [1] → [0, 1]
       ✗ nodes 0 and 1 both lead term 1
-        oneLeader is violated: at most one node leads
+        oneLeader requires: at most one node leads
 
       finally    node 0  node 1  node 2
       role       leader  leader  follower
@@ -110,7 +110,7 @@ describe('showTrace', () => {
         10  ┃     ●◄────┤     node 1 receives grant from 2, sent in step 7
             ┃     ┃     │       role: candidate → leader, votes: [1] → [1, 2]
       ✗ nodes 0 and 1 both lead term 1
-        oneLeader is violated: at most one node leads
+        oneLeader requires: at most one node leads
 
       finally    node 0  node 1  node 2
       role       leader  leader  follower
@@ -172,7 +172,7 @@ describe('showTrace', () => {
          3  │     │     ●     jump
             │     │     │       n[0]: 1 → 3
       ✗ n[0]: from 1 to 3
-        slowly is violated: counters rise by one
+        slowly requires: counters rise by one
 
       finally    process 0  process 1
       n          3          0
@@ -234,7 +234,7 @@ describe('showTrace', () => {
         11  │     │     ◆     tick
             │     │     │       clock: 0 → {at: noon, zone: null}
       ✗ early is violated
-        it is never noon
+        it requires: it is never noon
 
       finally    process 0  process 1
       tidy       —          true
@@ -316,7 +316,7 @@ describe('showTrace', () => {
                  stopped: false
 
       ✗ counter 0 is there
-        goals is violated (zero): no counter reaches its goal
+        goals (zero) requires: no counter reaches its goal
 
       "
     `)
