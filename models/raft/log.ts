@@ -57,9 +57,3 @@ export function lastSameTerm(a: RaftLog, b: RaftLog): number {
   while (index > 0 && termAt(a, index) !== termAt(b, index)) index--
   return index
 }
-
-/** Describes an entry for a violation message. */
-export function entryName(log: RaftLog, index: number): string {
-  const entry = log[index - 1]
-  return entry === undefined ? 'no entry' : `entry ${entry.index} of server ${entry.leader} in term ${entry.term}`
-}

@@ -170,7 +170,7 @@ describe('the properties', () => {
     const before = buildState([leader(0, 1, 2, { log: [shared] }), server({})])
     const after = buildState([leader(0, 1, 2), server({})])
     expect(simulated().checkStep(before, after).map(formatFinding)).toEqual([
-      'leaderAppendOnly: server[0]: the leader of term 1 had entry 1 of server 0 in term 1 at index 1, and now has no entry',
+      'leaderAppendOnly: server[0]: the leader of term 1 deleted entry 1 (term 1) of its own log',
     ])
     expect(simulated().checkStep(after, before)).toEqual([])
     expect(simulated().checkStep(before, buildState([server({ currentTerm: 2 }), server({})]))).toEqual([])
@@ -182,7 +182,7 @@ describe('the properties', () => {
       [entry(1, 1), entry(2, 0, 2)],
     ]
     expect(violatedInvariants(logs.map((log) => server({ log })))).toEqual([
-      'logMatching: at index 1 server 0 has entry 1 of server 0 in term 1 and server 1 has entry 1 of server 1 in term 1, though both have an entry of the same term at index 2',
+      'logMatching: servers 0 and 1 both have an entry of term 2 at index 2, but their logs differ at index 1',
     ])
     expect(
       violatedInvariants(
@@ -197,7 +197,7 @@ describe('the properties', () => {
   it('detect a leader that lacks a committed entry', () => {
     const other = server({ currentTerm: 1, log: [shared], lastApplied: 1 })
     expect(violatedInvariants([leader(0, 2, 2), other])).toEqual([
-      'leaderCompleteness: server 0 leads term 2, but at index 1 server 0 has no entry and server 1 has entry 1 of server 0 in term 1, which is committed',
+      'leaderCompleteness: server 0 leads term 2 without entry 1 (term 1), which server 1 committed',
     ])
     expect(violatedInvariants([leader(0, 2, 2), { ...other, lastApplied: 0 }])).toEqual([])
     expect(violatedInvariants([leader(0, 2, 2), { ...other, currentTerm: 3 }])).toEqual([])
@@ -206,10 +206,10 @@ describe('the properties', () => {
   it('detect applied entries that differ or are missing', () => {
     const applied = (log: RaftEntry[]) => server({ log, commitIndex: 1, lastApplied: 1 })
     expect(violatedInvariants([applied([entry(1, 0)]), applied([entry(2, 1)])])).toEqual([
-      'stateMachineSafety: at index 1 server 0 has applied entry 1 of server 0 in term 1 and server 1 has applied entry 1 of server 1 in term 2',
+      'stateMachineSafety: servers 0 and 1 both applied index 1, but their logs differ there: 0 has an entry of term 1, and 1 has an entry of term 2',
     ])
     expect(violatedInvariants([applied([shared]), applied([])])).toEqual([
-      'stateMachineSafety: at index 1 server 0 has applied entry 1 of server 0 in term 1 and server 1 has applied no entry',
+      'stateMachineSafety: servers 0 and 1 both applied index 1, but their logs differ there: 0 has an entry of term 1, and 1 has no entry',
     ])
     expect(violatedInvariants([applied([shared]), applied([shared])])).toEqual([])
   })

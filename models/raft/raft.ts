@@ -7,6 +7,7 @@
  *
  * Source: Ongaro & Ousterhout, In Search of an Understandable Consensus Algorithm, USENIX ATC 2014, Figures 2 and 3.
  */
+
 import { cell, cells, defineModel, type Id, ids, type Model, network } from '../../checker/index.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { links } from '../parts/links.ts'
@@ -17,6 +18,7 @@ import { noteVote } from './elections.ts'
 import { instances } from './instances.ts'
 import { termAt } from './log.ts'
 import type { CoreMessage } from './messages.ts'
+import { displayServer, nameMessage, narrateReceive, narrateReplicate } from './narration.ts'
 import { createObsoleteTest } from './obsolete.ts'
 import { questions } from './questions.ts'
 import { appendEntries, isAwaiting, isSettled } from './replication.ts'
@@ -114,6 +116,7 @@ export const raft: Model = defineModel({
       nodes: c.servers,
       drops: c.drops,
       duplicates: c.duplicates,
+      narrate: nameMessage,
       ...(c.discard > 0 && { obsolete: createObsoleteTest(c, bug) }),
     }),
     /** Number of crashes remaining. */
@@ -121,6 +124,7 @@ export const raft: Model = defineModel({
   }),
   symmetry: (c) => ({ ids: ids(c.servers), in: { server: serverNames, net: messageNames } }),
   roles: (c) => ({ server: c.servers }),
+  display: (s) => ({ server: s.server.map(displayServer) }),
   actions: (on, c, bug) => {
     const cluster = fixedCluster(c.servers)
     return {
@@ -135,6 +139,7 @@ export const raft: Model = defineModel({
           return isAwaiting(s.server[i], j) && !isPending(i, j) && !isPending(j, i)
         },
         then: (s, [i, j]) => s.net.send(i, j, appendEntries(s.server[i], j)),
+        narrate: (before, after, link) => `${narrateReplicate(before, after, link)}, as a retry`,
       }),
       /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
@@ -144,6 +149,7 @@ export const raft: Model = defineModel({
           const reply = handleCoreMessage(server, i, message, from, cluster, bug)
           if (reply !== null) s.net.send(i, from, reply)
         },
+        narrate: narrateReceive,
       }),
       /** The bug's second step: records and grants a vote that the server decided on earlier. */
       ...(bug('vote-decided-in-two-steps') && {
@@ -151,6 +157,8 @@ export const raft: Model = defineModel({
           each: ids(c.servers),
           over: (s, i) => s.server[i].deciding ?? [],
           then: (s, i, candidate) => s.net.send(i, candidate, noteVote(s.server[i], candidate)),
+          narrate: (_, after, i, candidate) =>
+            `server ${i} records and sends its vote for ${candidate} in term ${after.server[i].currentTerm}`,
         }),
       }),
       /** Not in the paper: a leader or candidate steps down spontaneously, as implementations do when they lose contact with a quorum. */
@@ -161,6 +169,7 @@ export const raft: Model = defineModel({
           then: (s, i) => {
             s.server[i].role = { is: 'follower' }
           },
+          narrate: (before, _, i) => `server ${i} steps down as ${before.server[i].role.is}`,
         }),
       }),
       restart: on.action(

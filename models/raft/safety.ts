@@ -5,7 +5,7 @@
  */
 import type { FamilyView, Id, PredicateResult, Property } from '../../checker/index.ts'
 import { links, pairs } from '../parts/links.ts'
-import { entryName, firstDifference, lastSameTerm, type RaftLog } from './log.ts'
+import { firstDifference, lastSameTerm, type RaftLog, termAt } from './log.ts'
 import type { Server } from './server.ts'
 
 type Servers = (id: Id) => Server
@@ -63,7 +63,7 @@ function leaderAppendOnly(before: Server, after: Server): PredicateResult {
   if (before.role.is !== 'leader' || after.role.is !== 'leader') return true
   const index = firstDifference(before.log, after.log, before.log.length)
   if (index === 0) return true
-  return `the leader of term ${before.currentTerm} had ${entryName(before.log, index)} at index ${index}, and now has ${entryName(after.log, index)}`
+  return `the leader of term ${before.currentTerm} ${index > after.log.length ? 'deleted' : 'overwrote'} entry ${index} (term ${termAt(before.log, index)}) of its own log`
 }
 
 /** Log Matching: if two logs contain an entry with the same index and term, then they are identical in all entries up to it. */
@@ -72,7 +72,8 @@ function logMatching(servers: Servers, i: Id, j: Id): PredicateResult {
   const same = lastSameTerm(first, other)
   const index = firstDifference(first, other, same)
   return (
-    index === 0 || `${describeDifference(index, 'has', i, first, j, other)}, though both have an entry of the same term at index ${same}`
+    index === 0 ||
+    `servers ${i} and ${j} both have an entry of term ${termAt(first, same)} at index ${same}, but their logs differ at index ${index}`
   )
 }
 
@@ -86,7 +87,7 @@ function leaderCompleteness(servers: Servers, i: Id, j: Id): PredicateResult {
   const index = firstDifference(leader.log, other.log, Math.min(other.lastApplied, other.log.length))
   return (
     index === 0 ||
-    `server ${i} leads term ${leader.currentTerm}, but ${describeDifference(index, 'has', i, leader.log, j, other.log)}, which is committed`
+    `server ${i} leads term ${leader.currentTerm} without entry ${index} (term ${termAt(other.log, index)}), which server ${j} committed`
   )
 }
 
@@ -94,9 +95,7 @@ function leaderCompleteness(servers: Servers, i: Id, j: Id): PredicateResult {
 function stateMachineSafety(servers: Servers, i: Id, j: Id): PredicateResult {
   const [first, other] = [servers(i), servers(j)]
   const index = firstDifference(first.log, other.log, Math.min(first.lastApplied, other.lastApplied))
-  return index === 0 || describeDifference(index, 'has applied', i, first.log, j, other.log)
-}
-
-function describeDifference(index: number, verb: string, i: Id, first: RaftLog, j: Id, other: RaftLog): string {
-  return `at index ${index} server ${i} ${verb} ${entryName(first, index)} and server ${j} ${verb} ${entryName(other, index)}`
+  if (index === 0) return true
+  const describe = (log: RaftLog): string => (index > log.length ? 'no entry' : `an entry of term ${termAt(log, index)}`)
+  return `servers ${i} and ${j} both applied index ${index}, but their logs differ there: ${i} has ${describe(first.log)}, and ${j} has ${describe(other.log)}`
 }

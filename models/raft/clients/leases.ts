@@ -52,5 +52,6 @@ export function heartbeat(c: RaftSetting): ClientsAction<Id> {
       s.rounds -= 1
       beginRound(s, i, null, c)
     },
+    narrate: (_, __, i) => `server ${i} sends heartbeats to renew its lease`,
   }
 }

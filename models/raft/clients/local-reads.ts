@@ -1,5 +1,7 @@
 /** Local reads: any server answers from its applied state, which may be stale. */
+
 import type { Id } from '../../../checker/index.ts'
+import { narrateRead } from './narration.ts'
 import { answerRead, invoke, readsNext, serverClientPairs } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
@@ -12,5 +14,6 @@ export function readLocally(c: RaftSetting): ClientsAction<[Id, Id]> {
       invoke(s, client, { f: 'read', value: null }, c)
       answerRead(s, i, client, c)
     },
+    narrate: (before, after, pair) => narrateRead(before, after, pair, c),
   }
 }

@@ -16,6 +16,7 @@ import { runAhead, safeLeaseTicks, tick } from '../../parts/clocks.ts'
 import { crash, replicate } from '../actions.ts'
 import { startElection } from '../elections.ts'
 import type { RaftEntry, RegisterCommand } from '../log.ts'
+import { formatCommand, narrateTimeout } from '../narration.ts'
 import { isSettled } from '../replication.ts'
 import { handleCoreMessage, noRaftBugs } from '../rules.ts'
 import { figure3 } from '../safety.ts'
@@ -26,6 +27,7 @@ import { instances } from './instances.ts'
 import { hearsLeader, heartbeat, leaseClocks, readUnderLease } from './leases.ts'
 import { readLocally } from './local-reads.ts'
 import { ask, askAgain, startsWithNoOp, stepServer, takeCopy } from './log-path.ts'
+import { displayServer, nameMessage, narrateReceive, narrateServer, narrateTick } from './narration.ts'
 import { readIndex } from './read-index.ts'
 import { program } from './serving.ts'
 import { type LeaderReadState, notLeading, type RaftClientMessage, type RaftSetting } from './state.ts'
@@ -99,7 +101,7 @@ export const raftClients: Model = defineModel({
     server: cells<Server>(c.servers, (i) =>
       c.isElected ? afterFirstElection(i, c.servers, startsWithNoOp(c.reads) ? [noOp] : []) : newServer,
     ),
-    net: network<RaftClientMessage>({ nodes: c.servers }),
+    net: network<RaftClientMessage>({ nodes: c.servers, narrate: nameMessage }),
     crashes: cell(c.crashes),
     /** Each leader's volatile state for serving reads. */
     leading: cells<LeaderReadState>(c.servers, notLeading),
@@ -129,6 +131,7 @@ export const raftClients: Model = defineModel({
     const copy = action === 'takeCopy' ? [{ from: ['client', (args[1] as { readonly client: number }).client] as const, to: server }] : []
     return [...copy, ...requests(before.client, after.client, () => server)]
   },
+  display: (s, c) => ({ server: ids(c.servers).map((i) => displayServer(s, i)) }),
   actions: (on, c, bug) => {
     const cluster = fixedCluster(c.servers)
     const setting: RaftSetting = {
@@ -145,6 +148,7 @@ export const raftClients: Model = defineModel({
         each: ids(c.servers),
         when: (s, i) => s.server[i].role.is !== 'leader' && s.server[i].currentTerm < c.maxTerm && !hearsLeader(s, i, setting),
         then: (s, i) => stepServer(s, i, setting, (server) => startElection(server, i, cluster, (request) => s.net.broadcast(i, request))),
+        narrate: narrateTimeout,
       }),
       replicate: on.action(replicate(c.servers)),
       /** Enabled iff a message is in flight to the server. */
@@ -159,6 +163,7 @@ export const raftClients: Model = defineModel({
             if (reply !== null) s.net.send(i, from, reply)
           })
         },
+        narrate: (before, after, i, message, from) => narrateReceive(before, after, i, message, from, setting),
       }),
       /** A restarted server must assume that it has just heard from a leader. */
       restart: on.action(
@@ -168,22 +173,38 @@ export const raftClients: Model = defineModel({
         }),
       ),
 
-      ask: on.action(ask(setting)),
-      askAgain: on.action({ ...askAgain(setting), by: 'client' }),
-      takeCopy: on.action(takeCopy(setting)),
+      ask: on.action({
+        ...ask(setting),
+        narrate: (before, after, [i]) => narrateServer(before, after, i, setting),
+      }),
+      askAgain: on.action({
+        ...askAgain(setting),
+        by: 'client',
+        narrate: (_, __, client, operation) => `client ${client} has no reply yet, and resends its ${formatCommand(operation)}`,
+      }),
+      takeCopy: on.action({
+        ...takeCopy(setting),
+        narrate: (before, after, i) => narrateServer(before, after, i, setting, 'gets a resent request'),
+      }),
       ...(c.reads === 'read-index' && { readIndex: on.action(readIndex(setting, bug)) }),
       ...(c.reads === 'local' && { read: on.action(readLocally(setting)) }),
       ...(c.reads === 'lease' && {
         read: on.action(readUnderLease(setting)),
         heartbeat: on.action(heartbeat(setting)),
-        tick: on.action(tick(clocks)),
-        runAhead: on.action(runAhead(clocks)),
+        tick: on.action({ ...tick(clocks), narrate: (before, after) => narrateTick(before, after, 'all clocks tick') }),
+        runAhead: on.action({
+          ...runAhead(clocks),
+          narrate: (before, after, i) => narrateTick(before, after, `server ${i}'s clock gains a tick`),
+        }),
       }),
     }
   },
   properties: (on, c) => ({
     ...(c.check === 'linearizability' && {
-      linearizable: on.always('the register is linearizable', (s) => s.ops.linearizable),
+      linearizable: on.always(
+        'each operation appears to take effect at one instant between its call and its return',
+        (s) => s.ops.linearizable,
+      ),
     }),
     ...(c.check === 'sessions' && {
       readYourWrites: on.always('a client reads its own last write, or a newer one', (s) => s.sessions.readYourWrites),

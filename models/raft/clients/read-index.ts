@@ -1,7 +1,9 @@
 /** ReadIndex (the dissertation, section 6.4): before answering a read, the leader confirms its leadership with a round of heartbeats. */
+
 import type { Id } from '../../../checker/index.ts'
 import type { ClientsBugs } from './bugs.ts'
 import { beginRound, hasCommittedInTerm } from './heartbeats.ts'
+import { narrateRead } from './narration.ts'
 import { answerRead, invoke, program, serverClientPairs } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
@@ -26,5 +28,6 @@ export function readIndex(c: RaftSetting, bug: ClientsBugs): ClientsAction<[Id, 
       if (bug('stale-read-from-deposed-leader')) answerRead(s, i, client, c)
       else beginRound(s, i, { client, serial: answers }, c)
     },
+    narrate: (before, after, pair) => narrateRead(before, after, pair, c),
   }
 }

@@ -1,5 +1,5 @@
 /** Types of the model's constants and state, shared by its modules. */
-import type { FamilyDraft, FamilyView, Id, NetworkDraft } from '../../../checker/index.ts'
+import type { FamilyDraft, FamilyView, Id, NetworkDraft, NetworkView } from '../../../checker/index.ts'
 import type { Client, Content } from '../../parts/clients.ts'
 import type { RaftAction } from '../actions.ts'
 import type { RegisterCommand } from '../log.ts'
@@ -60,6 +60,7 @@ export interface RaftState {
   readonly heard: FamilyView<number>
   readonly steady: FamilyView<number>
   readonly copies: Iterable<RegisterCommand>
+  readonly net: NetworkView<RaftClientMessage>
   readonly retries: number
   readonly rounds: number
 }

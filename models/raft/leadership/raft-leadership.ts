@@ -13,14 +13,27 @@
  *
  * Source: Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, sections 3.10, 4.2.3, 6.2 and 9.6.
  */
+
 import { match, P } from 'ts-pattern'
-import { cell, cells, defineModel, type Id, id, ids, type Model, type NetworkView, network } from '../../../checker/index.ts'
+import {
+  cell,
+  cells,
+  defineModel,
+  type FamilyView,
+  type Id,
+  id,
+  ids,
+  type Model,
+  type NetworkView,
+  network,
+} from '../../../checker/index.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { links, others, pairs } from '../../parts/links.ts'
 import { describeScope } from '../../parts/scope.ts'
 import { crash, replicate } from '../actions.ts'
 import { requestVote, startElection } from '../elections.ts'
 import { isUpToDate } from '../log.ts'
+import { narrateServer } from '../narration.ts'
 import { appendAsLeader, isSettled, lacksEntries } from '../replication.ts'
 import { handleCoreMessage, noRaftBugs } from '../rules.ts'
 import { figure3 } from '../safety.ts'
@@ -40,11 +53,21 @@ import {
 import { describeDesign } from './design.ts'
 import { instances } from './instances.ts'
 import type { LeadershipMessage } from './messages.ts'
+import {
+  displayServer,
+  nameMessage,
+  narrateHeartbeat,
+  narrateReceive,
+  narrateStepDown,
+  narrateTimeout,
+  narrateTimeoutNow,
+} from './narration.ts'
 import { questions } from './questions.ts'
 import { tables } from './tables.ts'
 
 interface View extends Connectivity {
   readonly net: NetworkView<LeadershipMessage>
+  readonly handover: FamilyView<{ readonly to: Id } | null>
 }
 
 /** A Raft leader is elected, stays leader while it can reach a majority, and transfers leadership to another server. */
@@ -117,7 +140,7 @@ export const raftLeadership: Model = defineModel({
   valueSemantics: true,
   state: (c) => ({
     server: cells<FallibleServer>(c.servers, (i) => (c.isElected ? afterFirstElection(i, c.servers) : newServer)),
-    net: network<LeadershipMessage>({ nodes: c.servers }),
+    net: network<LeadershipMessage>({ nodes: c.servers, narrate: nameMessage }),
     /** The sorted pre-votes that each server has collected, or null if it is not in a pre-vote phase. */
     preVotes: cells<readonly Id[] | null>(c.servers, null),
     /** Each leader's transfer in progress: the target, and whether TimeoutNow has been sent. */
@@ -130,6 +153,7 @@ export const raftLeadership: Model = defineModel({
     crashes: cell(c.crashes),
   }),
   roles: (c) => ({ server: c.servers }),
+  display: (s, c) => ({ server: ids(c.servers).map((i) => displayServer(s, i)) }),
   actions: (on, c, bug) => {
     const cluster = fixedCluster(c.servers)
     type Draft = Parameters<Parameters<typeof on.receive<'net'>>[1]['then']>[0]
@@ -145,6 +169,9 @@ export const raftLeadership: Model = defineModel({
 
     /** Returns whether the server has heard from a leader within an election timeout. Always false without `isTimely`. */
     const hearsLeader = (s: Connectivity, i: Id): boolean => c.isTimely && canHearLeader(s, i)
+    /** Section 4.2.3: returns whether a sticky server ignores the message. Only the target of a transfer may disrupt a leader. */
+    const isDisruptive = (s: View, i: Id, message: LeadershipMessage, from: Id): boolean =>
+      c.isSticky && message.kind === 'requestVote' && hearsLeader(s, i) && !ids(c.servers).some((j) => s.handover[j]?.to === from)
     /** Returns whether a heartbeat from server `i` to server `j` would change the term of either. */
     const isHeartbeatDue = (s: Connectivity, [i, j]: readonly [Id, Id]): boolean =>
       s.server[i].role.is === 'leader' && s.server[i].currentTerm !== s.server[j].currentTerm && canReach(s, i, j)
@@ -194,12 +221,14 @@ export const raftLeadership: Model = defineModel({
           return !isDown && role.is !== 'leader' && currentTerm < c.maxTerm && (!c.isTimely || (!hearsLeader(s, i) && isQuiet(s)))
         },
         then: (s, i) => (c.preVote ? startPreVote(s, i) : campaign(s, i)),
+        narrate: narrateTimeout,
       }),
       /** Leaders 2: enabled iff the server is a leader with no transfer in progress and room in its log. It appends a client's request. */
       clientRequest: on.action({
         each: ids(c.servers),
         when: (s, i) => s.server[i].role.is === 'leader' && s.handover[i] === null && s.server[i].log.length < c.maxLog,
         then: (s, i) => stepServer(s, i, (server) => appendAsLeader(server, i, cluster, noRaftBugs)),
+        narrate: (before, after, i) => narrateServer(before, after, i),
       }),
       /**
        * With permanent faults, a leader sends only missing entries, and only on a quiet network, which keeps five servers feasible. The
@@ -216,9 +245,7 @@ export const raftLeadership: Model = defineModel({
         fair: 'weak',
         when: (s, i, _, from) => !isDelayed(s, i, from),
         then: (s, i, message, from) => {
-          // Section 4.2.3: only the target of a transfer may disrupt a leader.
-          if (c.isSticky && message.kind === 'requestVote' && hearsLeader(s, i) && !ids(c.servers).some((j) => s.handover[j]?.to === from))
-            return
+          if (isDisruptive(s, i, message, from)) return
           match(message)
             .with({ kind: 'preVote' }, ({ term, lastLogIndex, lastLogTerm }) => {
               if (bug('pre-vote-adopts-term')) stepServer(s, i, (server) => observeTerm(server, term))
@@ -251,6 +278,10 @@ export const raftLeadership: Model = defineModel({
             )
             .exhaustive()
         },
+        narrate: (before, after, i, message, from) =>
+          isDisruptive(before, i, message, from)
+            ? `server ${i} ignores candidate ${from}: it still has a leader`
+            : narrateReceive(before, after, i, message, from),
       }),
       restart: on.action({ ...restarting, when: (s, i) => restarting.when(s, i) && !(c.down > 0 && s.server[i].isDown) }),
       ...(hasHeartbeats && {
@@ -263,6 +294,7 @@ export const raftLeadership: Model = defineModel({
             const term = Math.max(...link.map((i) => s.server[i].currentTerm))
             for (const i of link) stepServer(s, i, (server) => observeTerm(server, term))
           },
+          narrate: narrateHeartbeat,
         }),
       }),
       ...(c.checkQuorum && {
@@ -275,6 +307,7 @@ export const raftLeadership: Model = defineModel({
             stepServer(s, i, (server) => {
               server.role = { is: 'follower' }
             }),
+          narrate: narrateStepDown,
         }),
       }),
 
@@ -288,6 +321,7 @@ export const raftLeadership: Model = defineModel({
             s.preVotes[i] = null
             s.server[i].isDown = true
           },
+          narrate: (_, __, i) => `server ${i} fails and stays down`,
         }),
       }),
       ...(c.brokenLinks > 0 && {
@@ -300,6 +334,7 @@ export const raftLeadership: Model = defineModel({
             s.server[i].unreachable = [...(s.server[i].unreachable ?? []), j].sort()
             s.server[j].unreachable = [...(s.server[j].unreachable ?? []), i].sort()
           },
+          narrate: (_, __, [i, j]) => `server ${i} loses its link to ${j} for good`,
         }),
       }),
 
@@ -310,6 +345,7 @@ export const raftLeadership: Model = defineModel({
           s.cuts -= 1
           s.isCut = true
         },
+        narrate: () => `server ${c.servers - 1} is cut off from the others`,
       }),
       /** Enabled iff the last server is isolated. Weak fairness ensures that it rejoins. */
       comeBack: on.action({
@@ -318,6 +354,7 @@ export const raftLeadership: Model = defineModel({
         then: (s) => {
           s.isCut = false
         },
+        narrate: () => `server ${c.servers - 1} is connected again`,
       }),
 
       /**
@@ -331,6 +368,7 @@ export const raftLeadership: Model = defineModel({
           s.transfers -= 1
           s.handover[i] = { to: j, isTold: false }
         },
+        narrate: (_, __, [i, j]) => `server ${i} starts to transfer its leadership to ${j}`,
       }),
       /** Steps 2 and 3: enabled iff the target has the whole log. The leader sends it TimeoutNow. */
       timeoutNow: on.action({
@@ -348,6 +386,7 @@ export const raftLeadership: Model = defineModel({
           s.handover[i] = { ...handover, isTold: true }
           send(s, i, handover.to, { kind: 'timeoutNow', term: s.server[i].currentTerm })
         },
+        narrate: narrateTimeoutNow,
       }),
       /** "If leadership transfer does not complete after about an election timeout": the leader aborts it after TimeoutNow was sent. */
       giveUp: on.action({
@@ -357,6 +396,7 @@ export const raftLeadership: Model = defineModel({
         then: (s, i) => {
           s.handover[i] = null
         },
+        narrate: (before, _, i) => `server ${i} aborts the transfer to ${before.handover[i]?.to}`,
       }),
     }
   },
@@ -374,7 +414,7 @@ export const raftLeadership: Model = defineModel({
             hasPermanentFaults(c) || c.checkQuorum
               ? 'server 0 stays leader while it reaches a majority'
               : 'server 0, which always reaches a majority, stays leader',
-            (s) => s.server[0].role.is === 'leader' || !hasKeptMajority(s),
+            (s) => s.server[0].role.is === 'leader' || !hasKeptMajority(s) || 'server 0 was deposed, although it reaches a majority',
           ),
         }),
       ...(c.isTimely &&

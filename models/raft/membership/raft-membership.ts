@@ -9,12 +9,14 @@
  * Source: Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, chapter 4; Ongaro & Ousterhout 2014, section 6; Ongaro, bug in
  * single-server membership changes, raft-dev mailing list, 10 July 2015.
  */
+
 import { cell, cells, defineModel, type Id, ids, type Model, network, UserError } from '../../../checker/index.ts'
 import { links } from '../../parts/links.ts'
 import { crash } from '../actions.ts'
 import { requestVote, startElection } from '../elections.ts'
 import { type Configuration, termAt } from '../log.ts'
 import type { CoreMessage } from '../messages.ts'
+import { displayServer, nameMessage, narrateReceive, narrateReplicate, narrateTimeout } from '../narration.ts'
 import { appendAsLeader, appendEntries, isAwaiting, isSettled, lacksEntries } from '../replication.ts'
 import { handleCoreMessage, noRaftBugs } from '../rules.ts'
 import { figure3 } from '../safety.ts'
@@ -22,6 +24,7 @@ import { afterFirstElection, messageNames, newServer, observeTerm, type Server, 
 import { bugs } from './bugs.ts'
 import { allMembers, changingCluster, configurationIndex, configurationOf, nextMemberSets } from './configurations.ts'
 import { instances } from './instances.ts'
+import { narrateAtomicAppend, narrateAtomicVote, narrateChange } from './narration.ts'
 
 /** Servers join and leave a Raft cluster, one at a time or by joint consensus. */
 export const raftMembership: Model = defineModel({
@@ -74,7 +77,7 @@ export const raftMembership: Model = defineModel({
       server: cells<Server>(c.servers, (i) =>
         i < c.members ? afterFirstElection(i, c.servers, [{ term: 1, leader: 0, index: 1 }]) : newServer,
       ),
-      net: network<CoreMessage>({ nodes: c.servers }),
+      net: network<CoreMessage>({ nodes: c.servers, narrate: nameMessage }),
       /** Number of membership changes remaining. */
       changes: cell(c.changes),
       /** Number of elections remaining. */
@@ -88,6 +91,7 @@ export const raftMembership: Model = defineModel({
     in: { server: serverNames, net: messageNames },
   }),
   roles: (c) => ({ server: c.servers }),
+  display: (s) => ({ server: s.server.map(displayServer) }),
   actions: (on, c, bug) => {
     const initial: Configuration = { members: ids(c.members), old: null }
     const cluster = changingCluster(c.servers, initial, bug('joint-majority-of-all'))
@@ -147,6 +151,7 @@ export const raftMembership: Model = defineModel({
             })
           })
         },
+        narrate: narrateTimeout,
       }),
       /**
        * Leaders 3: enabled iff the server is the leader, and the follower is a member that may lack an entry and has no reply outstanding.
@@ -159,6 +164,7 @@ export const raftMembership: Model = defineModel({
           if (isAtomic) callAtomically(s.server, i, j, request)
           else s.net.send(i, j, request)
         },
+        narrate: isAtomic ? narrateAtomicAppend : narrateReplicate,
       }),
       ...(isAtomic && {
         /** Enabled iff server i is a candidate and j is a member that has not voted for it. It performs the RequestVote RPC. */
@@ -169,6 +175,7 @@ export const raftMembership: Model = defineModel({
             return role.is === 'candidate' && !role.votes.includes(j) && allMembers(current(s.server[i])).includes(j)
           },
           then: (s, [i, j]) => callAtomically(s.server, i, j, requestVote(s.server[i])),
+          narrate: narrateAtomicVote,
         }),
       }),
       /** Enabled iff a message is in flight to the server. */
@@ -177,6 +184,7 @@ export const raftMembership: Model = defineModel({
           const reply = deliver(s.server[i], i, message, from)
           if (reply !== null) s.net.send(i, from, reply)
         },
+        narrate: narrateReceive,
       }),
       restart: on.action(crash(c.servers)),
       /** Sections 4.1 and 4.3: enabled iff the server leads, and may begin a change. It appends the new, or the joint configuration. */
@@ -192,6 +200,7 @@ export const raftMembership: Model = defineModel({
           const configuration = { members, old: c.method === 'joint' ? old : null }
           stepServer(s.server[i], i, (server) => appendAsLeader(server, i, cluster, noRaftBugs, { configuration }))
         },
+        narrate: (before, after, i) => narrateChange(before, after, i, current(before.server[i]).members),
       }),
     }
   },

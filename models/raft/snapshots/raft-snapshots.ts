@@ -4,6 +4,7 @@
  *
  * Source: Ongaro & Ousterhout 2014, section 7, Figures 12 and 13; Ongaro, Consensus: Bridging Theory and Practice, 2014, chapter 5.
  */
+
 import { match, P } from 'ts-pattern'
 import { cell, cells, defineModel, ids, type Model, network } from '../../../checker/index.ts'
 import { clientRequest, crash, replicate, timeout } from '../actions.ts'
@@ -25,6 +26,7 @@ import {
   withoutCovered,
 } from './compaction.ts'
 import { instances } from './instances.ts'
+import { displayServer, nameMessage, narrateCompact, narrateReceive, narrateReplicate } from './narration.ts'
 
 type Message = CoreMessage | InstallSnapshot
 
@@ -68,12 +70,13 @@ export const raftSnapshots: Model = defineModel({
       ...(c.isElected ? afterFirstElection(i, c.servers) : newServer),
       snapshot: noSnapshot,
     })),
-    net: network<Message>({ nodes: c.servers, duplicates: c.duplicates }),
+    net: network<Message>({ nodes: c.servers, duplicates: c.duplicates, narrate: nameMessage }),
     crashes: cell(c.crashes),
   }),
   /** With `isElected`, server 0 is the initial leader and is not interchangeable. */
   symmetry: (c) => ({ ids: c.isElected ? ids(c.servers - 1, 1) : ids(c.servers), in: { server: serverNames, net: messageNames } }),
   roles: (c) => ({ server: c.servers }),
+  display: (s) => ({ server: s.server.map(displayServer) }),
   actions: (on, c, bug) => {
     const cluster = fixedCluster(c.servers)
     return {
@@ -84,6 +87,7 @@ export const raftSnapshots: Model = defineModel({
         each: ids(c.servers),
         when: (s, i) => s.server[i].lastApplied > s.server[i].snapshot.lastIndex,
         then: (s, i) => compact(s.server[i], bug('snapshot-forgets-last-term')),
+        narrate: narrateCompact,
       }),
       /** The leader sends entries, or its snapshot. */
       replicate: on.action({
@@ -92,6 +96,7 @@ export const raftSnapshots: Model = defineModel({
           const server = s.server[i]
           s.net.send(i, j, needsSnapshot(server, j) ? installSnapshot(server, j) : appendEntries(server, j))
         },
+        narrate: narrateReplicate,
       }),
       /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
@@ -108,6 +113,7 @@ export const raftSnapshots: Model = defineModel({
             .exhaustive()
           if (reply !== null) s.net.send(i, from, reply)
         },
+        narrate: narrateReceive,
       }),
       /** A restarted server recovers its commitIndex from its snapshot. */
       restart: on.action(
