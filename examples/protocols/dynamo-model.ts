@@ -74,7 +74,7 @@ export default defineModel({
     replicas: cells<Version[]>(c.N, []),
     hints: [] as Put[], // held by the stand-in
     clients: cells<Client>(c.writers + 1, { request: null, completed: 0 }),
-    net: network<Put>({ nodes: c.N + 1 + c.writers }),
+    net: network<Put>({ nodes: c.N + 1 + c.writers, narrate: ({ version }) => `the put of ${formatVersions([version])}` }),
     // The remaining fields record what clients have observed, for the properties.
     acknowledged: [] as string[],
     missed: [] as string[],
@@ -83,6 +83,11 @@ export default defineModel({
   }),
   // Nodes of the network are numbered in this order.
   roles: (c) => ({ replica: c.N, standIn: null, client: c.writers + 1 }),
+  // `display` and `narrate` only affect how a trace is shown.
+  display: (s) => ({
+    replica: s.replicas.map((versions) => ({ versions: formatVersions(versions) })),
+    standIn: { hints: s.hints.map(({ version, owner }) => `${formatVersions([version])} for replica ${owner}`) },
+  }),
 
   actions: (on, c, bug) => {
     const [standIn, firstClient, reader] = [c.N, c.N + 1, c.writers]
@@ -94,6 +99,7 @@ export default defineModel({
         then: (s, i) => {
           s.clients[i].request = { is: 'get', replied: [], versions: [], expected: [...s.acknowledged] }
         },
+        narrate: (_, __, i) => `client ${i} starts a get`,
       }),
       // Any R replicas may be the first to reply. A get changes no replica, so its round trip can be one step.
       readReplica: on.action({
@@ -128,6 +134,12 @@ export default defineModel({
           for (const owner of ids(c.N)) s.net.send(firstClient + i, owner === unreachable ? standIn : owner, { version, owner })
           s.clients[i].request = { is: 'put', acks: 0, item }
         },
+        narrate: (before, s, i, replica) => {
+          const { request } = s.clients[i]
+          const read = `client ${i} reads ${formatVersions(before.replicas[replica])} from replica ${replica}`
+          if (request === null) return `${read}; the get returns {${s.lastRead.join(', ')}}`
+          return request.is === 'put' ? `${read}; it adds ${request.item} and puts the cart` : read
+        },
       }),
       // A node stores a put and acknowledges it. The client returns after W acknowledgements, while the other copies are still in flight.
       store: on.receive('net', {
@@ -146,6 +158,14 @@ export default defineModel({
           client.request = null
           client.completed += 1
         },
+        narrate: (before, s, node, { version, owner }) => {
+          const put = formatVersions([version])
+          const end = s.acknowledged.length > before.acknowledged.length ? '; the put returns' : ''
+          if (node === standIn) return `standIn gets ${put} as a hint for replica ${owner}${end}`
+          const [was, now] = [formatVersions(before.replicas[node]), formatVersions(s.replicas[node])]
+          if (now === was) return `replica ${node} discards ${put} and keeps ${was}${end}`
+          return `replica ${node} stores ${now}${was === 'nothing' || now.includes(was) ? '' : ` in place of ${was}`}${end}`
+        },
       }),
       // Hinted handoff: the stand-in forwards its puts once their owners are reachable again.
       ...(c.quorum === 'sloppy' && {
@@ -155,20 +175,23 @@ export default defineModel({
           then: (s) => {
             for (const put of s.hints.splice(0)) if (!bug('hint-discarded')) s.net.send(standIn, put.owner, put)
           },
+          narrate: (before, s) =>
+            `standIn forwards ${s.net.size - before.net.size} and deletes ${before.hints.length - s.hints.length} of its hints`,
         }),
       }),
     }
   },
 
   properties: (on, c) => ({
-    freshReads: on.always('a get sees every put that finished before it began', (s) => s.missed.length === 0 || `missed ${s.missed}`),
+    freshReads: on.always('a get sees every put that finished before it began', (s) => s.missed.length === 0 || `a get missed ${s.missed}`),
     durability: on.always('once all puts are delivered, every acknowledged item is on some replica', (s) => {
       if (s.net.size + s.hints.length > 0) return true
-      return s.acknowledged.every((item) => s.replicas.some((versions) => mergeCarts(versions).includes(item)))
+      const lost = s.acknowledged.find((item) => !s.replicas.some((versions) => mergeCarts(versions).includes(item)))
+      return lost === undefined || `${lost} was acknowledged, but no replica has it`
     }),
     convergence: on.always('once all puts are delivered, the replicas have the same versions', (s) => {
       if (s.net.size + s.hints.length > 0) return true
-      return new Set(s.replicas.map((versions) => versions.map(({ clock }) => clock).join(' '))).size === 1
+      return new Set(s.replicas.map((versions) => versions.map(({ clock }) => clock).join(' '))).size === 1 || 'the replicas have diverged'
     }),
     // Witnesses show that the search reaches the interesting cases. Print one with --witness siblings.
     merged: on.sometimes('a single version with all items replaces the others', (s) =>
@@ -180,3 +203,7 @@ export default defineModel({
   }),
   done: (s) => s.clients.every(({ request }) => request === null),
 })
+
+function formatVersions(versions: readonly Version[]): string {
+  return versions.map(({ cart, clock }) => `{${cart.join(', ')}} at clock [${clock}]`).join(' and ') || 'nothing'
+}

@@ -86,9 +86,14 @@ export default defineModel({
     servers: cells<Server>(c.servers, { term: 0, votedFor: null, log: [], commitIndex: 0, role: { is: 'follower' } }),
     // The number of elections won in each term. Only a property reads it, to remember leaders that have stepped down.
     wins: cells(c.maxTerm + 1, 0),
-    net: network<Message>({ nodes: c.servers, drops: Infinity }),
+    net: network<Message>({ nodes: c.servers, drops: Infinity, narrate: nameMessage }),
   }),
   boundary: (s, c) => s.net.size <= c.inFlight,
+  // `roles`, `display` and `narrate` only affect how a trace is shown. A log appears as the terms of its entries.
+  roles: (c) => ({ server: c.servers }),
+  display: (s) => ({
+    server: s.servers.map(({ role, term, log, commitIndex }) => ({ role: role.is, term, log: log.map((e) => e.term), commitIndex })),
+  }),
 
   actions: (on, c, bug) => ({
     // A slow leader looks like a dead one, so an election may start at any time.
@@ -103,6 +108,7 @@ export default defineModel({
         s.servers[i].votedFor = i
         s.servers[i].role = { is: 'candidate', votes: ids(c.servers).map((j) => j === i) }
       },
+      narrate: (_, s, i) => `server ${i} campaigns in term ${s.servers[i].term}`,
     }),
     clientRequest: on.action({
       each: ids(c.servers),
@@ -111,6 +117,7 @@ export default defineModel({
         const { term, log } = s.servers[i]
         log.push({ term, command: `set ${term}.${log.length + 1}` })
       },
+      narrate: (_, s, i) => `server ${i} appends entry ${s.servers[i].log.length} (term ${s.servers[i].term})`,
     }),
     // Candidates and leaders repeat their requests, so a server may get one twice. An append without entries is a heartbeat.
     send: on.action({
@@ -126,6 +133,7 @@ export default defineModel({
           s.net.send(i, to, { kind: 'append', term, prevIndex, prevTerm: termAt(log, prevIndex), entries, commitIndex })
         } else s.net.send(i, to, { kind: 'requestVote', term, lastIndex: log.length, lastTerm: termAt(log, log.length) })
       },
+      narrate: (s, _, i, to) => `server ${i} ${s.servers[i].role.is === 'leader' ? 'replicates to' : 'requests the vote of'} server ${to}`,
     }),
     receive: on.receive('net', {
       then: (s, i, m, from) => {
@@ -165,6 +173,11 @@ export default defineModel({
           if (isMajority(isStored)) server.commitIndex = Math.max(server.commitIndex, m.matchIndex)
         }
       },
+      narrate: (before, s, i, m) => {
+        const isRefused = (m.kind === 'requestVote' || m.kind === 'append') && s.net.size < before.net.size
+        const verb = isRefused ? 'refuses' : m.term < s.servers[i].term ? 'belatedly gets' : 'gets'
+        return narrateChanges(`server ${i} ${verb} ${nameMessage(m)}`, before.servers[i], s.servers[i])
+      },
     }),
     // The term, vote and log are on disk. Raft need not persist commitIndex, but the properties use it to remember what was applied.
     restart: on.action({
@@ -174,17 +187,23 @@ export default defineModel({
         s.servers[i].role = { is: 'follower' }
         if (bug('vote-not-persisted')) s.servers[i].votedFor = null
       },
+      narrate: (before, s, i) => narrateChanges(`server ${i} restarts`, before.servers[i], s.servers[i]),
     }),
   }),
 
   properties: (on, c) => ({
-    electionSafety: on.always('a term has at most one leader', (s) => s.wins.every((count) => count <= 1)),
+    electionSafety: on.always('a term has at most one leader', (s) => {
+      const term = s.wins.findIndex((count) => count > 1)
+      return term < 0 || `two leaders were elected in term ${term}`
+    }),
     logMatching: on.always('logs with the same term at an index are equal up to that index', (s) =>
       s.servers.every((a) => s.servers.every((b) => a.log.every((e, k) => e.term !== b.log[k]?.term || sharePrefix(a.log, b.log, k + 1)))),
     ),
-    leaderCompleteness: on.always('a leader has every entry that was committed up to its term', (s) =>
-      s.servers.every((a) => a.role.is !== 'leader' || s.servers.every((b) => b.term > a.term || sharePrefix(a.log, b.log, b.commitIndex))),
-    ),
+    leaderCompleteness: on.always('a leader has every entry that was committed up to its term', (s) => {
+      const isComplete = (a: Server) => s.servers.every((b) => b.term > a.term || sharePrefix(a.log, b.log, b.commitIndex))
+      const leader = s.servers.find((a) => a.role.is === 'leader' && !isComplete(a))
+      return leader === undefined || `the log of term ${leader.term}'s leader differs from another log at a committed index`
+    }),
     stateMachineSafety: on.always('no two servers commit different commands at an index', (s) =>
       s.servers.every((a) => s.servers.every((b) => sharePrefix(a.log, b.log, Math.min(a.commitIndex, b.commitIndex)))),
     ),
@@ -196,3 +215,24 @@ export default defineModel({
       }),
   }),
 })
+
+function nameMessage(m: Message): string {
+  if (m.kind === 'requestVote')
+    return `RequestVote for term ${m.term} (${m.lastIndex > 0 ? `last entry ${m.lastIndex}, of term ${m.lastTerm}` : 'empty log'})`
+  if (m.kind === 'append') return `${m.entries.length > 0 ? `entry ${m.prevIndex + 1}` : 'a heartbeat'} in term ${m.term}`
+  return `${m.kind === 'appended' ? `an ack up to index ${m.matchIndex}` : `a ${m.kind}`} in term ${m.term}`
+}
+
+/** Describes a step by comparing the states around it, so that traces stay true when you edit the rules. */
+function narrateChanges(event: string, was: Server, { term, votedFor, log, commitIndex, role }: Server): string {
+  const [oldLog, newLog] = [was.log, log].map((entries) => entries.map((e) => `[${e.term}]`).join('') || 'empty')
+  const hasVoted = votedFor !== null && (votedFor !== was.votedFor || term !== was.term)
+  const changes = [
+    role.is !== was.role.is && `becomes ${role.is}`,
+    hasVoted ? `votes for ${votedFor}${log.length > 0 ? ` (its own log is ${newLog})` : ''}` : term !== was.term && `moves to term ${term}`,
+    votedFor === null && was.votedFor !== null && term === was.term && `forgets its vote for ${was.votedFor}`,
+    newLog !== oldLog && `its log becomes ${newLog}`,
+    commitIndex > was.commitIndex && `commits entry ${commitIndex} (term ${termAt(log, commitIndex)})`,
+  ]
+  return [event, ...changes.filter(Boolean)].join('; ')
+}

@@ -7,10 +7,10 @@
  * (cassandra.apache.org/doc/latest/operating/read_repair.html). If a repair is not acknowledged, it goes to other replicas too
  * (`BlockingPartitionRepair` in Cassandra's source).
  */
-import { type Call, type FamilyView, type Id, ids, type Party, type StepTaken } from '../../checker/index.ts'
-import { next, requests } from '../parts/clients.ts'
+import { type Id, ids } from '../../checker/index.ts'
+import { next } from '../parts/clients.ts'
 import type { DynamoBugs } from './bugs.ts'
-import { type DynamoClient, type KeyOperation, programOf } from './clients.ts'
+import { type KeyOperation, programOf } from './clients.ts'
 import { countOf, hasNewVersions, type Put, read, reconcile, storePut } from './node.ts'
 import { recordCompletion, recordIndeterminate, recordInvocation, recordVersion } from './past.ts'
 import { type CollectingPhase, type DynamoRequest, isAwaited, nothingCollected, quorumOf, withAnswer, withStored } from './request.ts'
@@ -198,15 +198,4 @@ export function createCoordinator(c: DynamoSetting, list: readonly Id[], bug: Dy
       }
     },
   }
-}
-
-/** Returns the exchanges that bypass the network in this step, for diagrams. A client whose coordinator fails gets no reply. */
-export function directCalls(before: FamilyView<DynamoClient>, after: FamilyView<DynamoClient>, { action, args }: StepTaken): Call[] {
-  if (action === 'crash' || action === 'loseDisk') return []
-  const coordinatorOf = (i: number): Party => [
-    'node',
-    before[i]?.request?.coordinator ?? (args[1] as unknown as CoordinatedOperation).coordinator,
-  ]
-  const replies: Call[] = action === 'answer' ? [{ from: ['node', args[1] as number], to: coordinatorOf(args[0] as number) }] : []
-  return [...replies.filter(({ from, to }) => from[1] !== to[1]), ...requests(before, after, coordinatorOf)]
 }

@@ -44,6 +44,11 @@ interface Process extends Client {
   phase: Phase | null
 }
 
+interface View {
+  readonly replica: FamilyView<Version>
+  readonly client: FamilyView<Process>
+}
+
 /** Clients write and read a register that is replicated to a majority. */
 export const abdRegister: Model = defineModel({
   name: 'abd-register',
@@ -93,10 +98,11 @@ export const abdRegister: Model = defineModel({
     return {
       replica: cells<Version>(c.replicas, { count: 0, writer: 0, value: null }),
       client: cells<Process>(c.writers + c.readers, { ...idle, phases: 0, phase: null }),
-      net: network<Message>({ nodes: c.replicas, partitions: c.partitions }),
+      net: network<Message>({ nodes: c.replicas, partitions: c.partitions, narrate: nameMessage }),
       ops: c.history === 'full' ? monitor(wholeHistory(register)) : monitor(history(register)),
     }
   },
+  display: (s) => ({ node: s.replica.map((version) => ({ value: formatVersion(version) })) }),
   actions: (on, c, bug) => {
     const majority = bug('half-is-a-majority') ? Math.ceil(c.replicas / 2) : Math.floor(c.replicas / 2) + 1
     type Draft = Parameters<Parameters<typeof on.receive<'net'>>[1]['then']>[0]
@@ -145,6 +151,8 @@ export const abdRegister: Model = defineModel({
             beginPhase(s, i, 'record', operation, { count: local.count + 1, writer: i, value: operation.value })
           } else beginPhase(s, i, 'query', operation, local)
         },
+        narrate: (_, after, i, operation) =>
+          `node ${i} starts ${operation.f === 'read' ? 'a read' : `a write of ${operation.value}`}; ${describeProgress(after.client[i], operation, after.replica[i], `1 of ${c.replicas}`)}`,
       }),
       /** Enabled iff a message is in flight. */
       receive: on.receive('net', {
@@ -161,11 +169,15 @@ export const abdRegister: Model = defineModel({
             .with({ kind: 'recorded' }, ({ phase }) => handleReply(s, to, from, phase, null))
             .exhaustive()
         },
+        narrate: narrateReceive,
       }),
     }
   },
   properties: (on, c) => ({
-    linearizable: on.always('the register is linearizable', (s) => s.ops.linearizable),
+    linearizable: on.always(
+      'each operation appears to take effect at one instant between its call and its return',
+      (s) => s.ops.linearizable,
+    ),
     allAnswered: on.sometimes('every client has completed all its operations', (s) =>
       s.client.every((client, i) => client.answers === program(i, c).length),
     ),
@@ -211,7 +223,7 @@ function program(client: number, c: { readonly writers: number; readonly reads: 
 }
 
 /** Returns the clients with an open operation. */
-function waitingClients({ client }: { readonly client: FamilyView<Process> }): number[] {
+function waitingClients({ client }: View): number[] {
   return client.flatMap(({ isWaiting }, i) => (isWaiting ? [i] : []))
 }
 
@@ -219,4 +231,40 @@ function waitingClients({ client }: { readonly client: FamilyView<Process> }): n
 function canMakeProgress(net: NetworkView<Message>, client: number, replicas: number): boolean {
   const side = ids(replicas).filter((i) => net.connected(client, i))
   return side.some((to) => net.pending(to).some(({ from }) => side.includes(from)))
+}
+
+function nameMessage(message: Message): string {
+  return match(message)
+    .with({ kind: 'query' }, () => 'the query')
+    .with({ kind: 'newest' }, ({ version }) => `the reply ${formatVersion(version)}`)
+    .with({ kind: 'record' }, ({ version }) => `the update to ${formatVersion(version)}`)
+    .with({ kind: 'recorded' }, () => 'the acknowledgement')
+    .exhaustive()
+}
+
+function narrateReceive(before: View, after: View, i: Id, message: Message, from: Id): string {
+  const own = formatVersion(after.replica[i])
+  if (message.kind === 'query')
+    return `node ${i} ${isAwaited(before.client[from], message.phase) ? `replies that it has ${own}` : 'ignores a late query'}`
+  if (message.kind === 'record') {
+    if (isNewer(after.replica[i], before.replica[i])) return `node ${i} stores ${own}`
+    return `node ${i} ${isNewer(after.replica[i], message.version) ? 'discards an older update and keeps' : 'already has'} ${own}`
+  }
+  const { phase } = before.client[i]
+  if (phase === null || !isAwaited(before.client[i], message.phase)) return `node ${i} ignores a late reply from node ${from}`
+  const event = `node ${i} gets node ${from}'s ${message.kind === 'newest' ? 'reply' : 'acknowledgement'}`
+  if (isAwaited(after.client[i], message.phase)) return event
+  const newest = message.kind === 'newest' && isNewer(message.version, phase.version) ? message.version : phase.version
+  return `${event}; ${describeProgress(after.client[i], phase.operation, newest, `${phase.answers.length + 2} of ${before.replica.length}`)}`
+}
+
+/** Describes the phase that a client has begun, or else the result of its operation and the `quorum` that answered. */
+function describeProgress({ phase }: Process, { f }: RegisterOperation, result: Version, quorum: string): string {
+  if (phase === null) return `the ${f} returns${f === 'read' ? ` ${result.value ?? 'nothing'}` : ''} after ${quorum} replicas answered`
+  if (phase.is === 'query') return `it has ${formatVersion(phase.version)} and queries the others`
+  return `it ${f === 'read' ? 'writes back' : 'stores and broadcasts'} ${formatVersion(phase.version)}`
+}
+
+function formatVersion({ count, writer, value }: Version): string {
+  return value === null ? 'nothing' : `${value} (timestamp ${count}, writer ${writer})`
 }

@@ -73,8 +73,15 @@ export const lastWriterWinsRegister: Model = defineModel({
     replica: cells<Replica>(c.replicas, { clock: 0, version: { clock: 0, replica: 0, value: null }, left: c.writes, untold: [] }),
     /** Values overwritten by a local write. None of them may win in the end. */
     replaced: set<Content>(),
-    net: network<Version>({ nodes: c.replicas, partitions: c.partitions, duplicates: c.duplicates, heals: true }),
+    net: network<Version>({
+      nodes: c.replicas,
+      partitions: c.partitions,
+      duplicates: c.duplicates,
+      heals: true,
+      narrate: (version) => `value ${formatVersion(version)}`,
+    }),
   }),
+  display: (s) => ({ node: s.replica.map(({ version, clock }) => ({ value: formatVersion(version), clock })) }),
   actions: (on, c, bug) => {
     return {
       /** Enabled iff the replica has writes left. It acknowledges at once, without coordination. */
@@ -89,8 +96,12 @@ export const lastWriterWinsRegister: Model = defineModel({
           replica.left -= 1
           replica.untold = others(i, c.replicas)
         },
+        narrate: (before, after, i) => `node ${i} writes ${describeChange(before.replica[i], after.replica[i])}`,
       }),
-      gossip: on.action(gossip(c.replicas, ({ version }: Replica) => version)),
+      gossip: on.action({
+        ...gossip(c.replicas, ({ version }: Replica) => version),
+        narrate: (before, _, [i, j]) => `node ${i} sends ${formatVersion(before.replica[i].version)} to node ${j}`,
+      }),
       /** Enabled iff a message is in flight and not blocked by a partition. */
       receive: on.receive('net', {
         fair: 'weak',
@@ -102,6 +113,13 @@ export const lastWriterWinsRegister: Model = defineModel({
           replica.version = version
           replica.untold = others(i, c.replicas).filter((other) => other !== from)
         },
+        narrate: (before, after, i, version) => {
+          const [was, now] = [before.replica[i], after.replica[i]]
+          if (was.version.value === version.value) return `node ${i} already has ${formatVersion(version)}`
+          if (now.version.value !== version.value)
+            return `node ${i} discards ${formatVersion(version)} and keeps ${formatVersion(now.version)}`
+          return `node ${i} stores ${describeChange(was, now)}${version.clock > was.clock ? `; its clock ${now.clock > was.clock ? 'advances to' : 'stays at'} ${now.clock}` : ''}`
+        },
       }),
     }
   },
@@ -109,7 +127,7 @@ export const lastWriterWinsRegister: Model = defineModel({
     durability: on.always('after all messages are sent and delivered, no replica holds an overwritten value', (s) => {
       if (!isQuiet(s)) return true
       const stale = s.replica.find(({ version }) => s.replaced.has(version.value))
-      return stale === undefined || `replicas have reverted to ${stale.version.value}, which a later write had overwritten`
+      return stale === undefined || `a replica ends up with ${stale.version.value}, which a later write had overwritten`
     }),
     convergence: on.always(
       'after all messages are sent and delivered, all replicas hold the same value',
@@ -147,4 +165,12 @@ export const lastWriterWinsRegister: Model = defineModel({
 
 function wins(incoming: Version, other: Version, areTiesUnbroken: boolean): boolean {
   return incoming.clock > other.clock || (incoming.clock === other.clock && !areTiesUnbroken && incoming.replica > other.replica)
+}
+
+function describeChange({ version: was }: Replica, { version: now }: Replica): string {
+  return `${formatVersion(now)}${was.value === null ? '' : ` in place of ${formatVersion(was)}`}`
+}
+
+function formatVersion({ clock, value }: Version): string {
+  return value === null ? 'none' : `${value} (timestamp ${clock})`
 }

@@ -6,12 +6,12 @@ import { asLeader } from '../server.ts'
 import { type Connectivity, type FallibleServer, isDelayed, listReachable } from './connectivity.ts'
 import type { LeadershipMessage, PreVote } from './messages.ts'
 
-interface State extends Connectivity, core.NarratedState<FallibleServer> {
+interface LeadershipState extends Connectivity, core.NarratedState<FallibleServer> {
   readonly preVotes: FamilyView<readonly Id[] | null>
   readonly handover: FamilyView<{ readonly to: Id } | null>
 }
 
-export function displayServer(s: State, i: Id): DisplayFields {
+export function displayServer(s: LeadershipState, i: Id): DisplayFields {
   const server = s.server[i]
   return {
     ...core.displayServer(server),
@@ -33,11 +33,11 @@ export function nameMessage(message: LeadershipMessage): string {
   }
 }
 
-export function narrateTimeout(before: State, after: State, i: Id): string {
+export function narrateTimeout(before: LeadershipState, after: LeadershipState, i: Id): string {
   return core.narrateServer(before, after, i, `times out and ${describeCandidacy(before, after, i)}`)
 }
 
-export function narrateReceive(before: State, after: State, i: Id, message: LeadershipMessage, from: Id): string {
+export function narrateReceive(before: LeadershipState, after: LeadershipState, i: Id, message: LeadershipMessage, from: Id): string {
   const narrate = (...clauses: core.Clause[]): string => core.narrateServer(before, after, i, ...clauses)
   const { currentTerm } = before.server[i]
   const hasNewTerm = after.server[i].currentTerm > currentTerm
@@ -57,7 +57,7 @@ export function narrateReceive(before: State, after: State, i: Id, message: Lead
   }
 }
 
-export function narrateHeartbeat(before: State, after: State, [i, j]: readonly [Id, Id]): string {
+export function narrateHeartbeat(before: LeadershipState, after: LeadershipState, [i, j]: readonly [Id, Id]): string {
   const { currentTerm } = after.server[i]
   const isDeposed = currentTerm > before.server[i].currentTerm
   return core.narrateServer(
@@ -68,23 +68,29 @@ export function narrateHeartbeat(before: State, after: State, [i, j]: readonly [
   )
 }
 
-export function narrateStepDown(before: State, _: State, i: Id): string {
+export function narrateStepDown(before: LeadershipState, _: LeadershipState, i: Id): string {
   return `server ${i} steps down (CheckQuorum); it reaches ${listReachable(before, i).length} of ${before.server.length} servers`
 }
 
-export function narrateTimeoutNow(before: State, _: State, i: Id): string {
+export function narrateTimeoutNow(before: LeadershipState, _: LeadershipState, i: Id): string {
   const leader = before.server[i]
   const target = before.handover[i]?.to as Id
   const missing = leader.log.slice(asLeader(leader).matchIndex[target])
   return `server ${i} sends TimeoutNow to ${target}, which ${missing.length > 0 ? `has not acknowledged ${core.describeEntries(missing)}` : 'has its whole log'}`
 }
 
-function describeCandidacy(before: State, after: State, i: Id): string {
+function describeCandidacy(before: LeadershipState, after: LeadershipState, i: Id): string {
   const term = before.server[i].currentTerm + 1
   return `${after.server[i].currentTerm === term ? 'campaigns in' : 'asks for pre-votes for'} term ${term}`
 }
 
-function describePreVote(before: State, after: State, i: Id, { term, lastLogIndex, lastLogTerm }: PreVote, from: Id): string {
+function describePreVote(
+  before: LeadershipState,
+  after: LeadershipState,
+  i: Id,
+  { term, lastLogIndex, lastLogTerm }: PreVote,
+  from: Id,
+): string {
   const { currentTerm, log, role } = after.server[i]
   const refusal = `refuses ${from} a pre-vote`
   if (term < currentTerm) return `${refusal} for term ${term}: it is in term ${currentTerm}`

@@ -4,7 +4,7 @@ import type { CoreMessage } from '../messages.ts'
 import * as core from '../narration.ts'
 import { type CompactedServer, type InstallSnapshot, needsSnapshot, type Snapshot, uncompacted } from './compaction.ts'
 
-type State = core.NarratedState<CompactedServer>
+type CompactedState = core.NarratedState<CompactedServer>
 
 /** Shows the discarded entries too, so that the logs of all servers line up. */
 export function displayServer(server: CompactedServer): DisplayFields {
@@ -15,17 +15,23 @@ export function nameMessage(message: CoreMessage | InstallSnapshot): string {
   return message.kind === 'installSnapshot' ? `InstallSnapshot ${describeExtent(message.snapshot)}` : core.nameMessage(message)
 }
 
-export function narrateCompact(_: State, after: State, i: Id): string {
+export function narrateCompact(_: CompactedState, after: CompactedState, i: Id): string {
   const { state, lastTerm } = after.server[i].snapshot
   return `server ${i} compacts ${core.describeEntries(state)} into a snapshot with last included term ${lastTerm}`
 }
 
-export function narrateReplicate(before: State, after: State, [i, j]: readonly [Id, Id]): string {
+export function narrateReplicate(before: CompactedState, after: CompactedState, [i, j]: readonly [Id, Id]): string {
   if (!needsSnapshot(before.server[i], j)) return core.narrateReplicate(before, after, [i, j])
   return `server ${i} sends its snapshot ${describeExtent(before.server[i].snapshot)} to ${j}`
 }
 
-export function narrateReceive(before: State, after: State, i: Id, message: CoreMessage | InstallSnapshot, from: Id): string {
+export function narrateReceive(
+  before: CompactedState,
+  after: CompactedState,
+  i: Id,
+  message: CoreMessage | InstallSnapshot,
+  from: Id,
+): string {
   if (message.kind !== 'installSnapshot') return core.narrateReceive(before, after, i, message, from)
   const [was, now] = [before.server[i], after.server[i]]
   if (message.term < was.currentTerm) return `server ${i} rejects InstallSnapshot of term ${message.term}: it is in term ${was.currentTerm}`
