@@ -40,6 +40,7 @@ describe('detectLauncher', () => {
     ['npx', local, 'app', createNpmEnv('app', 'npx', 'counterpoint'), 'npx counterpoint'],
     ['a local copy that differs from the one on the PATH', local, 'app/src', { PATH: locate('bin') }, 'npx counterpoint'],
     ['pnpm', shimmed, 'pnpm', { npm_config_user_agent: 'pnpm/10.0.0' }, 'pnpm exec counterpoint'],
+    ['a pnpm script that enters a subdirectory', shimmed, 'pnpm/src', { npm_config_user_agent: 'pnpm/10.0.0' }, 'npx counterpoint'],
     ['npm start in a subdirectory', built, 'clone', createNpmEnv('clone', 'start', start, 'clone/docs'), 'npm start -s --'],
     ['npm start with --prefix', built, 'clone', createNpmEnv('clone', 'start', start, 'app'), `cd ${root}/clone && npm start -s --`],
     ['a script without arguments', local, 'app', createNpmEnv('app', 'cp', 'counterpoint'), 'npm run cp -s --'],

@@ -58,7 +58,9 @@ function findBinary(entry: string, { cwd, env }: Environment): string | undefine
   }
   // A package manager adds these folders to the PATH of its child, and the user's shell lacks them.
   if (isFirstIn((env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.endsWith(localBinaries)))) return 'counterpoint'
-  return isFirstIn(listAncestors(cwd).map((folder) => join(folder, localBinaries))) ? chooseProjectLauncher(env) : undefined
+  if (isFirstIn([localBinaries])) return chooseProjectLauncher(env)
+  // Unlike pnpm, npx also searches the parent directories.
+  return isFirstIn(listAncestors(cwd).map((folder) => join(folder, localBinaries))) ? 'npx counterpoint' : undefined
 }
 
 /** Returns whether a binary is a link to the entry, or a script that runs it, as pnpm and npm for Windows install. */
