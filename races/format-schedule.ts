@@ -24,6 +24,20 @@ export function formatBriefSchedule(log: readonly RaceLogEntry[], cause: readonl
   const whole = formatSchedule(log)
   if (whole.length <= maxBrief.lines && whole.join().length <= maxBrief.characters) return whole
   const steps = listSteps(log)
+  const shown = selectSteps(steps, cause, differing)
+  const lines = steps.flatMap((entry) =>
+    shown.has(entry) ? [formatStep({ ...entry, text: shortenSql(entry.text) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
+  )
+  const omitted = steps.length - shown.size
+  return omitted === 0 ? lines : [...lines, `      and ${plural(omitted, 'other step')}; the option html saves all of them`]
+}
+
+/** Selects the steps of the cause, and a few that give it context. */
+export function selectSteps(
+  steps: readonly RaceLogEntry[],
+  cause: readonly RaceLogEntry[],
+  differing: readonly string[],
+): Set<RaceLogEntry> {
   const selectUsers = (names: readonly string[]): RaceLogEntry[] =>
     steps.filter((entry) => listSubjects(entry).some((name) => names.includes(name)))
   const switches = steps.filter(({ call }, i) => steps[i - 1]?.call !== call || steps[i + 1]?.call !== call)
@@ -33,12 +47,7 @@ export function formatBriefSchedule(log: readonly RaceLogEntry[], cause: readonl
       sortBy(group, (entry) => group.filter(({ call }) => call === entry.call).indexOf(entry)),
   )
   const distinct = uniqBy([...cause, ...context], ({ call, text, result }) => JSON.stringify([call, text, result]))
-  const shown = new Set([...cause, ...distinct.slice(0, maxBrief.selectedLines)])
-  const lines = steps.flatMap((entry) =>
-    shown.has(entry) ? [formatStep({ ...entry, text: shortenSql(entry.text) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
-  )
-  const omitted = steps.length - shown.size
-  return omitted === 0 ? lines : [...lines, `      and ${plural(omitted, 'other step')}; the option html saves all of them`]
+  return new Set([...cause, ...distinct.slice(0, maxBrief.selectedLines)])
 }
 
 /** Lists the entries that reports number. A start is worth a line only if something else happens before the call's first operation. */
@@ -52,17 +61,25 @@ function formatStep(
   widths: Readonly<Record<'text' | 'result', number>>,
   index: number = steps.indexOf(entry),
 ): string {
-  const { call, text, result, isBlocked, location, replyTo, partOf } = entry
+  const { call, text, result, location } = entry
   const parts = [
     clip(text, widths.text),
-    ...(replyTo === undefined ? [] : [`to step ${steps.indexOf(replyTo) + 1}`]),
-    ...(partOf === undefined || partOf === steps[index - 1] ? [] : [`(step ${steps.indexOf(partOf) + 1})`]),
-    ...(isBlocked ? ['(waits for a lock)'] : []),
+    ...listRemarks(steps, index),
     ...(result === undefined ? [] : [`→ ${clip(result, widths.result)}`]),
     ...(location === undefined ? [] : [` at ${location}`]),
   ]
   const width = Math.max(...steps.map((step) => step.call.length))
   return visible(`${String(index + 1).padStart(4)}  ${call.padEnd(width)}  ${parts.join(' ')}`)
+}
+
+/** Returns the phrases that follow the text of a step: the step that it answers or continues, and whether it waits. */
+export function listRemarks(steps: readonly RaceLogEntry[], index: number): string[] {
+  const { isBlocked, replyTo, partOf } = steps[index] as RaceLogEntry
+  return [
+    ...(replyTo === undefined ? [] : [`to step ${steps.indexOf(replyTo) + 1}`]),
+    ...(partOf === undefined || partOf === steps[index - 1] ? [] : [`(step ${steps.indexOf(partOf) + 1})`]),
+    ...(isBlocked ? ['(waits for a lock)'] : []),
+  ]
 }
 
 /** Returns whether a step is a fault, an error or a wait for a lock. */
@@ -78,7 +95,7 @@ function listSubjects(entry: RaceLogEntry): string[] {
 /**
  * Abbreviates a SQL statement for a report. The columns and joins that an ORM lists would push the table and the condition off the line.
  */
-function shortenSql(text: string): string {
+export function shortenSql(text: string): string {
   return text
     .replace(/\b(select(?: distinct)?) (?:(?!\bfrom\b).){60,}(?= from\b)/gi, '$1 …')
     .replace(/ (?:left|inner) join (?:(?!\bwhere\b).){60,}(?= where\b)/gi, ' …')

@@ -100,18 +100,22 @@ describe('the report of a large application', () => {
 })
 
 describe('the option html', () => {
-  it('saves a timeline with one lane per call', async () => {
+  it('saves the cause, the difference from the closest order and the steps', async () => {
     const html = join(createFolder(), 'reports', 'race.html')
     await expect(checkRaces({ ...inventory, html })).rejects.toThrow(`The timeline is in ${html}.`)
     const { header, views } = JSON.parse(/data-kind="report">(.*?)<\/script>/.exec(readFileSync(html, 'utf8'))?.[1] ?? '')
     expect(header.opening.headline).toMatch(/^restock called read\(\) at step 1, and sell called write/)
-    expect(views[0].objects[0].operations).toEqual(
-      expect.arrayContaining([
-        expect.objectContaining({ process: 'restock', text: 'write(15) → 15', location: expect.stringContaining('report.test.ts') }),
-        expect.objectContaining({ process: 'sell', text: 'read() → 10', isCore: false }),
-        expect.objectContaining({ process: 'restock', text: 'step 1: read() → 10', isCore: true }),
-      ]),
-    )
+    const [{ difference, steps }] = views[0].runs
+    expect(difference).toEqual([
+      { title: 'this schedule', parts: ['sell = 9'] },
+      { title: 'restock, then sell', parts: ['sell = 14'] },
+    ])
+    expect(steps).toMatchObject([
+      { call: 'restock', text: 'read()', result: '10', role: 'cause' },
+      { call: 'sell', text: 'read()', result: '10', role: 'context' },
+      { call: 'sell', text: 'write(9)', role: 'cause' },
+      { call: 'restock', text: 'write(15)', result: '15', location: expect.stringContaining('report.test.ts') },
+    ])
   })
 
   it('writes nothing if there is no race', async () => {

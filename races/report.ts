@@ -28,9 +28,28 @@ export interface RaceReport {
 
 /** A failing run, as the HTML report shows it. */
 export interface RaceTimeline extends RaceSummary {
+  /** The parts that differ between this schedule and the closest serial order, for each of the two. It is empty if none do. */
+  readonly difference: readonly OutcomeParts[]
+  /** The lowercase names of the data in `difference`. */
+  readonly differing: readonly string[]
+  /** Present for a search of `operations`. */
+  readonly scenario?: {
+    /** The lines of the table of calls. */
+    readonly calls: readonly string[]
+    /** The sentences that say why the run is wrong. */
+    readonly explanation: readonly string[]
+    /** The entries before the clients start, which `log` omits. */
+    readonly prefix: readonly RaceLogEntry[]
+  }
   readonly log: readonly RaceLogEntry[]
   readonly replay: string
   readonly schedules: number
+}
+
+/** The parts in which the outcome of a schedule or a serial order differs from others. */
+interface OutcomeParts {
+  readonly title: string
+  readonly parts: readonly string[]
 }
 
 /** The outcome of a search that fails. */
@@ -68,7 +87,10 @@ export function describeRace(report: RaceReport): RaceFailure {
   const { problem, log, replay, schedules } = report
   const summary = summarizeRace(report)
   const cause = 'cause' in problem ? problem.cause : undefined
-  return { message: formatReport(report, summary), cause, findings: [], timelines: [{ ...summary, log, replay, schedules }] }
+  const closest = findClosestOrder(report)
+  const difference = problem.kind === 'stuck' ? [] : listOutcomeParts({ ...report, serial: closest }, true)
+  const timeline = { ...summary, difference, differing: listDifferingData(report, closest), log, replay, schedules }
+  return { message: formatReport(report, timeline), cause, findings: [], timelines: [timeline] }
 }
 
 /** The parts of a report's text, without its schedule. */
@@ -143,14 +165,13 @@ function summarizeRace(report: RaceReport): RaceSummary {
   }
 }
 
-function formatReport(report: RaceReport, { cause, headline, outcomes, notes }: RaceSummary): string {
+function formatReport(report: RaceReport, { cause, headline, outcomes, difference, differing, notes }: RaceTimeline): string {
   const isLong = outcomes.join().length > maxBrief.characters
-  const closest = findClosestOrder(report)
   return [
     cause === undefined ? `Race: ${headline}` : `Race: ${cause.sentence}\n  ${headline}`,
-    ...(isLong ? formatOutcomes({ ...report, serial: closest }, true) : outcomes).map((line) => `  ${line}`),
+    ...(isLong ? difference.flatMap(formatBriefOutcome) : outcomes).map((line) => `  ${line}`),
     '',
-    ...formatBriefSchedule(report.log, cause?.steps ?? [], listDifferingData(report, closest)),
+    ...formatBriefSchedule(report.log, cause?.steps ?? [], differing),
     '',
     `replay: '${report.replay}'`,
     ...notes.map((note) => `note: ${clip(note, maxBrief.width)}`),
@@ -195,21 +216,29 @@ function clipPart(part: string): string {
 }
 
 /**
- * Formats the parts in which the failing outcome differs from the serial outcomes.
- * @param isBrief whether each part gets a line of its own, with data and effects first
+ * Lists the parts in which the failing outcome and the serial outcomes differ, beginning with the failing one.
+ * @param isRanked whether effects and data come before results
  */
-function formatOutcomes({ outcome, serial }: RaceReport, isBrief = false): string[] {
+function listOutcomeParts({ outcome, serial }: RaceReport, isRanked = false): OutcomeParts[] {
   const patterns = serial.map(({ pattern }) => pattern)
   const { actual, expected, names } = formatDifference(outcome, patterns)
   if (actual.length === 0) return []
-  const format = (title: string, parts: readonly string[]): string[] => {
-    if (!isBrief) return [`${title}: ${parts.join(', ')}`]
-    const rank = (part: string): number => (isEffectName(part) ? 0 : names.some((name) => part.startsWith(name)) ? 1 : 2)
-    const lines = sortBy(parts, rank).map((part) => `  ${clipPart(part)}`)
-    const omitted = lines.length > maxBrief.parts ? [`  and ${plural(lines.length - maxBrief.parts, 'more difference')}`] : []
-    return [`${title}:`, ...lines.slice(0, maxBrief.parts), ...omitted]
-  }
-  const lines = serial.slice(0, maxSerialLines).flatMap(({ order }, i) => format(order.join(', then '), expected[i] ?? []))
-  const omitted = serial.length > maxSerialLines ? [`and ${serial.length - maxSerialLines} more orders`] : []
-  return [...format('this schedule', actual), ...lines, ...omitted].map(visible)
+  const rank = (part: string): number => (isEffectName(part) ? 0 : names.some((name) => part.startsWith(name)) ? 1 : 2)
+  return [actual, ...expected].map((parts, i) => ({
+    title: visible(serial[i - 1]?.order.join(', then ') ?? 'this schedule'),
+    parts: (isRanked ? sortBy(parts, rank) : parts).map(visible),
+  }))
+}
+
+/** Returns one line for the failing outcome, and one for each serial outcome. */
+function formatOutcomes(report: RaceReport): string[] {
+  const lines = listOutcomeParts(report).map(({ title, parts }) => `${title}: ${parts.join(', ')}`)
+  const omitted = lines.splice(1 + maxSerialLines).length
+  return omitted === 0 ? lines : [...lines, `and ${omitted} more orders`]
+}
+
+/** Formats an outcome with one line for each of its first parts. */
+function formatBriefOutcome({ title, parts }: OutcomeParts): string[] {
+  const omitted = parts.length > maxBrief.parts ? [`  and ${plural(parts.length - maxBrief.parts, 'more difference')}`] : []
+  return [`${title}:`, ...parts.slice(0, maxBrief.parts).map((part) => `  ${clipPart(part)}`), ...omitted]
 }

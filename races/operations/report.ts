@@ -71,8 +71,10 @@ export function outlineSearch(scenario: ObjectScenario, findings: readonly RaceF
 
 function toTimeline(finding: LocatedFinding, notes: readonly string[]): RaceTimeline {
   const { name, execution, schedules } = finding
-  const outcomes = explain(finding).filter((line) => line !== '')
-  return { headline: name, cause: undefined, outcomes, notes, log: execution.log, replay: encodeFinding(finding), schedules }
+  const { prefix, log } = splitLog(execution.log)
+  const scenario = { calls: formatCalls(finding), explanation: explain(finding).filter((line) => line !== ''), prefix }
+  const replay = encodeFinding(finding)
+  return { headline: name, cause: undefined, outcomes: [], difference: [], differing: [], scenario, notes, log, replay, schedules }
 }
 
 function encodeFinding({ execution: { scenario, schedule } }: RaceFinding): string {
@@ -133,12 +135,17 @@ function suggestRemedy(symptom: string, culprit: CallRecord | undefined, { scena
 
 /** Returns the steps from the start of the clients to the suffix, followed by an empty line. */
 function formatSteps({ execution: { log } }: LocatedFinding): string[] {
+  const lines = formatSchedule(splitLog(log).log)
+  const omitted = lines.length - 2 * stepsPerEnd
+  if (omitted > 1) lines.splice(stepsPerEnd, omitted, `      and ${plural(omitted, 'other step')}; the option html saves all of them`)
+  return [...lines, '']
+}
+
+/** Splits a log at the start of the clients, from which reports number the steps. */
+function splitLog(log: Execution['log']): Record<'prefix' | 'log', Execution['log']> {
   const from = Math.max(
     0,
     log.findIndex(({ call }) => call !== 'before'),
   )
-  const lines = formatSchedule(log.slice(from))
-  const omitted = lines.length - 2 * stepsPerEnd
-  if (omitted > 1) lines.splice(stepsPerEnd, omitted, `      and ${plural(omitted, 'other step')}; the option html saves all of them`)
-  return [...lines, '']
+  return { prefix: log.slice(0, from), log: log.slice(from) }
 }

@@ -65,7 +65,7 @@ export interface Fact {
 }
 
 /** @hidden */
-export type ReportView = TraceView | HistoryView | TransactionsView | FindingsView | ReplayView | ExplorationView
+export type ReportView = TraceView | HistoryView | TransactionsView | FindingsView | ReplayView | ExplorationView | RaceView
 
 /** A counterexample, or a witness, as a space-time diagram. */
 export interface TraceView {
@@ -238,10 +238,45 @@ export interface DrawnOperation {
   readonly returnTime: number | null
   /** True if the operation belongs to the conflict that proves the violation. */
   readonly isCore: boolean
-  /** The source location, such as `src/stock.ts:12`. */
-  readonly location?: string
   /** The steps at which the operation was called and returned, if the history comes from a trace. */
   readonly steps?: { readonly call: number; readonly return: number | null }
+}
+
+/** The failing runs of a search for races. */
+export interface RaceView {
+  readonly kind: 'race'
+  readonly runs: readonly DrawnRace[]
+  readonly notes: readonly string[]
+}
+
+export interface DrawnRace {
+  /** The name of the finding, or null if it is the only one and the header names it. */
+  readonly name: string | null
+  /** The parts that differ between this schedule and the closest serial order, for each of the two. */
+  readonly difference: readonly { readonly title: string; readonly parts: readonly string[] }[]
+  /** The comparison with every serial order, one line each. */
+  readonly outcomes: readonly string[]
+  /** The lines of the table of calls, in a search of `operations`. */
+  readonly calls: readonly string[]
+  readonly explanation: readonly string[]
+  /** The steps before the clients start, in a search of `operations`. */
+  readonly prefix: readonly DrawnRaceStep[]
+  readonly steps: readonly DrawnRaceStep[]
+  /** The option that repeats the run. */
+  readonly replay: string
+}
+
+export interface DrawnRaceStep {
+  readonly call: string
+  readonly text: string
+  /** `text` without long lists of SQL columns and joins. */
+  readonly brief: string
+  readonly remark: string
+  readonly result: string
+  /** The source location, such as `src/stock.ts:12`, or an empty string. */
+  readonly location: string
+  /** The `other` steps are hidden at first, because the schedule is long. */
+  readonly role: 'cause' | 'context' | 'other'
 }
 
 /** A timeline of transactions and the dependency cycle that an isolation level forbids. */

@@ -1,23 +1,19 @@
-/** Builds the report for a race: its schedule as a timeline, with one lane per call. */
+/** Builds the report for a race from the parts of its message: the cause, the difference in the outcome, and the steps. */
+import { stripVTControlCharacters } from 'node:util'
 import { visible } from '../../core/text/text.ts'
-import { listSteps } from '../../races/format-schedule.ts'
+import { listRemarks, listSteps, selectSteps, shortenSql } from '../../races/format-schedule.ts'
 import type { RaceTimeline } from '../../races/report.ts'
 import type { RaceLogEntry } from '../../races/scheduler/types.ts'
-import type { DrawnOperation, ReportDocument } from './document.ts'
+import type { DrawnRace, DrawnRaceStep, ReportDocument } from './document.ts'
 
-/** @param timelines the failing runs, of which the first opens the page */
+/** The number of steps above which a schedule opens with only its cause and the context. */
+const maxOpenSteps = 30
+
+/** @param timelines the failing runs. There is at least one, and all have the same notes. */
 export function raceReport(timelines: readonly RaceTimeline[]): ReportDocument {
-  const [{ cause, headline, outcomes, notes, schedules, replay }, ...others] = timelines as [RaceTimeline, ...RaceTimeline[]]
-  const sentence = visible(headline.split('\n')[0] as string)
-  const objects = timelines.map((timeline) => ({
-    name: others.length === 0 ? null : visible(timeline.headline),
-    operations: listOperations(timeline.log, timeline.cause?.steps ?? []),
-    order: null,
-    failing: null,
-    possible: [],
-    results: null,
-    gap: null,
-  }))
+  const [{ cause, headline, notes, schedules }] = timelines as [RaceTimeline]
+  const isOnly = timelines.length === 1
+  const sentence = isOnly ? visible(stripVTControlCharacters(headline).split('\n')[0] as string) : `${timelines.length} findings`
   return {
     header: {
       title: 'checkRaces',
@@ -29,57 +25,41 @@ export function raceReport(timelines: readonly RaceTimeline[]): ReportDocument {
         what: 'race',
         bugs: [],
         headline: cause?.sentence ?? sentence,
-        rule: null,
-        about: cause === undefined ? outcomes : [sentence, ...outcomes],
+        rule: cause === undefined ? null : { name: null, text: sentence },
+        about: [],
         step: 0,
-        next: [
-          { what: 'Repeat it with this option', command: `replay: '${replay}'` },
-          ...others.map((other) => ({ what: visible(other.headline), command: `replay: '${other.replay}'` })),
-        ],
+        next: [],
       },
     },
-    views: [
-      {
-        kind: 'history',
-        level: 'race',
-        tone: 'bad',
-        verdict: 'race',
-        happened: null,
-        sentence,
-        objects,
-        notes,
-      },
-    ],
+    views: [{ kind: 'race', runs: timelines.map((timeline) => drawRace(timeline, isOnly)), notes }],
   }
 }
 
-/**
- * Converts a run's log to the operations of a timeline. An operation lasts from its own line of the log until its wait for a lock has ended
- * and its reply has arrived.
- * @param cause the steps to highlight and number
- */
-function listOperations(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[]): DrawnOperation[] {
-  const steps = listSteps(log)
-  const spans: { readonly entry: RaceLogEntry; readonly first: number; last: number | null; result: string | undefined }[] = []
-  for (const [i, entry] of log.entries()) {
-    const { call, text, replyTo, isBlocked } = entry
-    const span = spans.find((one) => (text === 'stops waiting' ? one.entry.call === call && one.last === null : one.entry === replyTo))
-    if (span !== undefined) Object.assign(span, { last: i, result: entry.result ?? span.result })
-    else if (steps.includes(entry)) spans.push({ entry, first: i, last: isBlocked ? null : i, result: entry.result })
+function drawRace({ cause, headline, difference, differing, outcomes, scenario, log, replay }: RaceTimeline, isOnly: boolean): DrawnRace {
+  // A failed assertion has its comparison after the first line, in colour if the test ran in a terminal.
+  const [name = '', ...details] = stripVTControlCharacters(headline).split('\n')
+  return {
+    name: isOnly ? null : visible(name),
+    difference,
+    outcomes,
+    calls: scenario?.calls ?? [],
+    explanation: [...details, ...(scenario?.explanation ?? [])].filter((line) => line !== '').map(visible),
+    prefix: drawSteps(scenario?.prefix ?? [], [], []),
+    steps: drawSteps(log, cause?.steps ?? [], differing),
+    replay: `replay: '${replay}'`,
   }
-  return spans.map(({ entry, entry: { call, text, isBlocked, location }, first, last, result }, id) => ({
-    id,
-    process: call,
-    text: visible(
-      [cause.includes(entry) && `step ${steps.indexOf(entry) + 1}:`, text, isBlocked && '(waits for a lock)', result && `→ ${result}`]
-        .filter(Boolean)
-        .join(' '),
-    ),
-    ...(location !== undefined && { location }),
-    call: 2 * first,
-    return: last === null ? null : 2 * last + 1,
-    callTime: null,
-    returnTime: null,
-    isCore: cause.includes(entry),
+}
+
+function drawSteps(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[], differing: readonly string[]): DrawnRaceStep[] {
+  const steps = listSteps(log)
+  const shown = cause.length > 0 && steps.length > maxOpenSteps ? selectSteps(steps, cause, differing) : new Set(steps)
+  return steps.map((entry, index) => ({
+    call: visible(entry.call),
+    text: visible(entry.text),
+    brief: visible(shortenSql(entry.text)),
+    remark: listRemarks(steps, index).join(' '),
+    result: visible(entry.result ?? ''),
+    location: visible(entry.location ?? ''),
+    role: cause.includes(entry) ? 'cause' : shown.has(entry) ? 'context' : 'other',
   }))
 }

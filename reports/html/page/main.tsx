@@ -14,6 +14,7 @@ import './styles/bars.css'
 import './styles/transactions.css'
 import './styles/explorer.css'
 import './styles/table.css'
+import './styles/race.css'
 
 const data = document.getElementById('data')
 const root = document.getElementById('page')

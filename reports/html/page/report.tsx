@@ -7,6 +7,7 @@ import { FindingsList } from './findings/findings-list.tsx'
 import { Foot, Header } from './header.tsx'
 import { HistoryPage } from './history/history-page.tsx'
 import { usePageLocation } from './page-location.ts'
+import { RacePage } from './race/race-page.tsx'
 import { ReplayTable } from './replay/replay-table.tsx'
 import { TracePage } from './trace/trace-page.tsx'
 import { TransactionsPage } from './transactions/transactions-page.tsx'
@@ -54,6 +55,7 @@ export function Report({ document: { header, views } }: { readonly document: Rep
             {view.kind === 'trace' && <TracePage key={shown} view={view} header={header} />}
             {view.kind === 'history' && <HistoryPage key={view.level} view={view} header={header} onStep={showStep} />}
             {view.kind === 'transactions' && <TransactionsPage key={view.level} view={view} header={header} />}
+            {view.kind === 'race' && <RacePage view={view} />}
             {view.kind === 'findings' && <FindingsList view={view} />}
             {view.kind === 'exploration' && <ExplorationPage view={view} header={header} />}
             {view.kind === 'replay' && <ReplayTable view={view} onStep={showStep} next={header.opening?.next ?? []} />}
@@ -87,6 +89,7 @@ const viewNames: Readonly<Record<ReportView['kind'], string>> = {
   history: 'History',
   transactions: 'Transactions',
   findings: 'Findings',
+  race: 'Race',
   replay: 'Replay',
   exploration: 'Exploration',
 }
