@@ -143,7 +143,9 @@ export function createNarration(c: DynamoSetting, list: readonly Id[]): Narratio
       const versions = read(before.server[from], key)
       const { result } = withAnswer(phase as CollectingPhase, from, versions)
       const isAmbiguous = before.client.some(({ request }, j) => j !== i && request?.phase.is === 'collecting')
-      const reply = `node ${from} replies ${formatVersions(versions) || 'that it has no value'}${isAmbiguous ? ` for client ${i}` : ''}`
+      const owner = replicaSlotsOf(before, c, coordinator, list).find(({ node }) => node === from)?.for ?? null
+      const replica = `node ${from}${owner === null ? '' : `, standing in for node ${owner},`}`
+      const reply = `${replica} replies ${formatVersions(versions) || 'that it has no value'}${isAmbiguous ? ` for client ${i}` : ''}`
       const { request } = after.client[i]
       if (request?.phase.is === 'collecting') return reply
       if (f === 'write')
