@@ -143,7 +143,7 @@ export function trimEnd(line: StyledText): StyledText {
   const last = line.at(-1)
   if (last === undefined) return line
   const text = last.text.trimEnd()
-  if (text === last.text) return line
+  if (text === last.text && text !== '') return line
   return text === '' ? trimEnd(line.slice(0, -1)) : [...line.slice(0, -1), span(text, last.style)]
 }
 

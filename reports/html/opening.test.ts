@@ -35,7 +35,7 @@ describe('the summary of a report', () => {
       what: 'counterexample',
       bugs: ['vote-not-persisted'],
       headline: 'servers 0 and 2 both lead term 1',
-      rule: { name: 'electionSafety', text: 'is violated: at most one server leads in a given term' },
+      rule: { name: 'electionSafety', text: 'requires: at most one server leads in a given term' },
       about: [raft.bugs['vote-not-persisted']?.about],
       step: 7,
       next: [{ command: 'counterpoint check' }],
@@ -44,7 +44,7 @@ describe('the summary of a report', () => {
 
   it("uses the property's name as the headline if it returns no message", () => {
     expect(openingOf(growing('it is 1'))).toMatchObject({ headline: 'it is 1', rule: { name: 'zero', text: 'requires: it stays 0' } })
-    expect(openingOf(growing(false))).toMatchObject({ headline: 'zero is violated', rule: { name: null, text: 'it stays 0' } })
+    expect(openingOf(growing(false))).toMatchObject({ headline: 'zero is violated', rule: { name: null, text: 'it requires: it stays 0' } })
   })
 
   it('names the repeating steps of a lasso', () => {

@@ -95,6 +95,15 @@ describe('a narrated trace', () => {
     })
   })
 
+  test('replaces the names of actions in the table of a replay, and explains the deciding operation of a target', () => {
+    const replayed = findViolation(defineBackups())
+    const rows = ['append(0, 7)', 'RPUSH log 7'].map((text, i) => ({ of: i + 1, text, model: 'ok', real: 'ok', isAllowed: true }))
+    const real = { target: 'store', scenario: 'agree', verdict: 'prevented', reason: 'refused', at: 2, rows, seconds: 0 } as const
+    expect(showReplay({ ...replayed, trace: { ...replayed.trace, real } })).toMatch(
+      /1 {2}server 0 appends 7: 0 to 1 +ok +ok\n +2 {2}RPUSH log 7 .*\n\nstep 2 in the model: server 1 stores 7 from server 0\n✓ prevented/,
+    )
+  })
+
   test('escapes control characters and markup', () => {
     const text = '<b>\u001b[2J\nend'
     const replayed = findViolation(
@@ -181,6 +190,6 @@ describe('narrate', () => {
 
 test("a step shows the file and line of its action in a user's model, but not in a bundled one", async () => {
   const { default: editableRaft } = await import(`${import.meta.dirname}/../../examples/protocols/raft-model.ts`)
-  expect(showReplay(findViolation(editableRaft, ['elected-by-half']))).toMatch(/ raft-model\.ts:\d+$/m)
+  expect(showReplay(findViolation(editableRaft, ['elected-by-half']))).toMatch(/ \[raft-model\.ts:\d+\]$/m)
   expect(showReplay(findViolation(raft, ['vote-not-persisted']))).not.toContain('.ts:')
 })

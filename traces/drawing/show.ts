@@ -79,7 +79,7 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
     ...(isEmpty || !states ? [] : layOutState(endLabel(drawn), final, width)),
     ...('simulation' in replayed ? renderAlias(replayed, width) : []),
   ]
-  lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(timeline.parties)), width, 1))
+  lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(timeline.parties)), width, 2))
   const seen = Object.entries(symbols).filter(([symbol]) => rows.some((row) => row.some(({ text }) => text.includes(symbol))))
   const hasAbbreviations = rows.length > 0 && seen.length > 0 && timeline.nodes.length > 0 && !drawn.spellsOutLanes
   const legend = [...(hasAbbreviations ? timeline.parties.legend() : []), ...seen]
