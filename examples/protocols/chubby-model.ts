@@ -35,6 +35,14 @@ function canUseLock(client: Client | undefined): boolean {
   return client?.phase === 'holding' && client.lease > 0
 }
 
+function nameMessage(message: Message): string {
+  return `"${message.kind}"${'generation' in message ? ` with sequencer ${message.generation}` : ''}`
+}
+
+function formatLock({ holder, delay }: { holder: number | null; delay: number }): string {
+  return holder !== null ? `held by client ${holder}` : delay > 0 ? `free in ${delay} tick(s)` : 'free'
+}
+
 export default defineModel({
   name: 'my-chubby',
   about: 'Clients with leased sessions take turns holding a lock that protects a resource',
@@ -74,10 +82,16 @@ export default defineModel({
     net: network<Message>({
       nodes: c.clients + 2,
       initial: ids(c.clients).map((from) => ({ from, to: c.clients, message: { kind: 'acquire' } })),
+      narrate: nameMessage,
     }),
   }),
   // Nodes of the network are numbered in this order.
   roles: (c) => ({ client: c.clients, master: null, resource: null }),
+  // `display` and `narrate` only affect how traces are shown. --verbose shows the raw state.
+  display: (s) => ({
+    client: s.clients.map(({ phase, lease }, i) => ({ phase, 'ticks left': lease, 'at master': s.sessions[i] ?? 'ended' })),
+    master: { lock: formatLock(s.lock) },
+  }),
 
   actions: (on, c, bug) => {
     const each = ids(c.clients)
@@ -95,6 +109,8 @@ export default defineModel({
           s.sessions = s.sessions.map((left) => (left === null ? null : Math.max(0, left - 1)))
           s.lock.delay = Math.max(0, s.lock.delay - 1)
         },
+        narrate: (_, s) =>
+          `a tick passes; the leases have [${s.clients.map(({ lease }) => lease)}] left, [${s.sessions.map((left) => left ?? '-')}] at the master`,
       }),
       keepAlive: on.action({
         each,
@@ -104,6 +120,7 @@ export default defineModel({
           client.keepAliveAge = 0
           s.net.send(i, master, { kind: 'keepAlive' })
         },
+        narrate: (_, __, i) => `client ${i} sends a KeepAlive`,
       }),
       write: on.action({
         each,
@@ -113,6 +130,7 @@ export default defineModel({
           client.writeAge = 0
           s.net.send(i, resource, { kind: 'write', generation: client.generation })
         },
+        narrate: (s, _, i) => `client ${i} sends a write with sequencer ${s.clients[i]?.generation}`,
       }),
       // A holder waits for its write to finish first, so a release needs no lock-delay.
       release: on.action({
@@ -122,6 +140,7 @@ export default defineModel({
           s.clients[i] = { ...createClient(0), phase: 'done' }
           s.net.send(i, master, { kind: 'release' })
         },
+        narrate: (_, __, i) => `client ${i} releases the lock`,
       }),
       masterReceives: on.receive('net', {
         // A request for the lock waits until the lock is available.
@@ -138,6 +157,10 @@ export default defineModel({
             s.net.send(master, from, { kind: 'acquired', generation: s.lock.generation })
           } else if (kind === 'release') s.lock.holder = null
         },
+        narrate: (_, s, __, { kind }, from) => {
+          const outcome = kind === 'keepAlive' ? `its lease has ${s.sessions[from]} tick(s) left` : `the lock is now ${formatLock(s.lock)}`
+          return `master gets "${kind}" from client ${from}; ${s.sessions[from] === null ? 'its session has ended' : outcome}`
+        },
       }),
       clientReceives: on.receive('net', {
         when: (_, to) => to < master,
@@ -152,6 +175,7 @@ export default defineModel({
             client.keepAliveAge = null
           }
         },
+        narrate: (_, s, i, message) => `client ${i} gets ${nameMessage(message)}, and counts on ${s.clients[i]?.lease} more tick(s)`,
       }),
       resourceReceives: on.receive('net', {
         when: (_, to) => to === resource,
@@ -162,6 +186,8 @@ export default defineModel({
           const client = s.clients[from] as Client
           client.writeAge = null
         },
+        narrate: (_, s, __, message) =>
+          `resource ${'generation' in message && message.generation === s.lastWrite ? 'accepts' : 'rejects'} ${nameMessage(message)}`,
       }),
       endSession: on.action({
         each,
@@ -171,16 +197,22 @@ export default defineModel({
           s.sessions[i] = null
           if (s.lock.holder === i) s.lock = { ...s.lock, holder: null, delay: bug('no-lock-delay') ? 0 : c.lockDelay }
         },
+        narrate: (_, s, i) => `master ends the session of client ${i}; the lock is ${formatLock(s.lock)}`,
       }),
     }
   },
 
   properties: (on, c) => ({
     exclusive: on.always('at most one client relies on the lock', (s) => s.clients.filter(canUseLock).length <= 1),
-    conservative: on.always('a client relies on the lock only while the master agrees', (s) =>
-      s.clients.every((client, i) => !canUseLock(client) || s.lock.holder === i),
+    conservative: on.always('a client relies on the lock only while the master agrees', (s) => {
+      const mistaken = s.clients.findIndex((client, i) => canUseLock(client) && s.lock.holder !== i)
+      return mistaken === -1 || `client ${mistaken} relies on the lock, which is ${formatLock(s.lock)}`
+    }),
+    ordered: on.step(
+      'the resource never serves an earlier holder after a later one',
+      'lastWrite',
+      (before, after) => before <= after || `sequencer ${after} was accepted after sequencer ${before}`,
     ),
-    ordered: on.step('the resource never serves an earlier holder after a later one', 'lastWrite', (before, after) => before <= after),
     // `ordered` tells holders apart by their sequencers, so it depends on this.
     sequencersGrow: on.step('each holder gets a larger sequencer than all earlier ones', 'lock', (before, after) =>
       after.holder === null || after.holder === before.holder

@@ -29,6 +29,16 @@ function createServer(role: Server['role'], epoch: number, log: number[], server
   return { role, epoch, log, committed: role === 'primary' ? log.length : 0, confirmed: ids(servers).map(() => 0) }
 }
 
+function readValue({ role, log, committed }: Server): number | null {
+  // The primary hides uncommitted writes, because a failover could still undo them.
+  const visible = role === 'primary' ? committed : log.length
+  return log[visible - 1] ?? null
+}
+
+function nameMessage(message: Message): string {
+  return `${message.kind === 'entry' ? `write ${message.value}` : `an ack of log length ${message.length}`} in epoch ${message.epoch}`
+}
+
 export default defineModel({
   name: 'my-replication',
   about: 'A primary streams writes to its replicas, and one of them takes over',
@@ -62,13 +72,15 @@ export default defineModel({
   state: (c) => ({
     servers: ids(c.servers).map((i) => createServer(i === 0 ? 'primary' : 'replica', 0, [], c.servers)),
     primary: 0, // the monitor's choice, which servers and clients may not know yet
-    net: network<Message>({ nodes: c.servers, order: 'fifo' }), // like TCP: in order, after any delay
+    net: network<Message>({ nodes: c.servers, order: 'fifo', narrate: nameMessage }), // like TCP: in order, after any delay
     written: 0,
     // The remaining fields record what clients have observed, for the properties.
     acknowledged: [] as number[],
     history: monitor(history(register)),
   }),
   roles: (c) => ({ server: c.servers }),
+  // `display` and `narrate` only affect how traces are shown. --verbose shows the raw state.
+  display: (s) => ({ server: s.servers.map(({ role, epoch, log, committed }) => ({ role, epoch, log, committed: committed || null })) }),
 
   actions: (on, c, bug) => {
     const each = ids(c.servers)
@@ -86,6 +98,7 @@ export default defineModel({
           const connected = each.filter((j) => j !== i && s.servers[j]?.epoch === epoch)
           for (const j of connected) s.net.send(i, j, { kind: 'entry', epoch, value })
         },
+        narrate: (_, s, i) => `server ${i} accepts write ${s.written} in epoch ${s.servers[i]?.epoch}`,
       }),
       receive: on.receive('net', {
         then: (s, i, message, from) => {
@@ -98,6 +111,8 @@ export default defineModel({
             s.net.send(i, from, { kind: 'ack', epoch, length: log.length })
           }
         },
+        narrate: (old, s, i, message) =>
+          `server ${i} ${JSON.stringify(old.servers[i]) === JSON.stringify(s.servers[i]) ? 'ignores' : 'records'} ${nameMessage(message)}`,
       }),
       commit: on.action({
         each,
@@ -111,17 +126,19 @@ export default defineModel({
           s.acknowledged.push(value)
           s.history.ok(value)
         },
+        narrate: (_, s, i) => {
+          const { committed, confirmed } = s.servers[i] as Server
+          return `server ${i} acknowledges write ${s.acknowledged.at(-1)} after ${confirmed.filter((n) => n >= committed).length} ack(s)`
+        },
       }),
       read: on.action({
         each,
         when: (s, i) => s.servers[i]?.role === 'primary' || (s.servers[i]?.role === 'replica' && c.reads === 'any-replica'),
         then: (s, i) => {
-          const { role, log, committed } = s.servers[i] as Server
-          // The primary hides uncommitted writes, because a failover could still undo them.
-          const visible = role === 'primary' ? committed : log.length
           s.history.invoke(0, 'read')
-          s.history.ok(0, log[visible - 1] ?? null)
+          s.history.ok(0, readValue(s.servers[i] as Server))
         },
+        narrate: (s, _, i) => `server ${i}, a ${s.servers[i]?.role}, answers a read with ${readValue(s.servers[i] as Server)}`,
       }),
       // A slow primary looks like a dead one, so a failover may happen at any time.
       promote: on.action({
@@ -140,6 +157,8 @@ export default defineModel({
           s.servers[i] = createServer('primary', old.epoch + 1, log, c.servers)
           s.primary = i
         },
+        narrate: (old, s, i) =>
+          `server ${i} is promoted with log [${s.servers[i]?.log}]; server ${old.primary} is ${s.servers[old.primary]?.role === 'primary' ? 'not ' : ''}stopped`,
       }),
       // A server connects to the new primary, discards the entries that the primary lacks (as pg_rewind does), and catches up.
       follow: on.action({
@@ -153,6 +172,7 @@ export default defineModel({
           s.servers[i] = createServer('replica', primary.epoch, kept, c.servers)
           for (const value of primary.log.slice(common.length)) s.net.send(s.primary, i, { kind: 'entry', epoch: primary.epoch, value })
         },
+        narrate: (old, s, i) => `server ${i} follows server ${s.primary}, keeping [${s.servers[i]?.log}] of log [${old.servers[i]?.log}]`,
       }),
     }
   },
@@ -166,7 +186,8 @@ export default defineModel({
     convergence: on.always('once all messages are delivered, the primary and its replicas have the same log', (s) => {
       if (s.net.size > 0) return true
       const connected = s.servers.filter(({ epoch }) => epoch === s.servers[s.primary]?.epoch)
-      return new Set(connected.map(({ log }) => log.join())).size === 1
+      const logs = new Set(connected.map(({ log }) => `[${log}]`))
+      return logs.size === 1 || `the logs ${[...logs].join(' and ')} differ`
     }),
     // Witnesses show that the search reaches the interesting cases. Print one with --witness writeDiscarded.
     failedOver: on.sometimes('all writes are acknowledged, and all servers have them after a failover', (s) =>

@@ -31,6 +31,10 @@ function createTransaction() {
   }
 }
 
+function formatVersions(versions: readonly Version[]): string {
+  return versions.map(({ key, value }) => `${key}=${value}`).join(', ')
+}
+
 export default defineModel({
   name: 'my-transactions',
   about: 'Transactions read and write keys under two-phase locking or snapshot isolation',
@@ -86,6 +90,15 @@ export default defineModel({
     }
   },
   roles: (c) => ({ transaction: c.transactions }),
+  // `display` and `narrate` only affect how traces are shown. --verbose shows the raw state.
+  display: (s, c) => ({
+    transaction: s.transactions.map(({ status, executed, pending }) => ({
+      status,
+      [c.control === 'two-phase-locking' ? 'locks' : 'executed']: executed.map(({ kind, key }) => `${kind} ${key}`),
+      'waits to': pending && `${pending.kind} ${pending.key}`,
+    })),
+    database: { versions: formatVersions(s.versions) },
+  }),
 
   actions: (on, c, bug) => {
     const each = ids(c.transactions)
@@ -111,6 +124,13 @@ export default defineModel({
       return awaited.has(t)
     }
 
+    function readValue(s: { versions: readonly Version[] }, transaction: Transaction, key: string): string | null {
+      const visible = usesLocks ? s.versions : s.versions.slice(0, transaction.snapshot)
+      const own = bug('own-rewrite-unseen') ? transaction.writes.slice(0, 1) : transaction.writes
+      const newest = [...visible, ...own].reverse().find((version) => version.key === key)
+      return newest?.value ?? null
+    }
+
     return {
       begin: on.action({
         each,
@@ -120,6 +140,8 @@ export default defineModel({
           s.transactions[t] = { ...createTransaction(), status: 'running', snapshot: usesLocks ? 0 : s.versions.length }
           s.history.begin(t)
         },
+        narrate: (_, s, t) =>
+          `transaction ${t} begins${usesLocks ? '' : ` with snapshot {${formatVersions(s.versions.slice(0, s.transactions[t]?.snapshot))}}`}`,
       }),
       // To check your own workload, return the next operation of transaction t from `over`.
       execute: on.action({
@@ -143,11 +165,15 @@ export default defineModel({
             transaction.writes.push({ key, value })
             s.history.write(t, key, value)
           } else {
-            const visible = usesLocks ? s.versions : s.versions.slice(0, transaction.snapshot)
-            const own = bug('own-rewrite-unseen') ? transaction.writes.slice(0, 1) : transaction.writes
-            const newest = [...visible, ...own].reverse().find((version) => version.key === key)
-            s.history.read(t, key, newest?.value ?? null)
+            s.history.read(t, key, readValue(s, transaction, key))
           }
+        },
+        narrate: (_, s, t, { kind, key }) => {
+          const transaction = s.transactions[t] as Transaction
+          const value = kind === 'read' ? readValue(s, transaction, key) : transaction.writes.at(-1)?.value
+          const holder = s.transactions.findIndex(({ executed }, other) => other !== t && executed.some((lock) => lock.key === key))
+          const lock = usesLocks && holder >= 0 ? `, locked by transaction ${holder}` : ''
+          return `transaction ${t} ${transaction.pending ? `waits to ${kind} ${key}` : `${kind}s ${key}=${value}`}${lock}`
         },
       }),
       commit: on.action({
@@ -166,6 +192,10 @@ export default defineModel({
           // The second phase of 2PL: all locks are released at once, and none is acquired afterwards.
           s.transactions[t] = { ...createTransaction(), status: hasConflict ? 'aborted' : 'committed' }
         },
+        narrate: (old, s, t) => {
+          const unseen = usesLocks ? '' : formatVersions(old.versions.slice(old.transactions[t]?.snapshot))
+          return `transaction ${t} is ${s.transactions[t]?.status}${unseen && `; its snapshot lacks ${unseen}`}`
+        },
       }),
       // Any transaction on the cycle may be the victim. Its client would have to retry it.
       breakDeadlock: on.action({
@@ -175,12 +205,13 @@ export default defineModel({
           s.transactions[t] = { ...createTransaction(), status: 'aborted' }
           s.history.abort(t)
         },
+        narrate: (_, __, t) => `transaction ${t} is aborted to break a deadlock`,
       }),
     }
   },
 
   properties: (on, c) => ({
-    isolated: on.always('the history satisfies the isolation level', (s) => s.history.isolated),
+    isolated: on.always('clients see no anomaly that the isolation level forbids', (s) => s.history.isolated),
     someoneCommits: on.always('conflicts never abort every transaction', (s) => s.transactions.some(({ status }) => status !== 'aborted')),
     // Witnesses show that the search reaches the interesting cases. Print one with --witness conflict.
     allWritesCommit: on.sometimes('every transaction commits its writes', (s) => s.versions.length === c.transactions * c.operations),

@@ -16,42 +16,16 @@ import { register } from '../../properties/specs/register.ts'
 import { deprecatedConstantsOf } from '../deprecated.ts'
 import type { Content } from '../parts/clients.ts'
 import { type ModelClocks, runAhead, tick } from '../parts/clocks.ts'
+import { linearizability } from '../parts/wording.ts'
 import * as about from './about.ts'
 import { cacheBugs } from './bugs.ts'
+import type { Client, Message, Writer } from './cache-state.ts'
 import { cacheInstances } from './instances.ts'
+import * as narration from './narration/cache.ts'
+import { narrateDie, narrateElect, narrateEndSession, narrateFail, narrateTick } from './narration/sessions.ts'
 import * as sessions from './sessions.ts'
-import { isInJeopardy, isOver, isQuiet, isReady, isSafe, type SessionMessage, sessionRules } from './sessions.ts'
+import { isInJeopardy, isOver, isQuiet, isReady, isSafe, sessionRules } from './sessions.ts'
 import { cacheTables } from './tables.ts'
-
-interface Client extends sessions.ClientView {
-  cached: { readonly value: Content } | null
-  /** Number of reads remaining. */
-  reads: number
-  isWaiting: boolean
-  /** Whether the reply to the pending read may be cached. An invalidation that arrives first clears the flag. */
-  mayKeep: boolean
-  /** `told` is the newest value announced by an event. `floor` is the value of `told` when the pending read began. */
-  told: number
-  floor: number
-  /** Whether a read has returned a value older than its `floor`. */
-  isMisled: boolean
-}
-
-interface Writer {
-  /** Number of writes started. The nth write stores the value n. */
-  writes: number
-  isWaiting: boolean
-}
-
-type Message =
-  | SessionMessage
-  | { kind: 'read'; epoch: number }
-  | { kind: 'content'; value: Content; isCachable: boolean }
-  | { kind: 'refused'; epoch: number }
-  | { kind: 'write'; value: number }
-  | { kind: 'written' }
-  /** The "file contents modified" event (section 2.5). */
-  | { kind: 'modified'; value: number }
 
 /** Clients with leased sessions cache a file, and writes wait until no client has the old content cached. */
 export const chubbyCache: Model = defineModel({
@@ -101,13 +75,14 @@ export const chubbyCache: Model = defineModel({
       client: cells<Client>(c.clients, { ...sessions.newClient(c), ...client }),
       writer: cell<Writer>({ writes: 0, isWaiting: false }),
       /** Nodes in order: the clients, the master, the writer. */
-      net: network<Message>({ nodes: c.clients + 2 }),
+      net: network<Message>({ nodes: c.clients + 2, narrate: narration.nameMessage }),
       deaths: cell(c.deaths),
       failovers: cell(c.failovers),
       ops: monitor(history(register)),
     }
   },
   roles: (c) => ({ client: c.clients, master: null, writer: null }),
+  display: narration.displayCaches,
   actions: (on, c, bug) => {
     const clients = ids(c.clients)
     const master = id(c.clients)
@@ -171,8 +146,8 @@ export const chubbyCache: Model = defineModel({
     }
 
     return {
-      tick: on.action(tick(clocks)),
-      runAhead: on.action(runAhead(clocks)),
+      tick: on.action({ ...tick(clocks), narrate: (before, after) => narrateTick(before, after, c) }),
+      runAhead: on.action({ ...runAhead(clocks), narrate: (before, after, i) => narrateTick(before, after, c, i) }),
       /** Enabled iff the client is idle, has reads left and holds a valid lease. A cache hit completes in the same step. */
       read: on.action({
         each: clients,
@@ -188,6 +163,7 @@ export const chubbyCache: Model = defineModel({
             s.net.send(i, master, { kind: 'read', epoch: client.epoch })
           }
         },
+        narrate: narration.narrateRead,
       }),
       /** Enabled iff the writer is not waiting and has writes left. */
       write: on.action({
@@ -199,6 +175,7 @@ export const chubbyCache: Model = defineModel({
           s.ops.invoke(writer, 'write', s.writer.writes)
           s.net.send(writer, master, { kind: 'write', value: s.writer.writes })
         },
+        narrate: (_, after) => `writer asks the master to write value ${after.writer.writes}`,
       }),
       /** Enabled iff a write is waiting and some caching client has no invalidation pending. The master invalidates all such clients. */
       invalidate: on.action({
@@ -209,6 +186,7 @@ export const chubbyCache: Model = defineModel({
           for (const i of clients) if (s.mayCache[i] && !hasPendingInvalidation(s, i)) rules.addEvent(s, i)
           if (bug('event-before-write')) announce(s, s.writer.writes)
         },
+        narrate: narration.narrateInvalidate,
       }),
       /** Enabled iff a message is in flight and its recipient can process it now. */
       receive: on.receive('net', {
@@ -257,31 +235,34 @@ export const chubbyCache: Model = defineModel({
             })
             .exhaustive()
         },
+        narrate: (before, after, to, message, from) => narration.narrateReceive(before, after, to, message, from, c),
       }),
       /** A client whose session has ended no longer counts as caching the file. */
-      endSession: on.action(
-        rules.endSession((s, i) => {
+      endSession: on.action({
+        ...rules.endSession((s, i) => {
           s.mayCache[i] = false
         }),
-      ),
-      fail: on.action(
-        rules.fail((s) => {
+        narrate: narrateEndSession,
+      }),
+      fail: on.action({
+        ...rules.fail((s) => {
           for (const i of clients) s.mayCache[i] = false
         }),
-      ),
-      elect: on.action(rules.elect()),
-      die: on.action(rules.die),
+        narrate: (before) => `${narrateFail(before)}; its record of the caches is lost`,
+      }),
+      elect: on.action({ ...rules.elect(), narrate: narrateElect }),
+      die: on.action({ ...rules.die, narrate: narrateDie }),
     }
   },
   properties: (on, c) => ({
-    linearizable: on.always('reads and writes of the file are linearizable', (s) => s.ops.linearizable),
+    linearizable: on.always(linearizability, (s) => s.ops.linearizable),
     cached: on.sometimes('a client has the content of the last write cached', (s) =>
       s.client.some(({ cached }) => cached !== null && cached.value === c.writes),
     ),
     ...(c.events && {
       eventsAfter: on.always(
         'a client that was notified of a write reads that value or a newer one',
-        (s) => !s.client.some(({ isMisled }) => isMisled),
+        (s) => !s.client.some(({ isMisled }) => isMisled) || 'a client was notified of a write, and then read an older value',
       ),
     }),
     ...(c.failovers > 0 && {

@@ -20,29 +20,15 @@ import { register } from '../../properties/specs/register.ts'
 import { deprecatedConstantsOf } from '../deprecated.ts'
 import { type Client, type Content, idle, next, type RegisterOperation, requests } from '../parts/clients.ts'
 import { type ModelClocks, runAhead, safeLeaseTicks, tick } from '../parts/clocks.ts'
-import { type CrashableNode, crash, restart } from '../parts/failures.ts'
+import { crash, restart } from '../parts/failures.ts'
 import { others } from '../parts/links.ts'
+import { linearizability } from '../parts/wording.ts'
 import { sessionConstants } from './about.ts'
 import { cellBugs } from './bugs.ts'
+import { isMaster, type Message, type Replica } from './cell-state.ts'
 import { cellInstances } from './instances.ts'
+import * as narration from './narration/cell.ts'
 import { cellTables } from './tables.ts'
-
-interface Replica extends CrashableNode {
-  /** The candidate that has this replica's vote, and the local ticks remaining. `to` is null while it abstains after a restart. */
-  promise: { readonly to: Id | null; left: number } | null
-  /** Local ticks for which this replica may still rely on each replica's vote, including its own. */
-  promised: number[]
-  /** Age in local ticks of the outstanding vote request to each replica, or null if there is none. */
-  asked: (number | null)[]
-  /** The local copy of the database. Used only if there are client operations. */
-  content: Content
-  /** Whether the replica was elected and has not voted for another since. Used only if there are client operations. */
-  leads: boolean
-  /** Number of restarts. Identifies stale replies to requests sent before a crash. */
-  restarts: number
-}
-
-type Message = { kind: 'ask'; restarts: number } | { kind: 'promise'; restarts: number }
 
 /** Replicas elect a master: a majority promises not to elect another one during the master lease. */
 export const chubbyCell: Model = defineModel({
@@ -105,7 +91,7 @@ export const chubbyCell: Model = defineModel({
       /** Ticks until each clock may run ahead again. */
       steady: cells(c.replicas, 0),
       server: cells<Replica>(c.replicas, { isUp: true, restarts: 0, content: null, ...initialElectionState(c.replicas) }),
-      net: network<Message>({ nodes: c.replicas }),
+      net: network<Message>({ nodes: c.replicas, narrate: narration.nameMessage }),
       crashes: cell(c.crashes),
       /** The database content that the replicas have agreed on. */
       database: cell<Content>(null),
@@ -117,6 +103,7 @@ export const chubbyCell: Model = defineModel({
   },
   roles: (c) => ({ replica: c.replicas, ...(c.operations > 0 && { client: 2 }) }),
   calls: (before, after, { process }) => requests(before.client, after.client, () => ['replica', process ?? 0]),
+  display: narration.displayCell,
   actions: (on, c, bug) => {
     type Receive = Parameters<typeof on.receive<'net'>>[1]
     type Draft = Parameters<Receive['then']>[0]
@@ -163,8 +150,8 @@ export const chubbyCell: Model = defineModel({
       (isMaster(replica) || (bug('lease-not-checked') && replica.isUp && replica.leads)) && (f === 'read' || replica.content === database)
 
     return {
-      tick: on.action(tick(clocks)),
-      runAhead: on.action(runAhead(clocks)),
+      tick: on.action({ ...tick(clocks), narrate: (before, after) => narration.narrateTick(before, after) }),
+      runAhead: on.action({ ...runAhead(clocks), narrate: narration.narrateTick }),
       /**
        * Enabled iff the replica has not promised its vote to another. It votes for itself and requests a vote from every peer with no
        * request outstanding. This both starts an election and renews a master lease.
@@ -186,6 +173,7 @@ export const chubbyCell: Model = defineModel({
               s.net.send(i, j, { kind: 'ask', restarts: replica.restarts })
             }
           }),
+        narrate: narration.narrateCampaign,
       }),
       /** Enabled iff a message is in flight to a live replica and does not request a vote that is promised to another candidate. */
       receive: on.receive('net', {
@@ -208,6 +196,7 @@ export const chubbyCell: Model = defineModel({
               })
               .exhaustive()
           }),
+        narrate: narration.narrateReceive,
       }),
       ...(c.operations > 0 && {
         /** Enabled iff the client has an operation left and the replica is the master. A write also needs an up-to-date local copy. */
@@ -231,17 +220,22 @@ export const chubbyCell: Model = defineModel({
               s.ops.ok(client, answer)
             }
           },
+          narrate: (_, after, connection, operation) => narration.narrateRequest(after, connection, operation),
         }),
       }),
       /** Enabled iff the replica is up and the crash budget is not used up. The replica loses its election state. */
-      crash: on.action(crash({ server: c.replicas }, (replica: Replica) => Object.assign(replica, initialElectionState(c.replicas)))),
+      crash: on.action({
+        ...crash({ server: c.replicas }, (replica: Replica) => Object.assign(replica, initialElectionState(c.replicas))),
+        narrate: narration.narrateCrash,
+      }),
       /** Enabled iff the replica is down. It abstains until any promise made before the crash has expired. */
-      restart: on.action(
-        restart({ server: c.replicas }, (replica: Replica) => {
+      restart: on.action({
+        ...restart({ server: c.replicas }, (replica: Replica) => {
           replica.restarts += 1
           if (!bug('promise-forgotten')) replica.promise = { to: null, left: c.lease }
         }),
-      ),
+        narrate: narration.narrateRestart,
+      }),
     }
   },
   properties: (on, c) => ({
@@ -249,8 +243,7 @@ export const chubbyCell: Model = defineModel({
       const all = masters(s.server)
       return all.length <= 1 || `replicas ${all.join(' and ')} are masters at the same time`
     }),
-    ...(c.operations > 0 &&
-      c.check === 'linearizability' && { linearizable: on.always('the database is linearizable', (s) => s.ops.linearizable) }),
+    ...(c.operations > 0 && c.check === 'linearizability' && { linearizable: on.always(linearizability, (s) => s.ops.linearizable) }),
     ...(c.operations > 0 &&
       c.check === 'sessions' && {
         readYourWrites: on.always('a client reads its own last write, or a newer one', (s) => s.sessions.readYourWrites),
@@ -303,11 +296,6 @@ function canVoteFor({ promise }: Replica, candidate: Id): boolean {
 /** Returns the replicas that hold unexpired promises from a majority. */
 function masters(server: FamilyView<Replica>): Id[] {
   return ids(server.length).filter((i) => isMaster(server[i]))
-}
-
-/** Returns whether a live replica holds the master lease: by its own clock, it has unexpired votes from a majority. */
-function isMaster({ isUp, promised }: Replica): boolean {
-  return isUp && 2 * promised.filter((left) => left > 0).length > promised.length
 }
 
 /** Returns a client's alternating reads and writes. Client 0 starts with a write. All written values are distinct. */

@@ -36,47 +36,13 @@ import * as about from './about.ts'
 import { bugs } from './bugs.ts'
 import { describeDesign } from './design.ts'
 import { instances } from './instances.ts'
+import { type Client, type Grant, holdsLock, type Lock, type Message, type Request, toGrant } from './lock-state.ts'
+import * as narration from './narration/locks.ts'
+import { narrateDie, narrateElect } from './narration/sessions.ts'
 import { questions } from './questions.ts'
 import * as sessions from './sessions.ts'
-import { isInJeopardy, isOver, isQuiet, isReady, isSafe, type SessionMessage, sessionRules } from './sessions.ts'
+import { isInJeopardy, isOver, isQuiet, isReady, isSafe, sessionRules } from './sessions.ts'
 import { tables } from './tables.ts'
-
-/** A client's progress. In `holding` and `acted` it believes that it holds the lock, and may rely on that while its lease is valid. */
-type LockClientPhase = 'idle' | 'asking' | 'holding' | 'acted' | 'done'
-
-interface Client extends sessions.ClientView {
-  place: LockClientPhase
-  /** The client's sequencer: the generation number of the lock that it holds. */
-  generation: number
-}
-
-/** The lock's record in the database. */
-interface Lock {
-  holder: Id | null
-  /** Number of times the lock has been acquired. */
-  generation: number
-  /** Remaining lock-delay, in ticks of the master's clock. */
-  delay: number
-  /** Number of the latest grants that the replica lacks. It is absent if there are none, as always with `lockStorage=consensus`. */
-  unreplicated?: number
-}
-
-/** Identifies a holder of the lock. */
-interface Grant {
-  /** The holder's sequencer. */
-  readonly generation: number
-  /** The epoch that the holder knew when it acted. It is recorded only if sequencers can repeat, and only `ordered` reads it. */
-  readonly epoch?: number
-}
-
-/** A request to the resource, with its sequencer. */
-interface Request extends Grant {
-  /** Ticks until the request must arrive, if `latency` is bounded. */
-  left: number
-}
-
-type LockRequest = { kind: 'acquire' | 'release'; epoch: number }
-type Message = SessionMessage | LockRequest | { kind: 'acquired'; generation: number } | { kind: 'refused'; ask: LockRequest }
 
 /** Clients with leased sessions take turns holding a lock and using the resource that it protects, while masters fail over. */
 export const chubby: Model = defineModel({
@@ -161,7 +127,7 @@ export const chubby: Model = defineModel({
         ...sessions.newClient(c),
         ...(c.isHeld && i === 0 ? { place: 'holding', generation: 1 } : { place: 'idle', generation: 0 }),
       })),
-      net: network<Message>({ nodes: c.clients + 1 }),
+      net: network<Message>({ nodes: c.clients + 1, narrate: narration.nameMessage }),
       /** Each client's request in flight to the resource. */
       request: cells<Request | null>(c.clients, null),
       /** The sequencer of the last request that the resource served, or its whole grant if sequencers can repeat. */
@@ -178,9 +144,10 @@ export const chubby: Model = defineModel({
   /** Requests to the resource bypass `net`, so their sending and arrival are reported here. */
   calls: (before, after, { action, args: [client] }) => {
     const route = { from: ['client', client as Id], to: ['resource', 0] } as const
-    if (action === 'act') return [{ ...route, is: 'sent', message: { generation: after.request[client as Id]?.generation ?? 0 } }]
-    return action === 'arrive' ? [{ ...route, is: 'arrived', message: { generation: before.request[client as Id]?.generation ?? 0 } }] : []
+    if (action === 'act') return [{ ...route, is: 'sent', message: `sequencer ${after.request[client as Id]?.generation}` }]
+    return action === 'arrive' ? [{ ...route, is: 'arrived', message: `sequencer ${before.request[client as Id]?.generation}` }] : []
   },
+  display: narration.displayLocks,
   actions: (on, c, bug) => {
     const master = id(c.clients)
     const clients = ids(c.clients)
@@ -234,8 +201,8 @@ export const chubby: Model = defineModel({
     }
 
     return {
-      tick: on.action(tick(clocks)),
-      runAhead: on.action(runAhead(clocks)),
+      tick: on.action({ ...tick(clocks), narrate: (before, after) => narration.narrateTick(before, after, c) }),
+      runAhead: on.action({ ...runAhead(clocks), narrate: (before, after, i) => narration.narrateTick(before, after, c, i) }),
       /** Enabled iff the client has not requested the lock yet and its lease is valid. */
       ask: on.action({
         each: clients,
@@ -245,6 +212,7 @@ export const chubby: Model = defineModel({
           s.client[i].place = 'asking'
           s.net.send(i, master, { kind: 'acquire', epoch: s.client[i].epoch })
         },
+        narrate: (_, __, i) => `client ${i} asks for the lock`,
       }),
       /**
        * Enabled iff the client holds the lock under a valid lease and has not acted yet. It sends the resource a request with its
@@ -258,6 +226,7 @@ export const chubby: Model = defineModel({
           const { generation, epoch } = s.client[i]
           s.request[i] = { generation, left: c.latency, ...(canRepeatSequencers && { epoch }) }
         },
+        narrate: (s, _, i) => `client ${i} sends the resource a request with sequencer ${s.client[i].generation}`,
       }),
       /** Enabled iff a request is in flight. A resource that checks sequencers rejects a stale one (section 2.4). */
       arrive: on.action({
@@ -272,6 +241,7 @@ export const chubby: Model = defineModel({
             s.resource = epoch === undefined ? generation : { generation, epoch }
           s.request[i] = null
         },
+        narrate: narration.narrateArrive,
       }),
       /** Enabled iff the client holds the lock under a valid lease and has no request in flight. */
       release: on.action({
@@ -282,6 +252,7 @@ export const chubby: Model = defineModel({
           s.client[i].generation = 0
           s.net.send(i, master, { kind: 'release', epoch: s.client[i].epoch })
         },
+        narrate: (_, __, i) => `client ${i} releases the lock`,
       }),
       /** Enabled iff a message is in flight and its recipient can process it now. */
       receive: on.receive('net', {
@@ -315,15 +286,17 @@ export const chubby: Model = defineModel({
             })
             .exhaustive()
         },
+        narrate: (before, after, to, message, from) => narration.narrateReceive(before, after, to, message, from, c),
       }),
       /** Ends a session. If the session holds the lock, the lock is freed and the lock-delay begins. */
-      endSession: on.action(
-        rules.endSession((s, i) => {
+      endSession: on.action({
+        ...rules.endSession((s, i) => {
           if (s.lock.holder !== i) return
           s.lock.holder = null
           s.lock.delay = bug('no-lock-delay') ? 0 : c.lockDelay
         }),
-      ),
+        narrate: (before, after, i) => narration.narrateEndSession(before, after, i, c.lockDelay),
+      }),
       ...(c.lockStorage === 'async' && {
         /** Enabled iff there is a master whose replica lacks a grant. The replica receives the lock's record. */
         replicate: on.action({
@@ -332,24 +305,27 @@ export const chubby: Model = defineModel({
           then: (s) => {
             delete s.lock.unreplicated
           },
+          narrate: () => "master copies the lock's record to its replica",
         }),
       }),
       /** The grants that the replica lacks are lost. So is the holder's lease, which the holder learns when it next tries to renew it. */
-      fail: on.action(
-        rules.fail((s) => {
+      fail: on.action({
+        ...rules.fail((s) => {
           const { holder, generation, unreplicated } = s.lock
           if (unreplicated === undefined) return
           if (holder !== null) s.session[holder] = null
           s.lock = { holder: null, generation: canRepeatSequencers ? generation - unreplicated : generation, delay: 0 }
         }),
-      ),
+        narrate: narration.narrateFail,
+      }),
       /** A new master restarts any running lock-delay. */
-      elect: on.action(
-        rules.elect((s) => {
+      elect: on.action({
+        ...rules.elect((s) => {
           if (s.lock.delay > 0) s.lock.delay = c.lockDelay
         }),
-      ),
-      die: on.action(rules.die),
+        narrate: narrateElect,
+      }),
+      die: on.action({ ...rules.die, narrate: narrateDie }),
     }
   },
   properties: (on, c) => ({
@@ -364,7 +340,7 @@ export const chubby: Model = defineModel({
     ...(c.clients === 1 && {
       conservative: on.always(
         'the master never ends the session of a client whose lease has not expired',
-        (s) => !isSafe(s.client[0], c) || s.session[0] !== null,
+        (s) => !isSafe(s.client[0], c) || s.session[0] !== null || 'client 0 still relies on a session that the master has ended',
       ),
     }),
     ...(c.clients > 1 && {
@@ -399,25 +375,16 @@ export const chubby: Model = defineModel({
   }),
 })
 
-/** Returns whether the client believes that it holds the lock. */
-function holdsLock({ place }: Client): boolean {
-  return place === 'holding' || place === 'acted'
-}
-
-function toGrant(served: number | Grant): Grant {
-  return typeof served === 'number' ? { generation: served } : served
-}
-
 /** Checks that the holder `after` did not get the lock before the holder `before`. A later epoch is later, whatever its sequencer. */
 function checkOrder(before: Grant, after: Grant): PredicateResult {
   if (before.epoch === undefined || after.epoch === undefined || before.epoch === after.epoch)
     return (
       before.generation <= after.generation ||
-      `the resource served lock generation ${after.generation} after generation ${before.generation}`
+      `a request with sequencer ${after.generation} was served after one with sequencer ${before.generation}`
     )
   return (
     before.epoch < after.epoch ||
-    `the resource served the old master's lock generation ${after.generation} after the new master's generation ${before.generation}`
+    `the old master's sequencer ${after.generation} was served after the new master's sequencer ${before.generation}`
   )
 }
 

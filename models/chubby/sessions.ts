@@ -65,7 +65,8 @@ export type SessionMessage =
   /** The session no longer exists. */
   | { kind: 'ended' }
 
-interface View {
+/** The slots that the session protocol reads. */
+export interface SessionState {
   readonly master: Master
   readonly session: FamilyView<LeaseSession | null>
   readonly client: FamilyView<ClientView>
@@ -89,6 +90,10 @@ interface Options<C> {
   readonly flush: (client: C) => void
   readonly isLeaseFromReceipt: boolean
   readonly isEpochIgnored: boolean
+}
+
+export function isSessionMessage(message: { readonly kind: string }): message is SessionMessage {
+  return ['keepAlive', 'extended', 'rejected', 'ended'].includes(message.kind)
 }
 
 /** Returns whether the client's lease is valid, so that it may rely on its locks and its cache. */
@@ -135,12 +140,12 @@ export const newMaster: Master = { isUp: true, epoch: 1, outage: 0 }
  * Section 2.9, steps 4 to 7: returns whether every session has acknowledged the fail-over or ended. Until then the master processes only
  * KeepAlives.
  */
-export function isReady({ master, session }: View): boolean {
+export function isReady({ master, session }: SessionState): boolean {
   return master.isUp && session.every((each) => each === null || each.seen > 0)
 }
 
 /** Returns whether no live node has a message to process or an expired session to end. */
-export function isQuiet<M>(s: View & { readonly net: NetworkView<M> }, isDeliverable: (message: M) => boolean): boolean {
+export function isQuiet<M>(s: SessionState & { readonly net: NetworkView<M> }, isDeliverable: (message: M) => boolean): boolean {
   const master = id(s.client.length)
   return (
     ids(master).every((i) => isOver(s.client[i]) || s.net.pending(i).length === 0) &&
@@ -154,7 +159,7 @@ interface SessionAction<S> {
   readonly each?: readonly Id[]
   readonly by?: 'master'
   readonly fair?: 'weak'
-  readonly when: (s: View, i: Id) => boolean
+  readonly when: (s: SessionState, i: Id) => boolean
   readonly then: (s: S, i: Id) => void
 }
 

@@ -5,6 +5,7 @@
 import { anyOf, cell, cells, defineModel, type Id, ids, type Model, monitor } from '../../checker/index.ts'
 import { history } from '../../properties/in-models/history.ts'
 import { register } from '../../properties/specs/register.ts'
+import { linearizability } from '../parts/wording.ts'
 
 interface Client {
   readonly to: Id
@@ -138,7 +139,7 @@ export const redisCluster: Model = defineModel({
   }),
   roles: (c) => ({ node: 2, client: c.clients }),
   properties: (on, c) => ({
-    linearizable: on.always('reads and writes of the key are linearizable', (s) => s.ops.linearizable),
+    linearizable: on.always(linearizability, (s) => s.ops.linearizable),
     served: on.always('no client is caught in a redirection loop', (s) => s.redirects.every((redirects) => redirects < redirectsMax)),
     moved: on.sometimes(
       'the slot has migrated, and all clients have finished',

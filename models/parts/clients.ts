@@ -36,14 +36,15 @@ type Clients = Pick<readonly Readonly<Client>[], number | 'flatMap'>
 /**
  * Derives the request and reply arrows of a step for diagrams, in models whose clients bypass the network.
  * @param serverOf returns the server that handles a client in this step
+ * @param reply the label of a reply's arrow
  */
-export function requests(before: Clients, after: Clients, serverOf: (client: number) => Party): Call[] {
+export function requests(before: Clients, after: Clients, serverOf: (client: number) => Party, reply: string = 'answer'): Call[] {
   return after.flatMap((now, i) => {
     const was = before[i] ?? idle
     const isAnswered = now.answers > was.answers
     const hasAsked = !was.isWaiting && (now.isWaiting || isAnswered)
     if (!hasAsked && !isAnswered) return []
     const [client, server]: [Party, Party] = [['client', i], serverOf(i)]
-    return [...(hasAsked ? [{ from: client, to: server }] : []), ...(isAnswered ? [{ from: server, to: client, message: 'answer' }] : [])]
+    return [...(hasAsked ? [{ from: client, to: server }] : []), ...(isAnswered ? [{ from: server, to: client, message: reply }] : [])]
   })
 }

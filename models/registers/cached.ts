@@ -11,6 +11,7 @@ import { cell, cells, defineModel, ids, type Model, monitor } from '../../checke
 import { history } from '../../properties/in-models/history.ts'
 import { register } from '../../properties/specs/register.ts'
 import { type Client, type Content, idle, next, reads, write } from '../parts/clients.ts'
+import { linearizability } from '../parts/wording.ts'
 
 /** A client, with its progress through the current operation. */
 interface Worker extends Client {
@@ -126,7 +127,7 @@ export const cachedRegister: Model = defineModel({
     }),
   }),
   properties: (on, c) => ({
-    linearizable: on.always('the register is linearizable', (s) => s.ops.linearizable),
+    linearizable: on.always(linearizability, (s) => s.ops.linearizable),
     ...(c.reads > 1 && {
       cached: on.sometimes(
         'a read finds the latest value in the cache',

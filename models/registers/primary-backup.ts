@@ -11,6 +11,7 @@ import { history } from '../../properties/in-models/history.ts'
 import { sessions } from '../../properties/in-models/sessions.ts'
 import { register } from '../../properties/specs/register.ts'
 import { type Client, type Content, idle, next, reads, requests, write } from '../parts/clients.ts'
+import { formatContent, joinClauses } from '../parts/wording.ts'
 
 /** A message that carries a write between replicas. `at` is the replica that the client waits at. */
 type Message =
@@ -61,7 +62,11 @@ export const primaryBackupRegister: Model = defineModel({
   state: (c, bug) => ({
     replica: cells<Content>(c.replicas, null),
     client: cells<Client>(c.clients, idle),
-    net: network<Message>({ nodes: c.replicas, order: bug('unordered-replication') ? 'unordered' : 'fifo' }),
+    net: network<Message>({
+      nodes: c.replicas,
+      order: bug('unordered-replication') ? 'unordered' : 'fifo',
+      narrate: ({ kind, value }) => `the ${kind === 'forward' ? 'forwarded ' : ''}write of value ${value}`,
+    }),
     ops: monitor(sessions(register)),
     /** Monitors the clients' history for linearizability, which this design does not guarantee. */
     strict: monitor(history(register)),
@@ -71,6 +76,7 @@ export const primaryBackupRegister: Model = defineModel({
     const replica = action === 'ask' ? (args[0] as readonly [Id, Id])[1] : (process ?? primary)
     return requests(before.client, after.client, () => ['replica', replica])
   },
+  display: (s) => ({ replica: s.replica.map((value, r) => ({ role: r === primary ? 'primary' : 'backup', value: value ?? 'none' })) }),
   actions: (on, c, bug) => {
     type Draft = Parameters<Parameters<typeof on.receive<'net'>>[1]['then']>[0]
     const connections = ids(c.clients).flatMap((i) =>
@@ -103,6 +109,10 @@ export const primaryBackupRegister: Model = defineModel({
           else if (r === primary) sequenceWrite(s, i, r, value)
           else s.net.send(r, primary, { kind: 'forward', client: i, at: r, value })
         },
+        narrate: (s, _, [i, r], { f, value }) =>
+          f === 'read'
+            ? `client ${i} reads ${formatContent(s.replica[r])} at replica ${r}`
+            : `client ${i} writes value ${value} at replica ${r}, which ${r === primary ? 'applies, broadcasts and acknowledges it' : 'forwards it to the primary'}`,
       }),
       /** Enabled iff a message is in flight. */
       receive: on.receive('net', {
@@ -111,13 +121,18 @@ export const primaryBackupRegister: Model = defineModel({
           s.replica[to] = value
           if (to === at && !bug('acknowledged-by-primary')) answer(s, client, null)
         },
+        narrate: (before, after, to, { kind, client, value }) =>
+          joinClauses(
+            `replica ${to} applies ${kind === 'forward' ? 'and broadcasts ' : ''}value ${value}${before.replica[to] === null ? '' : ` over value ${before.replica[to]}`}`,
+            after.client[client].answers > before.client[client].answers && `it acknowledges the write to client ${client}`,
+          ),
       }),
     }
   },
   properties: (on, c) => ({
     readYourWrites: on.always('a client never reads a value older than its own last write', (s) => s.ops.readYourWrites),
     monotonicReads: on.always('a client never reads an older value than before', (s) => s.ops.monotonicReads),
-    sequential: on.always('the client history is sequentially consistent', (s) => s.ops.sequential),
+    sequential: on.always("one order of all operations explains every read and keeps each client's own order", (s) => s.ops.sequential),
     ...(c.replicas > 1 &&
       c.clients > 1 &&
       c.reads > 0 && {

@@ -10,6 +10,7 @@ import { history } from '../../properties/in-models/history.ts'
 import { wholeHistory } from '../../properties/in-models/whole-history.ts'
 import { register } from '../../properties/specs/register.ts'
 import { type Client, type Content, idle, next, reads, write } from '../parts/clients.ts'
+import { linearizability } from '../parts/wording.ts'
 
 type Message = { kind: 'write'; value: Content } | { kind: 'read' } | { kind: 'answer'; value: Content }
 
@@ -72,7 +73,7 @@ export const singleCopyRegister: Model = defineModel({
     }),
   }),
   properties: (on, c) => ({
-    linearizable: on.always('the register is linearizable', (s) => s.ops.linearizable),
+    linearizable: on.always(linearizability, (s) => s.ops.linearizable),
     ...(c.reads > 0 &&
       c.clients > 1 && {
         othersRead: on.sometimes('a client is about to read the value that another one wrote', (s) =>

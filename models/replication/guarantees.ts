@@ -1,7 +1,8 @@
 /** The guarantees of the replication model. Each run checks one of them and records only the history that it needs. */
 
-import type { FamilyView, PredicateResult } from '../../checker/index.ts'
-import { available, converged, durable } from '../../properties/in-models/convergence.ts'
+import { everyOf, type FamilyView, type PredicateResult } from '../../checker/index.ts'
+import { durable } from '../../properties/in-models/convergence.ts'
+import { formatContent, linearizability } from '../parts/wording.ts'
 import { canBeServed, unserved } from './availability.ts'
 import type { ReplicationBugs } from './bugs.ts'
 import { currentPrimary, hasEntry, type ReplicationServer, sourceOf, storedEntries, visibleValue } from './server.ts'
@@ -20,7 +21,7 @@ export function guaranteeChecks(
   bug: ReplicationBugs,
 ): Readonly<Record<ReplicationGuarantee, readonly [sentence: string, check: (s: ReplicationState) => PredicateResult]>> {
   return {
-    linearizable: ['the client history is linearizable', (s) => s.history.linearizable],
+    linearizable: [linearizability, (s) => s.history.linearizable],
     readYourWrites: ['a client never reads a value older than its own last write', (s) => s.sessions.readYourWrites],
     monotonicReads: ['a client never reads an older value than before', (s) => s.sessions.monotonicReads],
     monotonicWrites: ['a server executes a write only after the earlier writes of its client', (s) => checkLogs(s, 'monotonicWrites')],
@@ -42,11 +43,11 @@ export function guaranteeChecks(
     ],
     available: [
       'no client waits for a server that is down, or for a write that is lost',
-      (s) => available(unserved(s, c), (client) => canBeServed(s, client, c)),
+      (s) => everyOf(unserved(s, c), (i) => canBeServed(s, i, c) || `client ${i} cannot get a response until the fault ends`),
     ],
     convergence: [
       'after all transactions are replicated and executed, all servers return the same value',
-      (s) => !isQuiet(s.server, bug) || converged(s.server.map(visibleValue)),
+      (s) => !isQuiet(s.server, bug) || checkSameValue(s.server),
     ],
     noDivergence: ['a replica has no transaction that its primary lacks', (s) => agreesWithPrimary(s.server)],
     noResurrection: [
@@ -54,9 +55,7 @@ export function guaranteeChecks(
       (s) => {
         const primary = currentPrimary(s.server)
         const resurrected = s.lost.find((id) => hasEntry(storedEntries(primary), id))
-        return (
-          resurrected === undefined || `the primary of epoch ${primary.epoch} has transaction ${resurrected}, which was lost in a failover`
-        )
+        return resurrected === undefined || `the primary of epoch ${primary.epoch} has write ${resurrected}, which was lost in a failover`
       },
     ],
   }
@@ -82,12 +81,19 @@ export function isQuiet(servers: FamilyView<ReplicationServer>, bug: Replication
   )
 }
 
+function checkSameValue(servers: FamilyView<ReplicationServer>): PredicateResult {
+  const values = servers.map(visibleValue)
+  const other = values.findIndex((value) => value !== values[0])
+  const describe = (i: number): string => `server ${i} has ${formatContent(values[i] ?? null)}`
+  return other === -1 || `no replica has anything left to fetch, but ${describe(0)} and ${describe(other)}`
+}
+
 /** Checks that no replica has errant transactions (MySQL: GTID_SUBTRACT of the replica's and the primary's gtid_executed is empty). */
 function agreesWithPrimary(servers: FamilyView<ReplicationServer>): PredicateResult {
   for (const [i, server] of servers.entries()) {
     const source = sourceOf(server, servers)
     const errant = source && storedEntries(server).find(({ id }) => !hasEntry(storedEntries(source), id))
-    if (errant) return `replica ${i} has transaction ${errant.id}, which its primary lacks`
+    if (errant) return `server ${i} has write ${errant.id}, which its primary lacks`
   }
   return true
 }

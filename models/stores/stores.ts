@@ -13,6 +13,7 @@ import { register } from '../../properties/specs/register.ts'
 import { deprecatedConstantsOf } from '../deprecated.ts'
 import { crash, restart } from '../parts/failures.ts'
 import { links } from '../parts/links.ts'
+import { linearizability } from '../parts/wording.ts'
 import { bugs, instances } from './bugs.ts'
 import {
   canRead,
@@ -296,7 +297,7 @@ export const stores: Model = defineModel({
       }),
     }),
     ...(clientsOf[c.workload].includes('r') && {
-      linearizable: on.always('the client history is linearizable', (s) => s.ops.linearizable),
+      linearizable: on.always(linearizability, (s) => s.ops.linearizable),
     }),
     ...(c.workload === 'two-updates' && {
       noLostUpdate: on.always('of two acknowledged updates, one has read the other, or both survive as siblings', (s) => {

@@ -30,6 +30,7 @@ import {
 } from './database.ts'
 import { describeDesign } from './design.ts'
 import { instances } from './instances.ts'
+import { displayTransactions, type NarratedStep, narrateBegin, narrateDeadlock, narrateStatement, narrateTimeout } from './narration.ts'
 import * as phenomena from './phenomena.ts'
 import { productLevels } from './product-levels.ts'
 import { endsInCommit, isWrite, readBy, type Statement, splitUpdates, writesFrom } from './programs.ts'
@@ -144,6 +145,7 @@ export const transactions: Model = defineModel({
     }
   },
   roles: (c) => ({ transaction: resolveWorkload(c.workload).programs.length }),
+  display: (s, c) => displayTransactions(database(s), c.control),
   actions: (on, c, bug) => {
     const level = levelOf(c)
     const system = systemOf(c, bug)
@@ -161,6 +163,10 @@ export const transactions: Model = defineModel({
       if (after.commits !== before.commits) s.commits = after.commits
       for (const t of everyone) if (isChanged(before, after, t)) s.transaction[t] = transaction(after, t)
     }
+    const narrateWith =
+      (narrate: (step: NarratedStep) => string) =>
+      (before: Slots, after: Slots, t: Id): string =>
+        narrate({ system, control: c.control, before: database(before), after: database(after), t })
     /** Returns the next step as a one-element list if it is of kind `is` and does not block, otherwise an empty list. */
     const next = (db: Database, t: Id, is: Statement['is']): readonly Statement[] => {
       const step = nextStep(system, db, t)
@@ -173,6 +179,7 @@ export const transactions: Model = defineModel({
         fair,
         over: (s, t) => next(database(s), t, is).map(({ key }) => key),
         then: (s, t, key) => applyDatabase(s, database(s), executeStep(system, database(s), t, { is, key })),
+        narrate: narrateWith(narrateStatement),
       })
     /** Like `keyedAction`, for statements without a key. */
     const keylessAction = (is: Statement['is']) =>
@@ -181,6 +188,7 @@ export const transactions: Model = defineModel({
         fair,
         when: (s, t) => next(database(s), t, is).length > 0,
         then: (s, t) => applyDatabase(s, database(s), executeStep(system, database(s), t, { is, key: null })),
+        narrate: narrateWith(narrateStatement),
       })
     return {
       /** Enabled iff the transaction has not begun. */
@@ -196,6 +204,7 @@ export const transactions: Model = defineModel({
             updateTransaction(system.control.begin(database(s), t, system.programs[t]?.[0]), t, { status: 'running' }),
           )
         },
+        narrate: narrateWith(narrateBegin),
       }),
       read: keyedAction('read'),
       fetch: keyedAction('fetch'),
@@ -215,6 +224,7 @@ export const transactions: Model = defineModel({
           const victims = bug('detector-aborts-all') ? findDeadlocked(blockedTransactions(system, database(s))) : [victim]
           applyDatabase(s, database(s), abortVictims(system, database(s), victims))
         },
+        narrate: (before, after) => narrateDeadlock(system, database(before), database(after)),
       }),
       /** Enabled iff the transaction is blocked and the policy is `timeout`. */
       timeOut: on.action({
@@ -226,6 +236,7 @@ export const transactions: Model = defineModel({
           if (blocked !== undefined)
             applyDatabase(s, database(s), applyTimeout(system, database(s), blocked, bug('timeout-aborts-statement-only')))
         },
+        narrate: narrateWith(narrateTimeout),
       }),
     }
   },
@@ -317,7 +328,7 @@ export const transactions: Model = defineModel({
       ...(mayAllCommit && {
         someoneCommits: on.always(
           'at the end, at least one transaction has committed',
-          (s) => !isOver(s.transaction) || s.transaction.some(({ status }) => status === 'committed'),
+          (s) => !isOver(s.transaction) || s.transaction.some(({ status }) => status === 'committed') || 'every transaction was aborted',
         ),
         everyoneCommits: on.sometimes('all transactions commit', (s) => s.transaction.every(({ status }) => status === 'committed')),
       }),

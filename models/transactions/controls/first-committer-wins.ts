@@ -34,7 +34,7 @@ export function firstCommitterWins(time: SnapshotTime, bug: TransactionBugs): Co
 }
 
 /** Returns the keys that `t` has written, or read with a locking read. */
-function listClaimedKeys(db: Database, t: Id): readonly Key[] {
+export function listClaimedKeys(db: Database, t: Id): readonly Key[] {
   const { writes, reads } = transaction(db, t)
   return [...writes, ...reads.filter(({ way }) => way === 'lock').map(({ key }) => key)]
 }

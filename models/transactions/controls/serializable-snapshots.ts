@@ -45,7 +45,7 @@ export function serializableSnapshots(policy: DeadlockPolicy, time: SnapshotTime
 }
 
 /** Returns the outgoing anti-dependencies of `t`: concurrent writers of versions newer than those that it read. */
-function overwritersOf(db: Database, t: Id): readonly Id[] {
+export function overwritersOf(db: Database, t: Id): readonly Id[] {
   return transaction(db, t).reads.flatMap(({ key, version }) => overwriters(db, t, key, version))
 }
 
@@ -54,6 +54,6 @@ function overwriters(db: Database, t: Id, key: Key, version: Version): readonly 
 }
 
 /** Returns the incoming anti-dependencies of `t`. */
-function readersOf(db: Database, t: Id): readonly Id[] {
+export function readersOf(db: Database, t: Id): readonly Id[] {
   return ids(db.transactions.length).filter((reader) => overwritersOf(db, reader).includes(t))
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { check, type Model } from '../../checker/index.ts'
-import { dynamo, raft } from '../../models/index.ts'
+import { chubby, dynamo, raft, replication, transactions } from '../../models/index.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { readTrace } from '../document/read-trace.ts'
 import { replay } from '../document/replay.ts'
@@ -11,7 +11,9 @@ import { formatFields } from './participants.ts'
 /** Returns the sentence of each step, followed by the final display. */
 function tellStory(model: Model, trace: TraceDocument): string {
   const { steps, displays } = drawable(replay(model, trace)).execution
-  const participants = (displays?.at(-1) ?? []).map((participant) => `${participant.name}: ${formatFields(participant)}`)
+  const participants = (displays?.at(-1) ?? [])
+    .filter(formatFields)
+    .map((participant) => `${participant.name}: ${formatFields(participant)}`)
   return [...steps.map(({ sentence }) => sentence), ...participants].join('\n')
 }
 
@@ -61,5 +63,53 @@ test('dynamo narrates a read that misses the value that an earlier read returned
     node 0: value 1 (timestamp 1)
     node 1: value none
     node 2: value none"
+  `)
+})
+
+test('replication narrates how promoting a lagging replica loses a write', () => {
+  const [violation] = check(replication, { bugs: ['promotes-the-last'] }).violations
+  expect(violation && tellStory(replication, violation.trace)).toMatchInlineSnapshot(`
+    "server 0 accepts write 1 from client 0 and waits for replicas
+    server 1 receives write 1 from server 0 and executes it
+    server 0 acknowledges write 1 to client 0, copied to server 1
+    server 0 seems to have failed, so the monitor stops it
+    server 2 is promoted to primary of epoch 1; it lacks write 1, stored on servers 0 and 1
+    server 0: role stopped, epoch 0, value 1, executed [1]
+    server 1: role replica, epoch 0, value 1, executed [1]
+    server 2: role primary, epoch 1, value none"
+  `)
+})
+
+test('transactions narrates how an unchecked lock upgrade loses an update', () => {
+  const [violation] = check(transactions, { bugs: ['upgrade-without-conflict-check'] }).violations
+  expect(violation && tellStory(transactions, violation.trace)).toMatchInlineSnapshot(`
+    "transaction 0 begins
+    transaction 0 reads the initial x under a read lock
+    transaction 1 begins
+    transaction 1 reads the initial x under a read lock
+    transaction 0 writes x, upgrading its read lock, although transaction 1 still holds a lock on x
+    transaction 0 commits and unlocks x
+    transaction 1 writes x, upgrading its read lock
+    transaction 1 commits and unlocks x
+    transaction 0: status committed, read x, wrote x
+    transaction 1: status committed, read x, wrote x"
+  `)
+})
+
+test("chubby narrates how a client's lease outlasts the master's", { tags: 'slow' }, () => {
+  const [violation] = check(chubby, { bugs: ['lease-from-receipt'] }).violations
+  expect(violation && tellStory(chubby, violation.trace)).toMatchInlineSnapshot(`
+    "a tick passes; the master extends the lease of clients 0 and 1 to 2 ticks
+    a tick passes; client 0's lease runs out for the client; client 1's lease runs out for the client
+    client 0 gets a lease extension and counts on 2 ticks from now, but has 1 left at the master
+    client 1 gets a lease extension and counts on 2 ticks from now, but has 1 left at the master
+    a tick passes; client 0's lease runs out at the master; client 1's lease runs out at the master
+    master ends the expired session of client 0; its lock is free again
+    client 1 asks for the lock
+    master grants sequencer 2 to client 1's lock request
+    client 1 gets the lock with sequencer 2
+    client 0: lease 1 tick, at master ended, sequencer 1
+    client 1: lease 1 tick, at master 0 ticks, sequencer 2
+    master: lock held by client 1"
   `)
 })
