@@ -14,16 +14,15 @@
 import { LimitReached } from '../core/budget.ts'
 import { pick, sortBy, uniqBy } from '../core/collections.ts'
 import { isUserError } from '../core/errors.ts'
-import { groupsOf } from '../core/groups.ts'
 import { recoverLimit } from '../core/halt.ts'
-import { plural } from '../core/text/quantities.ts'
 import { type BugScope, countElements, listBugScopes } from './bug-scopes.ts'
-import { type ConstantDecl, formatConstants, isBound, listRaisableBounds, raiseGenerously } from './language/constants.ts'
+import { type ConstantDecl, isBound, listRaisableBounds, raiseGenerously } from './language/constants.ts'
 import { watchCheck } from './language/model-scope.ts'
 import { programOptionNames } from './language/options.ts'
 import { type Program, program } from './language/program.ts'
 import { selectConstants } from './language/select-constants.ts'
 import { MismatchError } from './memo/tiers.ts'
+import { listProbeFindings, type ProbeResults } from './probe-warnings.ts'
 import type { BoundProbe, CheckResult, Limit, ProbeWalks, Progress, ScopeProbe } from './search/result.ts'
 import type { Search } from './search/search.ts'
 import { settingsOf, withSettings } from './settings.ts'
@@ -116,9 +115,6 @@ interface ProbeOutcome {
   /** The number of walks that a random search has taken. */
   readonly walks?: number
 }
-
-/** The fields that the probes add to the result of a check. */
-type ProbeResults = Pick<CheckResult, 'probes' | 'scopeProbes' | 'probeWalks'>
 
 /** Runs the searches beyond the bounds of a check, and returns the fields to add to its result. */
 export function* probeBounds(
@@ -519,53 +515,4 @@ function* runProbe(
     const end = isUserError(error) ? createFinding(null, maxStates) : recoverLimit(error)
     return isOverBudget() ? exhausted : { ...exhausted, end }
   }
-}
-
-/** A property that is violated beyond the bounds, or `null` for an error of the model there. */
-interface ProbeWarning {
-  readonly property: string | null
-  /** Where it is violated, such as `with reads=2`. */
-  readonly where: string
-  readonly warning: string
-  /** The options of its first finding. */
-  readonly options: BoundProbe['options']
-}
-
-/** Returns a warning for each property that is violated beyond the bounds. A raised bound is easier to read than a scope, and comes first. */
-export function listProbeFindings({ probes = [], scopeProbes = [] }: ProbeResults): ProbeWarning[] {
-  const findings = [...probes, ...scopeProbes].filter(({ options }) => options !== undefined)
-  return [...groupsOf(findings, ({ property = null }) => property)].map(([property, group]) => {
-    const raised = group.filter((finding) => 'raised' in finding)
-    const where = raised.length > 0 ? describeProbes(raised) : `with ${formatConstants((group[0] as ScopeProbe).constants)}`
-    const warning = `${property === null ? 'The model fails with an error' : `${property} is violated`} ${where}.`
-    return { property, where, warning, options: group[0]?.options }
-  })
-}
-
-/** Returns a line that says where else no violation was found, or `null` if there is no such place. */
-export function describeProbeCoverage({ probes = [], scopeProbes = [], probeWalks }: ProbeResults): string | null {
-  const finished = probes.filter(({ isComplete }) => isComplete)
-  const countBugs = (scopes: readonly ScopeProbe[]): number => scopes.flatMap(({ bugs }) => bugs).length
-  const [covered, all] = [countBugs(scopeProbes.filter(({ isComplete }) => isComplete)), countBugs(scopeProbes)]
-  const places = [
-    ...(finished.length > 0 ? [describeProbes(finished)] : []),
-    ...(covered > 0 ? [`with the constants of ${covered < all ? `${covered} of ` : ''}${plural(all, 'known bug')}`] : []),
-  ]
-  const parts = [
-    ...(places.length > 0 ? [`also holds ${places.join(', and ')}`] : []),
-    ...(probeWalks ? [`no violation in ${plural(probeWalks.walks, 'walk')} with ${formatConstants(probeWalks.constants)}`] : []),
-  ]
-  return parts.join('; ') || null
-}
-
-/** Returns a phrase such as `with reads=2 or crashes=1, or outside the boundary`. */
-function describeProbes(probes: readonly BoundProbe[]): string {
-  const assignments = probes.flatMap(({ raised, alsoRaised = [] }) =>
-    raised === null ? [] : [[raised, ...alsoRaised].map(({ constant, value }) => `${constant}=${value}`).join(' and ')],
-  )
-  const last = assignments.pop()
-  return [
-    ...(last === undefined ? [] : [`with ${assignments.length > 0 ? `${assignments.join(', ')} or ` : ''}${last}`]),
-    ...(probes.some(({ raised }) => raised === null) ? ['outside the boundary'] : []),
-  ].join(', or ')
 }

@@ -3,7 +3,6 @@
  * `index.ts`. Users cannot import it, so it may change between releases.
  */
 
-export { describeProbeCoverage, listProbeFindings } from './bound-probes.ts'
 export { exploreWithDefaults, prepareExpansionOrders, prepareWalkOrders, programForCheck, runWalkBatches } from './check.ts'
 export { assumptionsProperty, describeBuiltInChecks, isPlaceholder, nothingChecked } from './coverage.ts'
 export type { ActionInstance } from './engine/action-table.ts'
@@ -80,6 +79,7 @@ export {
   walkDefaults,
 } from './plan.ts'
 export { prepareWithinLimits } from './preparation.ts'
+export { describeProbeCoverage, listProbeFindings } from './probe-warnings.ts'
 export { describeVerdict, summarizeCheck } from './search/caveats.ts'
 export { type Checkpoint, type Journal, type JournalStates, type JournalStore, semanticsVersion } from './search/checkpoint.ts'
 export { isSuccess, reportedFindings, statesSeen, viewQualifier } from './search/result.ts'
