@@ -52,20 +52,19 @@ const noLostUpdate: ProductGuarantee = {
   situations: [{ constants: { control: 'none', failover: 'peers', reads: 'quorum', workload: 'two-updates' } }],
 }
 
-/** The most replicas for which the guarantees of reads take seconds to check. */
-const smallFactor = 3
+/** The most replicas with which clock skew is checked. It loses writes at every consistency level, but five replicas can take 50 million states. */
+const maxSkewedReplicas = 3
 
 function configure(settings: Settings): Configuration {
   const N = Number(settings.get('replication_factor'))
   const [R, W] = [countReplicas(settings, 'read_consistency', N), countReplicas(settings, 'write_consistency', N)]
   const design = { nodes: N, N, R, W, readRepair: settings.get('read_repair').toLowerCase() }
   const levels = new Set([settings.get('read_consistency'), settings.get('write_consistency')])
-  const assignments = Object.entries(design).map(([name, value]) => `--set ${name}=${value}`)
   return {
     guarantees: [
       defineCrashSafety(settings.get('commitlog_sync') === 'periodic' ? 'flushed' : 'synced'),
       ...listFaultGuarantees(design),
-      ...(N <= smallFactor ? listReadGuarantees(design) : []),
+      ...listReadGuarantees(design),
       noLostUpdate,
     ],
     assumptions: [
@@ -74,11 +73,7 @@ function configure(settings: Settings): Configuration {
       'no replica loses data, except in crashSafe and durable',
     ],
     limits: [
-      ...(N <= smallFactor
-        ? []
-        : [
-            `Reads take too long to check here with ${N} replicas. To check them, run counterpoint check dynamo ${assignments.join(' ')} --property freshReads`,
-          ]),
+      ...(N > maxSkewedReplicas ? [`Unsynchronized clocks are checked with ${maxSkewedReplicas} replicas.`] : []),
       'A write that fails or times out is not rolled back, and may appear later.',
       'Not modelled: lightweight transactions, counters, batches, tombstones after gc_grace_seconds, and several datacenters.',
     ],
@@ -112,10 +107,12 @@ function listFaultGuarantees(design: Quorums): readonly ProductGuarantee[] {
 
 function listReadGuarantees(design: Quorums): readonly ProductGuarantee[] {
   const writer = { writers: 1, readers: 0, context: true }
+  const cap = (count: number): number => Math.min(count, maxSkewedReplicas)
+  const capped = { ...design, nodes: cap(design.nodes), N: cap(design.N), R: cap(design.R), W: cap(design.W) }
   // A skew of 2 can give a client's second write an earlier timestamp than its first. The read before its third write reveals that.
   const listSituations = (clients: Situation['constants']): readonly Situation[] => [
     { constants: { ...design, ...clients }, condition: 'with synchronized clocks' },
-    { constants: { ...design, ...writer, writes: 3, skew: 2 } },
+    { constants: { ...capped, ...writer, writes: 3, skew: 2 } },
   ]
   return [
     { name: 'freshReads', sentence: 'a read sees every acknowledged write', model, property: 'freshReads', situations: listSituations({}) },

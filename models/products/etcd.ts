@@ -50,7 +50,9 @@ function configure(settings: Settings): Configuration {
       'availability needs messages to arrive before timeouts expire, and locks need clocks that run at the same rate',
     ],
     limits: [
-      ...(members > smallCluster ? [`durable and the guarantees of reads are checked with ${smallCluster} members.`] : []),
+      ...(members > smallCluster
+        ? [`durable and the guarantees of reads are checked with ${smallCluster} members, and an isolated follower without writes.`]
+        : []),
       'A member that rejoins with an empty disk is unsafe in Raft: counterpoint check raft --set diskLoss=1',
       'Not modelled: watches, transactions, learners, changes of membership, and links that fail in one direction.',
     ],
@@ -72,8 +74,12 @@ function listFaultGuarantees(servers: number, preVote: boolean): readonly Produc
     sentence: 'a follower that loses contact never deposes the leader',
     model,
     property: 'undisturbed',
-    // The follower is isolated and then rejoins, or one of its links breaks for good (a partial partition).
-    situations: [{ constants: { ...design, cuts: 1 } }, { constants: { ...design, brokenLinks: 1 } }],
+    // The follower is isolated and then rejoins, or one of its links breaks for good (a partial partition). A large cluster has far
+    // fewer states without writes, and a follower that has missed none is the likeliest to get votes.
+    situations: [
+      { constants: { ...design, cuts: 1, ...(servers > smallCluster && { maxLog: 0 }) } },
+      { constants: { ...design, brokenLinks: 1 } },
+    ],
   }
   return [defineAvailability('toleratesOneDown', 1), ...(servers > 2 ? [defineAvailability('toleratesTwoDown', 2), stableLeader] : [])]
 }

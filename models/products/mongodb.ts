@@ -91,7 +91,7 @@ function configure(settings: Settings): Configuration {
         : []),
       ...(preference === 'primaryPreferred' ? ['A client may fail to reach the primary at any time, and then reads at a secondary.'] : []),
       'With an arbiter, the default write concern can be w=1.',
-      'Not modelled: multi-document transactions, sharding, retryable writes, and how long a secondary lags.',
+      'Not modelled: availability, multi-document transactions, sharding, retryable writes, and how long a secondary lags.',
     ],
   }
 }

@@ -60,7 +60,7 @@ function configure(settings: Settings): Configuration {
     limits: [
       ...listIsolationLimits('MySQL', settings),
       ...(isSemiSync ? ['After rpl_semi_sync_source_timeout, 10 seconds by default, the primary goes on asynchronously.'] : []),
-      'Not modelled: Group Replication, Galera, NDB Cluster, MariaDB, and how long a replica lags.',
+      'Not modelled: availability, Group Replication, Galera, NDB Cluster, MariaDB, and how long a replica lags.',
     ],
     warnings: [waitPoint, waitCount].flatMap((name) =>
       settings.isSet(name) && !isSemiSync ? [`${name} has no effect without ${enabled}=ON.`] : [],

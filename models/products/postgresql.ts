@@ -1,7 +1,15 @@
 /** PostgreSQL with streaming replication. */
 import { plural } from '../../core/text/quantities.ts'
-import type { Configuration, Product } from './product.ts'
-import { describeTopology, failoverSettings, listReplicaGuarantees, readTarget, replicaCount, resolveTopology } from './replicas.ts'
+import type { Configuration, Product, ProductGuarantee } from './product.ts'
+import {
+  describeTopology,
+  failoverSettings,
+  listReplicaGuarantees,
+  type ReplicaSet,
+  readTarget,
+  replicaCount,
+  resolveTopology,
+} from './replicas.ts'
 import { rejectSetting, type Settings, switchSynonyms } from './settings.ts'
 import { defineIsolationSetting, defineLogRecovery, listIsolationGuarantees, listIsolationLimits, workload } from './sql.ts'
 
@@ -36,12 +44,16 @@ function configure(settings: Settings): Configuration {
   // at another standby can be stale, exactly as in `semi-sync`.
   const mode = !isWaiting ? 'async' : isApplied && required === standbys ? 'sync' : 'semi-sync'
   const topology = resolveTopology(settings, standbys)
+  const acks = isWaiting ? required : 1
+  // A standby that is not named cannot take the place of one that is down.
+  const candidates = isWaiting ? countCandidates(standbys, named) : standbys
   return {
     derived: { standbys: `${standbys}` },
     guarantees: [
       ...listIsolationGuarantees('PostgreSQL', settings),
       defineLogRecovery(commit !== 'off'),
-      ...listReplicaGuarantees({ ...topology, mode, acks: isWaiting ? required : 1 }),
+      ...listReplicaGuarantees({ ...topology, mode, acks }),
+      defineAvailability({ servers: candidates + 1, mode, acks }),
     ],
     assumptions: [
       'transactions run on the primary',
@@ -50,6 +62,7 @@ function configure(settings: Settings): Configuration {
     ],
     limits: [
       ...listIsolationLimits('PostgreSQL', settings),
+      ...(isWaiting ? ['toleratesOneDown assumes that no tool changes which standbys, or how many, a commit waits for.'] : []),
       ...(isApplied && mode !== 'sync' && topology.reads !== 'primary'
         ? ['Reads may go to a standby that the commit did not wait for. For reads at synchronous standbys only, name only those.']
         : []),
@@ -66,6 +79,18 @@ function configure(settings: Settings): Configuration {
   }
 }
 
+/** Returns the guarantee of availability. The model stops a server only by fencing it, which leaves as few standbys as the failure of one. */
+function defineAvailability(design: Pick<ReplicaSet, 'servers' | 'mode' | 'acks'>): ProductGuarantee {
+  const constants = { ...design, failover: 'fenced', failoverQuorum: design.servers - 1, clients: 'w', check: 'available' }
+  return {
+    name: 'toleratesOneDown',
+    sentence: 'commits succeed with any 1 server down',
+    model: 'replication',
+    property: 'available',
+    situations: [{ constants }],
+  }
+}
+
 /** Returns how many standbys a commit waits for, and how many are named. `named` is 0 if the list is empty or has the wildcard. */
 function parseStandbyNames(text: string): { readonly required: number; readonly named: number } {
   if (text.trim() === '') return { required: 0, named: 0 }
@@ -76,9 +101,14 @@ function parseStandbyNames(text: string): { readonly required: number; readonly 
   return { required: Number(count), named: names.includes('*') ? 0 : new Set(names).size }
 }
 
+/** Returns the number of standbys whose confirmation can end the wait of a commit. */
+function countCandidates(standbys: number, named: number): number {
+  return named === 0 ? standbys : Math.min(standbys, named)
+}
+
 function countStandbys(settings: Settings, required: number, named: number): number {
   const standbys = settings.isSet('standbys') || named === 0 ? Number(settings.get('standbys')) : named
-  const candidates = Math.min(standbys, named === 0 ? standbys : named)
+  const candidates = countCandidates(standbys, named)
   if (!replicaCount.oneOf?.includes(`${standbys}`))
     throw rejectSetting('synchronous_standby_names', `${standbys} standbys are not modelled; name at most 3`)
   if (required > candidates)

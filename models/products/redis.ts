@@ -82,7 +82,7 @@ function configure(settings: Settings): Configuration {
             'min-replicas-to-write changes no answer. It only limits the writes that an isolated primary loses to about min-replicas-max-lag seconds.',
           ]),
       `noLostUpdate is about one server. A lock is a key with a time to live${acks > 0 ? ', taken without WAIT' : ''}.`,
-      'Not modelled: WAITAOF, Redlock, and Redis Cluster, whose resharding "counterpoint check redis-cluster" covers.',
+      'Not modelled: availability, WAITAOF, Redlock, and Redis Cluster, whose resharding "counterpoint check redis-cluster" covers.',
     ],
     warnings: settings.isSet('appendfsync') && !isLogged ? ['appendfsync has no effect without appendonly=yes.'] : [],
   }
