@@ -87,6 +87,8 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   readonly #alternatives: readonly (readonly number[])[]
   /** The last result of each member's `over`. */
   readonly #listed: (readonly unknown[])[] = []
+  /** The result of each guard without an argument in the current state: 1, -1, or 0 if unknown. Idle steps ask for it again and again. */
+  readonly #guards: Int8Array
   #walk!: LiveWalk
   #state!: LiveState
   /** A step changes its objects in place, so step properties get the earlier state from this second copy, which lags by one step. */
@@ -112,6 +114,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     this.#steps = new LiveSteps(this.#model)
     this.#random = random
     this.members = this.#steps.members
+    this.#guards = new Int8Array(this.members.length)
     const sources = program.actions.flatMap(({ name, each, receives }) =>
       each.map((_, i) => `${i} ${receives === undefined ? `action ${name}` : receives}`),
     )
@@ -165,9 +168,9 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     if ((this.members[member] as Member).isDelivery) return listed
     const idle = this.#idlePositions.get(member)
     if (idle !== undefined && this.#skipsIdle)
-      return listed.filter((argument) => !idle.includes(listed.indexOf(argument)) && this.#steps.isEnabled(this.#state, member, argument))
-    if (listed.length === 1) return this.#steps.isEnabled(this.#state, member, listed[0]) ? listed : noOptions
-    return listed.filter((argument) => this.#steps.isEnabled(this.#state, member, argument))
+      return listed.filter((argument) => !idle.includes(listed.indexOf(argument)) && this.#isEnabled(member, argument))
+    if (listed.length === 1) return this.#isEnabled(member, listed[0]) ? listed : noOptions
+    return listed.filter((argument) => this.#isEnabled(member, argument))
   }
 
   tryOption(listedBy: number, argument: unknown): boolean {
@@ -216,12 +219,18 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   listEnabled(member: number): readonly number[] {
     const listed = this.#listArguments(member)
     const positions: number[] = []
-    for (let i = 0; i < listed.length; i++) if (this.#steps.isEnabled(this.#state, member, listed[i])) positions.push(i)
+    for (let i = 0; i < listed.length; i++) if (this.#isEnabled(member, listed[i])) positions.push(i)
     return positions
   }
 
   attempt(member: number, position: number, choices: Fractions): StepOutcome {
     return this.#take({ member, position, choices: [] }, this.#listArguments(member)[position], choices, true)
+  }
+
+  #isEnabled(member: number, argument: unknown): boolean {
+    if (argument !== undefined) return this.#steps.isEnabled(this.#state, member, argument)
+    this.#guards[member] ||= this.#steps.isEnabled(this.#state, member, argument) ? 1 : -1
+    return this.#guards[member] === 1
   }
 
   #listArguments(member: number): readonly unknown[] {
@@ -317,6 +326,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
       steps.pop()
       return 'idle'
     }
+    this.#guards.fill(0)
     if (this.#program.boundary?.(root) === false) {
       steps.pop()
       walk.exits.push(member)
@@ -373,6 +383,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
 
   #replay(): LiveState {
     const walk = this.#walk
+    this.#guards.fill(0)
     walk.effects += setupEffects + walk.steps.length
     return this.#steps.replay(walk.initial, walk.steps)
   }

@@ -252,6 +252,22 @@ describe('steps that change nothing', () => {
     expect(walk(defineReader(''))).toMatchObject({ violations: [], generated: 100 * 31, terminal: 0 })
   })
 
+  it('do not make a walk evaluate the guards of the same state again', () => {
+    let evaluations = 0
+    const model = defineModel({
+      name: 'reader',
+      about: 'Counts, and reads at any time',
+      state: () => ({ n: 0 }),
+      actions: (on) => ({
+        up: on.action({ when: (s) => s.n < 30, then: (s) => void s.n++ }),
+        read: on.action({ when: () => ++evaluations > 0, then: () => {} }),
+      }),
+      properties: () => ({}),
+    })
+    const { generated } = walk(model)
+    expect(evaluations).toBeLessThan(generated)
+  })
+
   it('are tried again once the state has changed', () => {
     expect(walk(defineReader('s.isStale = s.n === 25 && i === 2')).violations[0]?.trace.steps).toHaveLength(26)
   })
