@@ -23,7 +23,7 @@ it('check offers --retranslate and translate for an edited algorithm, and both f
   const stale = await runCli(['check', path])
   expect([stale.status, stale.stdout]).toEqual([0, expect.stringMatching(/--retranslate,.*counterpoint\s+translate/s)])
   expect((await runCli(['check', path, '--retranslate', '--out', trace])).status).toBe(1)
-  expect((await runCli(['show', trace])).stdout).toContain('Take at Shop.tla:10')
+  expect((await runCli(['show', trace])).stdout).toMatch(/Take .*\[Shop\.tla:10\]/)
   expect(readFileSync(path, 'utf8')).toBe(broken)
 
   expect(await runCli(['translate', path])).toMatchObject({ status: 0, stdout: expect.stringContaining('wrote the translation') })

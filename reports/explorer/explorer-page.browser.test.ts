@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { Browser, Page, Route } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { anyOf, cell, defineModel, ids, type Model, program } from '../../checker/index.ts'
-import { raft, twoPhaseCommit } from '../../models/index.ts'
+import { peterson, raft, twoPhaseCommit } from '../../models/index.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import {
@@ -65,21 +65,21 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
     await exploring(raft, async ({ page }) => {
       await stepButton(page, 'server 0').click()
       await waitForStep(page, 1, 1)
-      await stepButton(page, 'server 1', /receives requestVote from 0/).click()
+      await stepButton(page, 'server 1', /votes for 0/).click()
       await waitForStep(page, 2, 2)
       const left = await digest(page)
       await page.getByRole('button', { name: 'step back' }).click()
       await waitForStep(page, 1, 2)
-      await stepButton(page, 'server 2', /receives requestVote from 0/).click()
+      await stepButton(page, 'server 2', /votes for 0/).click()
       await waitForStep(page, 2, 2)
       const tree = page.getByRole('region', { name: 'explored paths' })
       await tree.getByRole('heading', { name: '1 other branch' }).waitFor()
       expect(await digest(page)).not.toBe(left)
       const branch = tree.getByRole('list', { name: 'after step 1', exact: true })
-      await branch.getByRole('button', { name: /^step 2: server 1 receives/ }).click()
+      await branch.getByRole('button', { name: /^step 2: server 1 votes/ }).click()
       await page.waitForURL(new RegExp(`state=${left}`))
-      await branch.getByRole('button', { name: /^step 2: server 2 receives/ }).waitFor()
-      await tree.getByRole('button', { name: /^remove the branch that ends with step 2: server 2 receives/ }).click()
+      await branch.getByRole('button', { name: /^step 2: server 2 votes/ }).waitFor()
+      await tree.getByRole('button', { name: /^remove the branch that ends with step 2: server 2 votes/ }).click()
       await expect.poll(() => tree.count()).toBe(0)
       await page.locator('.row').nth(1).click()
       await waitForStep(page, 1, 2)
@@ -96,11 +96,17 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
     })
   })
 
-  it('can be operated by keyboard alone and lists the changes of each step', async () => {
+  it('lists the changes of a step that has no sentence', async () => {
+    await exploring(peterson, async ({ page }) => {
+      await expect.poll(() => page.locator('.effects').first().textContent()).toContain('→')
+    })
+  })
+
+  it('can be operated by keyboard alone and names the key after each step', async () => {
     await exploring(raft, async ({ page }) => {
       await expect
-        .poll(() => page.getByRole('region', { name: 'by server 0' }).locator('.effects').first().textContent())
-        .toContain('currentTerm')
+        .poll(() => page.getByRole('region', { name: 'by server 0' }).locator('.choice').first().textContent())
+        .toBe('times out and campaigns in term 1 key 1')
       await page.keyboard.press('1')
       await waitForStep(page, 1, 1)
       await page.locator('.what', { hasText: 'server 0 times out' }).waitFor()

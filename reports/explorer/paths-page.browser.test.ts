@@ -17,7 +17,10 @@ import { stepButton, waitForStatus, waitForStep, withExplorerPage } from './test
 
 /** The steps of a lasso that loops from step 4: both processes raise their flags, and one backs off forever. */
 const politeness = check(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] }).violations.flatMap(({ trace }) =>
-  trace.steps.map(({ action, process }) => ({ who: `process ${process}`, step: new RegExp(`^\\d ${action.replace('Again', ' again')}$`) })),
+  trace.steps.map(({ action, process }) => ({
+    who: `process ${process}`,
+    step: new RegExp(`^${action.replace('Again', ' again')} key \\d$`),
+  })),
 )
 
 describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {

@@ -75,7 +75,7 @@ describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram 
     try {
       const { page, close } = await openHtml(browser, reportHtml(turned()))
       expect(await page.locator('h1').textContent()).toBe('✗ it is 1')
-      expect(await page.locator('.rule').textContent()).toBe('zero is violated: \\u{202e}abc')
+      expect(await page.locator('.rule').textContent()).toBe('zero requires: \\u{202e}abc')
       await close()
     } finally {
       await browser.close()
@@ -89,7 +89,7 @@ describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram 
       expect(await page.title()).toBe('✗ servers 0 and 2 both lead term 1 · raft')
       expect(await page.locator('h1').textContent()).toBe('✗ servers 0 and 2 both lead term 1')
       expect(await page.locator('.rule').allTextContents()).toEqual([
-        'electionSafety is violated: at most one server leads in a given term',
+        'electionSafety requires: at most one server leads in a given term',
         'A server loses its vote on restart, and votes again in the same term',
       ])
       expect(await page.locator('.next code').allTextContents()).toEqual(['counterpoint check raft --bug vote-not-persisted'])

@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { check, type Model } from '../../checker/index.ts'
+import { check, defineModel, type Model } from '../../checker/index.ts'
 import { chubby, dynamo, peterson, raft } from '../../models/index.ts'
 import { replay } from '../../traces/document/replay.ts'
 import type { ReportDocument, TraceView } from './document.ts'
@@ -39,6 +39,45 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     await open.close()
   }
   const step = (page: Page): Promise<string | null> => page.locator('output').textContent()
+
+  /** Reports a model that appends two records, and says `text` of everything if that is given. */
+  const reportJobs = (text?: string): ReportDocument =>
+    reportOf(
+      defineModel({
+        name: 'jobs',
+        about: '',
+        bugs: { unbounded: 'The queue has no limit' },
+        state: () => ({ jobs: [] as { id: number; isDone: boolean }[] }),
+        ...(text !== undefined && { display: () => ({ [text]: { [text]: [text] } }) }),
+        actions: (on) => ({ add: on.action({ then: (s) => s.jobs.push({ id: 10 + s.jobs.length, isDone: false }), narrate: () => text }) }),
+        properties: (on) => ({ short: on.always((s) => s.jobs.length < 2) }),
+      }),
+      'unbounded',
+    )
+
+  it("shows Raft's logs as rows of terms, and the raw changes after a click", async () => {
+    await opened(reportOf(raft, 'commit-earlier-term'), async (page) => {
+      await expect.poll(() => page.locator('.participants .entry').allTextContents()).toEqual(['1', '2', '1'])
+      expect(await page.locator('.diagram .change').count()).toBe(0)
+      await page.getByText('Step 24 in full').click()
+      expect(await page.locator('.changes').innerText()).toContain('server[1].role')
+    })
+  })
+
+  it('shows an array of similar records as a table', async () => {
+    await opened(reportJobs(), async (page) => {
+      await expect.poll(() => page.locator('.records tr').allTextContents()).toEqual(['idisDone', '010false', '111false'])
+      expect(await accessibilityViolations(page)).toEqual([])
+    })
+  })
+
+  it('shows markup in narration as text', async () => {
+    const text = '</script><img src=x>'
+    await opened(reportJobs(text), async (page) => {
+      await expect.poll(() => page.locator('.participants bdi').allTextContents()).toEqual([text, text, text])
+      expect(await page.locator('.what').last().textContent()).toBe(text)
+    })
+  })
 
   it('keeps stepping while the browser rejects URL changes and updates the URL later', async () => {
     await opened(reportOf(raft, 'commit-earlier-term'), async (page) => {

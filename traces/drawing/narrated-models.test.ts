@@ -2,12 +2,11 @@ import { expect, test } from 'vitest'
 import { type Model, program, type State, simulation, type Transition } from '../../checker/index.ts'
 import { seeded } from '../../core/random.ts'
 import { models } from '../../models/index.ts'
+import { loadStarter } from '../systems/testing/starters.ts'
 import { executionOf } from './execution.ts'
 
 const protocols = ['raft', 'dynamo', 'transactions', 'replication', 'chubby']
-const editable: Model[] = await Promise.all(
-  protocols.map(async (name) => (await import(`${import.meta.dirname}/../../examples/protocols/${name}-model.ts`)).default),
-)
+const editable = await Promise.all(protocols.map(loadStarter))
 const narrated = [...models.filter(({ name, spec }) => spec.display || protocols.some((one) => name.startsWith(one))), ...editable]
 
 test.each(narrated)('$name narrates every step of a random walk, with each bug and instance', { tags: 'slow' }, (model) => {

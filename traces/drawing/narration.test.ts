@@ -6,6 +6,7 @@ import { traceItf } from '../document/itf.ts'
 import { traceMermaid } from '../document/mermaid.ts'
 import { readTrace } from '../document/read-trace.ts'
 import { replay } from '../document/replay.ts'
+import { loadStarter } from '../systems/testing/starters.ts'
 import { drawable, selfContained, storedDrawable } from './drawable.ts'
 import { showReplay } from './show.ts'
 
@@ -189,7 +190,6 @@ describe('narrate', () => {
 })
 
 test("a step shows the file and line of its action in a user's model, but not in a bundled one", async () => {
-  const { default: editableRaft } = await import(`${import.meta.dirname}/../../examples/protocols/raft-model.ts`)
-  expect(showReplay(findViolation(editableRaft, ['elected-by-half']))).toMatch(/ \[raft-model\.ts:\d+\]$/m)
+  expect(showReplay(findViolation(await loadStarter('raft'), ['elected-by-half']))).toMatch(/ \[raft-model\.ts:\d+\]$/m)
   expect(showReplay(findViolation(raft, ['vote-not-persisted']))).not.toContain('.ts:')
 })

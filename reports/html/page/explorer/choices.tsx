@@ -71,12 +71,12 @@ function Choice({ one: { choice, who, step, messages, isOutside, isIdle }, numbe
   const remarks = [isOutside && "outside the model's boundary", isIdle && 'changes nothing', isSeen && !isIdle && 'seen'].filter(Boolean)
   return (
     <li>
-      <button type="button" class="choice" disabled={isOutside} onClick={() => onChoose(choice)}>
+      <button type="button" class="choice" title={step.text} disabled={isOutside} onClick={() => onChoose(choice)}>
         <bdi>{textWithoutActor(step.words, who)}</bdi> {number !== null && <kbd>key {number}</kbd>}
       </button>{' '}
       <span class="faint">{remarks.join(', ')}</span>
       {!step.isNarrated && (
-        <ul class="effects" title={step.text}>
+        <ul class="effects">
           {step.brief.map((change, i) => (
             <li key={`${i} ${change.path}`}>
               <Change change={change} />
