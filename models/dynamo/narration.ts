@@ -6,6 +6,7 @@
 import type { Call, DisplayFields, FamilyView, Id, Party, StepTaken } from '../../checker/index.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { requests } from '../parts/clients.ts'
+import { formatNumbered, joinClauses } from '../parts/wording.ts'
 import { type KeyOperation, programOf } from './clients.ts'
 import type { CoordinatedOperation } from './coordinator.ts'
 import { differingKeys, type Hint, type Node, type Put, read } from './node.ts'
@@ -157,7 +158,7 @@ export function createNarration(c: DynamoSetting, list: readonly Id[]): Narratio
       return joinClauses(
         reply,
         request === null ? `the read returns ${formatResult(result)}` : 'the read waits',
-        repaired.length > 0 && `read repair sends ${joinWithAnd(result.map(formatValue))} to ${formatNodes(repaired)}`,
+        repaired.length > 0 && `read repair sends ${joinWithAnd(result.map(formatValue))} to ${formatNumbered('node', repaired)}`,
       )
     },
     receive: (before, after, to, put) =>
@@ -186,7 +187,7 @@ export function createNarration(c: DynamoSetting, list: readonly Id[]): Narratio
       const holders = before.server.flatMap((node, j) => (valuesOf(read(node, key)).length > 0 ? [j] : []))
       return joinClauses(
         `node ${i} garbage-collects its tombstone${describeKey(key)}`,
-        holders.length > 0 && `a value remains on ${formatNodes(holders)}`,
+        holders.length > 0 && `a value remains on ${formatNumbered('node', holders)}`,
         before.net.size > 0 && `${plural(before.net.size, 'put is', 'puts are')} still in flight`,
       )
     },
@@ -246,12 +247,4 @@ function formatName(name: number): string {
 
 function formatResult(versions: KeyVersions): string {
   return valuesOf(versions).join(' and ') || 'nothing'
-}
-
-function formatNodes(nodes: readonly number[]): string {
-  return `${nodes.length === 1 ? 'node' : 'nodes'} ${joinWithAnd(nodes.map(String))}`
-}
-
-function joinClauses(...clauses: (string | false)[]): string {
-  return clauses.filter(Boolean).join('; ')
 }

@@ -2,8 +2,10 @@
  * The sentences and the view of a server that traces of the Raft models share. A log is shown as the terms of its entries, as in the paper's
  * Figure 8. Outcomes are read from the states around a step, so a sentence stays true when a bug changes a rule.
  */
+
 import type { DisplayFields, FamilyView, Id, NetworkView } from '../../checker/index.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
+import { joinClauses } from '../parts/wording.ts'
 import { type Configuration, firstDifference, isUpToDate, type RaftEntry, type RaftLog, type RegisterCommand, termAt } from './log.ts'
 import type { AppendEntries, AppendEntriesResult, CoreMessage, RequestVote, RequestVoteResult } from './messages.ts'
 import { asLeader, type Server } from './server.ts'
@@ -51,7 +53,7 @@ export function narrateServer(before: View, after: View, i: Id, ...clauses: Clau
     now.commitIndex > was.commitIndex && describeCommit(now),
     was.role.is === 'leader' && now.role.is === 'follower' && 'steps down',
   ]
-  return `server ${i} ${[...clauses, ...results].filter(Boolean).join('; ')}`
+  return `server ${i} ${joinClauses(...clauses, ...results)}`
 }
 
 export function narrateTimeout(before: View, after: View, i: Id): string {

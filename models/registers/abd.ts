@@ -7,6 +7,7 @@
  *
  * Source: Attiya, Bar-Noy & Dolev, Sharing Memory Robustly in Message-Passing Systems, Journal of the ACM 42(1), 1995.
  */
+
 import { match } from 'ts-pattern'
 import { cells, defineModel, type FamilyView, type Id, ids, type Model, monitor, type NetworkView, network } from '../../checker/index.ts'
 import { available } from '../../properties/in-models/convergence.ts'
@@ -14,6 +15,7 @@ import { history } from '../../properties/in-models/history.ts'
 import { wholeHistory } from '../../properties/in-models/whole-history.ts'
 import { register } from '../../properties/specs/register.ts'
 import { type Client, type Content, idle, next, type RegisterOperation, reads, write } from '../parts/clients.ts'
+import { linearizability } from '../parts/wording.ts'
 
 /** A value with its timestamp: a count, and the client that wrote it. */
 interface Version {
@@ -174,10 +176,7 @@ export const abdRegister: Model = defineModel({
     }
   },
   properties: (on, c) => ({
-    linearizable: on.always(
-      'each operation appears to take effect at one instant between its call and its return',
-      (s) => s.ops.linearizable,
-    ),
+    linearizable: on.always(linearizability, (s) => s.ops.linearizable),
     allAnswered: on.sometimes('every client has completed all its operations', (s) =>
       s.client.every((client, i) => client.answers === program(i, c).length),
     ),

@@ -6,10 +6,16 @@ import { executionOf } from './execution.ts'
 import { buildTimeline, type TraceTimeline } from './timeline.ts'
 import { shortChanges, stepWords } from './words.ts'
 
+/** Returns the timeline of a bug's counterexample without the model's narration. */
 function timelineOf(model: Model, bug: string): TraceTimeline {
   const [violation] = check(model, { bugs: [bug] }).violations
   if (violation === undefined) throw new Error('the bug is not found')
-  return buildTimeline(executionOf(replay(model, violation.trace)))
+  const execution = executionOf(replay(model, violation.trace))
+  const steps = execution.steps.map(({ sentence: _, ...step }) => ({
+    ...step,
+    operations: step.operations.map(({ label: _, ...operation }) => operation),
+  }))
+  return buildTimeline({ ...execution, steps })
 }
 
 describe('a step', () => {

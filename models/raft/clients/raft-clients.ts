@@ -13,6 +13,7 @@ import { register } from '../../../properties/specs/register.ts'
 import { deprecatedConstantsOf } from '../../deprecated.ts'
 import { type Client, idle, requests } from '../../parts/clients.ts'
 import { runAhead, safeLeaseTicks, tick } from '../../parts/clocks.ts'
+import { linearizability } from '../../parts/wording.ts'
 import { crash, replicate } from '../actions.ts'
 import { startElection } from '../elections.ts'
 import type { RaftEntry, RegisterCommand } from '../log.ts'
@@ -201,10 +202,7 @@ export const raftClients: Model = defineModel({
   },
   properties: (on, c) => ({
     ...(c.check === 'linearizability' && {
-      linearizable: on.always(
-        'each operation appears to take effect at one instant between its call and its return',
-        (s) => s.ops.linearizable,
-      ),
+      linearizable: on.always(linearizability, (s) => s.ops.linearizable),
     }),
     ...(c.check === 'sessions' && {
       readYourWrites: on.always('a client reads its own last write, or a newer one', (s) => s.sessions.readYourWrites),
