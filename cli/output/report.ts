@@ -8,8 +8,7 @@ import { visible } from '../../core/text/text.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { minimizationLimits } from '../../traces/document/minimize.ts'
-import { replay } from '../../traces/document/replay.ts'
-import { showReplay } from '../../traces/drawing/show.ts'
+import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandText } from './command-text.ts'
 import { commandLines, commandsAfterCheck } from './next-commands.ts'
@@ -51,11 +50,9 @@ export function reportText(result: CheckResult, instance: Program, context: Repo
   return `${parts.join('\n')}\n${commandLines(found.length === 0 ? [...next.slice(0, 1), ...suggestPresets(result, instance, request), ...suggestAfterLimit(result, instance, request)] : [...next, ...others])}`
 }
 
-/** Draws a trace. Its title repeats all constants, unless the header has left the defaults out. */
+/** Draws a trace. Its title repeats the report's header, so a model with a compact display does without it. */
 function drawTrace(model: Model, trace: TraceDocument, { verbose, printing }: ReportContext): string {
-  const replayed = replay(model, trace)
-  const isBrief = !verbose && model.spec.questions !== undefined
-  return showReplay(isBrief ? { ...replayed, trace: { ...replayed.trace, constants: {} } } : replayed, { ...printing, verbose })
+  return showTrace(model, trace, { ...printing, verbose, title: verbose || model.spec.display === undefined })
 }
 
 /** A warning that puts a pass in doubt, and the command that settles it. */

@@ -107,7 +107,7 @@ export function summaryText(
     const wrapped = lines.flatMap((line) => wrap(line, { width, indent }))
     return wrapped.length === 0 ? '' : renderLines(wrapped, colour)
   }
-  const properties = propertyRows(result, width, stoppedAtFinding)
+  const properties = propertyRows(result, width, stoppedAtFinding && result.verdict === 'violated' && !verbose)
   // A search that stops at its first finding usually leaves actions unused, and the finding does not depend on them.
   // A bundled protocol has actions for all its designs, so some are always unused.
   const isExpected = stoppedAtFinding || program.model.spec.questions !== undefined
@@ -183,17 +183,18 @@ const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
   interrupted: () => 'interrupted',
 }
 
-/** @param stoppedEarly whether the search stopped at a violation; if so, undecided and witnessed properties are folded into a line each */
-function propertyRows(result: CheckResult, width: number, stoppedEarly: boolean): StyledText[] {
+/**
+ * @param isFolded whether the search stopped at a violation. If so, the undecided properties are only counted, and witnesses are omitted,
+ * because a reader would look for them in the counterexample.
+ */
+function propertyRows(result: CheckResult, width: number, isFolded: boolean): StyledText[] {
   const { properties, unchecked } = result
   const findings = listProbeFindings(result)
   const shown = Object.entries(properties).filter(([name, property]) => !isPlaceholder(name, property))
-  const undecided = shown.filter(([, { verdict }]) => verdict === 'inconclusive').length
-  const isFolded = stoppedEarly && undecided > 1
-  const witnessed = shown.flatMap(([name, { kind, verdict }]) =>
-    stoppedEarly && result.verdict === 'violated' && kind === 'sometimes' && verdict === 'holds' ? [name] : [],
+  const undecided = shown.filter(([, { verdict }]) => isFolded && verdict === 'inconclusive').length
+  const listed = shown.filter(
+    ([, { kind, verdict }]) => !isFolded || verdict === 'violated' || (verdict === 'holds' && kind !== 'sometimes'),
   )
-  const listed = shown.filter(([name, { verdict }]) => !witnessed.includes(name) && !(isFolded && verdict === 'inconclusive'))
   const drawn = new Set(reportedFindings(result).flatMap(({ trace }) => (trace.kind === 'sometimes' ? [] : [trace.property])))
   const column = Math.min(Math.max(0, ...listed.map(([name]) => textWidth(name))), 28)
   const others = unchecked.length === 0 ? [] : wrap([span(visible(`not checked: ${unchecked.join(', ')}`), 'yellow')], { width, indent: 2 })
@@ -214,9 +215,8 @@ function propertyRows(result: CheckResult, width: number, stoppedEarly: boolean)
     const hanging = column + 18
     return wrap(row, { width, indent: width - hanging >= 32 ? hanging : 4 })
   })
-  const left = isFolded ? [[span(`? ${undecided} undecided: the search stopped at the violation`, 'yellow')]] : []
-  const found = witnessed.length === 0 ? [] : wrap([span(visible(`✓ witnessed: ${witnessed.join(', ')}`), 'green')], { width, indent: 2 })
-  return [...rows, ...found, ...left, ...others]
+  const left = undecided > 0 ? [[span(`? ${undecided} undecided: the search stopped at the violation`, 'yellow')]] : []
+  return [...rows, ...left, ...others]
 }
 
 /** Describes how long the trace of a property is. */

@@ -200,8 +200,8 @@ export default defineModel({
       s.servers.every((a) => s.servers.every((b) => a.log.every((e, k) => e.term !== b.log[k]?.term || sharePrefix(a.log, b.log, k + 1)))),
     ),
     leaderCompleteness: on.always('a leader has every entry that was committed up to its term', (s) => {
-      const isComplete = (a: Server) => s.servers.every((b) => b.term > a.term || sharePrefix(a.log, b.log, b.commitIndex))
-      const leader = s.servers.find((a) => a.role.is === 'leader' && !isComplete(a))
+      const leaders = s.servers.filter(({ role }) => role.is === 'leader')
+      const leader = leaders.find((a) => s.servers.some((b) => b.term <= a.term && !sharePrefix(a.log, b.log, b.commitIndex)))
       return leader === undefined || `the log of term ${leader.term}'s leader differs from another log at a committed index`
     }),
     stateMachineSafety: on.always('no two servers commit different commands at an index', (s) =>

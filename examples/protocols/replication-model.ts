@@ -138,7 +138,8 @@ export default defineModel({
           s.history.invoke(0, 'read')
           s.history.ok(0, readValue(s.servers[i] as Server))
         },
-        narrate: (s, _, i) => `server ${i}, a ${s.servers[i]?.role}, answers a read with ${readValue(s.servers[i] as Server)}`,
+        narrate: (s, _, i) =>
+          `server ${i}, a ${s.servers[i]?.role}, answers a read with ${readValue(s.servers[i] as Server) ?? 'no value'}`,
       }),
       // A slow primary looks like a dead one, so a failover may happen at any time.
       promote: on.action({

@@ -173,7 +173,7 @@ export default defineModel({
           const value = kind === 'read' ? readValue(s, transaction, key) : transaction.writes.at(-1)?.value
           const holder = s.transactions.findIndex(({ executed }, other) => other !== t && executed.some((lock) => lock.key === key))
           const lock = usesLocks && holder >= 0 ? `, locked by transaction ${holder}` : ''
-          return `transaction ${t} ${transaction.pending ? `waits to ${kind} ${key}` : `${kind}s ${key}=${value}`}${lock}`
+          return `transaction ${t} ${transaction.pending ? `waits to ${kind} ${key}` : `${kind}s ${key}=${value ?? 'none'}`}${lock}`
         },
       }),
       commit: on.action({

@@ -9,14 +9,15 @@ export function isHistoryViolation(message: string): boolean {
 }
 
 /**
- * Calls the processes of a monitor's sentence clients, and says what has the states that it lists.
+ * Calls the processes of a monitor's sentence by the noun `actor`, and says what has the states that it lists.
  * @example
  * rewordViolation('no order of the earlier operations explains read → 0 by process 1: in state 1, it would have returned 1')
  * // 'no order of the earlier operations explains read → 0 by client 1: it should have returned 1'
  */
-export function rewordViolation(sentence: string): string {
-  const [claim = '', ...refusals] = sentence
-    .replace(/\bprocess(es)? /g, (_, plural) => (plural ? 'clients ' : 'client '))
+export function rewordViolation(sentence: string, actor = 'client'): string {
+  const [claim = '', ...refusals] = nameTransactions(sentence)
+    .replace(/\bprocess(es)? /g, (_, plural) => `${actor}${plural ? 's' : ''} `)
+    .replaceAll(`. ${actor} `, `. ${actor.charAt(0).toUpperCase()}${actor.slice(1)} `)
     .split(/[:;] in state /)
   if (refusals.length === 0) return claim
   // If the operation only had to return the object's state, the results say it all.
@@ -24,3 +25,18 @@ export function rewordViolation(sentence: string): string {
   if (results.length === refusals.length) return `${claim}: it should have returned ${results.join(' or ')}`
   return `${claim}: ${refusals.map((refusal) => `with the object in state ${refusal}`).join('; ')}`
 }
+
+/**
+ * Removes the event numbers from the explanation of an anomaly, because they are not step numbers. If each of its transactions has a process
+ * of its own, also replaces the labels T1, T2 and so on with the processes, and drops the legend.
+ */
+function nameTransactions(sentence: string): string {
+  const [, title, legend = '', proof = ''] = /^(.*?)\. Let (T1 = .*?)\. (.*)$/s.exec(sentence.replace(eventNumbers, '')) ?? []
+  if (title === undefined) return sentence
+  const processes = legend.split(/; (?=T\d+ = )/).map((entry) => /^T\d+ = [^:]*?(process \d+)/.exec(entry)?.[1])
+  if (processes.includes(undefined) || new Set(processes).size < processes.length) return `${title}. Let ${legend}. ${proof}`
+  const named = proof.replace(/(?<=\bT\d+) < /g, ' precedes ').replace(/\bT(\d+)\b/g, (label, number) => processes[number - 1] ?? label)
+  return `${title}: ${named}`
+}
+
+const eventNumbers = /, (?:events \d+ and|from event) \d+| \(event \d+\)/g

@@ -1,5 +1,6 @@
 /** Builds the report view for the clients' operations in a trace that violates a consistency monitor. */
 import { visible } from '../../core/text/text.ts'
+import { nameActor } from '../../traces/drawing/client-events.ts'
 import { buildClientHistory } from '../../traces/drawing/client-history.ts'
 import type { Drawable } from '../../traces/drawing/drawable.ts'
 import type { DrawnOperation, HistoryView } from './document.ts'
@@ -33,7 +34,9 @@ export function clientHistoryViews(drawn: Drawable): HistoryView[] {
       verdict: 'violated',
       happened: null,
       sentence,
-      objects: [{ name: null, operations, actor: 'client', order: null, failing, possible: [], results: null, gap: null }],
+      objects: [
+        { name: null, operations, actor: nameActor(drawn.execution), order: null, failing, possible: [], results: null, gap: null },
+      ],
       notes: [],
     },
   ]

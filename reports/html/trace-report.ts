@@ -70,7 +70,7 @@ export function modelFacts(bugs: readonly string[], constants: Readonly<Record<s
 function headerOf({ trace, sentence, finding, refused, outdated }: Drawable): ReportHeader {
   const { property, kind, message, bugs, steps, loop, failedStep } = trace
   const length = steps.length + (failedStep === undefined ? 0 : 1)
-  const because = sentence === '' ? '' : `: ${isolateDirection(sentence)}`
+  const because = sentence === '' ? '' : `${kind === 'sometimes' ? '' : '; it requires'}: ${isolateDirection(sentence)}`
   const name = isolateDirection(property)
   const gone = `${name} is no longer ${kind === 'sometimes' ? 'witnessed' : 'violated'}${refused === undefined ? '' : `, because ${isolateDirection(refused)}`}`
   const found = `${name} is ${kind === 'sometimes' ? 'witnessed' : 'violated'}${because}${reasonOf(sentence, finding?.message ?? '')}`

@@ -32,9 +32,14 @@ export function argumentsOf(argument: Json): readonly Json[] {
   return Array.isArray(argument) ? argument : []
 }
 
+/** Returns the noun for the processes of a model's monitors, which follows its lanes. */
+export function nameActor({ roles }: Execution): 'client' | 'transaction' {
+  return roles[0]?.name === 'transaction' ? 'transaction' : 'client'
+}
+
 /** Returns `client 1` for a number. A client with a string as its ID needs no other name. */
-export function nameClient(id: Json | undefined): string {
-  return visible(typeof id === 'string' ? id : `client ${literal(id ?? null)}`)
+export function nameClient(id: Json | undefined, actor = 'client'): string {
+  return visible(typeof id === 'string' ? id : `${actor} ${literal(id ?? null)}`)
 }
 
 /** Describes an event of a monitor of operations, such as `client 1 calls write 2`. Returns null for an event of another name. */

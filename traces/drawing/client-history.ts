@@ -8,12 +8,13 @@ import type { Completion } from '../../properties/history.ts'
 import { rewordViolation } from '../../properties/in-models/wording.ts'
 import { operationText } from '../../properties/operation-text.ts'
 import type { Operation } from '../../properties/spec.ts'
-import { argumentsOf, classifyMonitor, listMonitorEvents, nameClient } from './client-events.ts'
+import { argumentsOf, classifyMonitor, listMonitorEvents, nameActor, nameClient } from './client-events.ts'
 import type { Drawable } from './drawable.ts'
 
 export interface ClientHistory {
   /** The clients' operations, in the order of their calls. A transaction is one operation, whose `f` lists its reads and writes. */
   readonly operations: readonly Operation[]
+  readonly hasTransactions: boolean
   /** The step number of each call or return, indexed like the events. */
   readonly steps: readonly number[]
   /** The ID of the operation at which the history became illegal. */
@@ -54,7 +55,14 @@ export function buildClientHistory({ execution, monitorViolation }: Drawable): C
   }
   if (operations.length === 0) return null
   const textOf: ClientHistory['textOf'] = hasTransactions ? ({ f }, width) => truncateMiddle(visible(f), width) : operationText
-  return { operations, steps: events.map(({ step }) => step), failing, sentence: visible(rewordViolation(message)), textOf }
+  return {
+    operations,
+    steps: events.map(({ step }) => step),
+    failing,
+    hasTransactions,
+    sentence: visible(rewordViolation(message, nameActor(execution))),
+    textOf,
+  }
 }
 
 /** Returns an operation that is indeterminate until an event completes it. */
@@ -75,7 +83,9 @@ export function renderClientHistory(drawn: Drawable, width: number): StyledText[
   if (history === null) return []
   const { operations, steps, failing, sentence, textOf } = history
   const isInVerdict = drawn.finding?.message.includes(drawn.monitorViolation?.message ?? '')
-  const named = operations.map((operation) => ({ ...operation, process: nameClient(operation.process) }))
+  // Narrated steps and the verdict already list a transaction's reads and writes, which rarely fit in its bar.
+  if (isInVerdict && history.hasTransactions && drawn.execution.displays !== undefined) return []
+  const named = operations.map((operation) => ({ ...operation, process: nameClient(operation.process, nameActor(drawn.execution)) }))
   const rows = operationRows(named, { width, steps, textOf, mark: new Set(failing === null ? [] : [failing]) })
   return [...(isInVerdict ? [] : [...wrap([span(sentence)], { width, indent: 2 }), []]), ...rows, []]
 }

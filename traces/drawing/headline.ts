@@ -3,6 +3,7 @@ import { doesNotHold } from '../../checker/internal.ts'
 import { visible } from '../../core/text/text.ts'
 import { rewordViolation } from '../../properties/in-models/wording.ts'
 import { findingText } from '../document/replay.ts'
+import { nameActor } from './client-events.ts'
 import type { Drawable } from './drawable.ts'
 
 export interface Headline {
@@ -12,7 +13,7 @@ export interface Headline {
 }
 
 export function buildHeadline(
-  { trace, sentence, monitorViolation }: Pick<Drawable, 'trace' | 'sentence' | 'monitorViolation'>,
+  { trace, sentence, monitorViolation, execution }: Drawable,
   finding: NonNullable<Drawable['finding']>,
 ): Headline {
   const { property, kind, loop, steps } = trace
@@ -29,7 +30,11 @@ export function buildHeadline(
     }
   // The part of a step property is the cell that changed, which the message does not include.
   const message = kind === 'step' ? findingText(finding) : finding.message
-  const happened = visible(monitorViolation === undefined ? message : message.replace(monitorViolation.message, rewordViolation))
+  const happened = visible(
+    monitorViolation === undefined
+      ? message
+      : message.replace(monitorViolation.message, (text) => rewordViolation(text, nameActor(execution))),
+  )
   const where = finding.part && kind !== 'step' && !finding.message.startsWith(finding.part) ? ` (${visible(finding.part)})` : ''
   return {
     headline: loop === undefined ? happened : `${happened}: ${loopText(loop, steps.length)}`,

@@ -66,7 +66,9 @@ export class Lanes {
     const lines = isRoomy
       ? [names.map(({ role, number }) => role + number)]
       : [names.map(({ role, number }) => role || number), names.map(({ role, number }) => (role === '' ? '' : number))]
-    return lines.map((line) => [span(line.map((text) => text.slice(0, this.#gap - 1).padEnd(this.#gap)).join(''), 'bold')])
+    return lines.map((line) => [
+      span(line.map((text, i) => (i === line.length - 1 ? text : text.slice(0, this.#gap - 1).padEnd(this.#gap))).join(''), 'bold'),
+    ])
   }
 
   /** Returns a line for each lane, in which the lane begins with its full name. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type Model, program, type State, simulation, type Transition } from '../../checker/index.ts'
+import { program, type State, simulation, type Transition, type Variant } from '../../checker/index.ts'
 import { seeded } from '../../core/random.ts'
 import { models } from '../../models/index.ts'
 import { loadStarter } from '../systems/testing/starters.ts'
@@ -11,8 +11,8 @@ const narrated = [...models.filter(({ name, spec }) => spec.display || protocols
 
 test.each(narrated)('$name narrates every step of a random walk, with each bug and instance', { tags: 'slow' }, (model) => {
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
-  const variants = [{}, ...Object.keys(model.bugs).map((bug) => ({ bugs: [bug] })), ...model.instances]
-  for (const { constants = {}, bugs = [] } of variants as Model['instances']) {
+  const variants: Variant[] = [{}, ...Object.keys(model.bugs).map((bug) => ({ bugs: [bug] })), ...model.instances]
+  for (const { constants = {}, bugs = [] } of variants) {
     const sim = simulation(program(model, { constants, bugs }))
     const initial = sim.initialStates()
     const states = [initial[random(initial.length)] as State]

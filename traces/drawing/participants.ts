@@ -2,6 +2,7 @@
 
 import { groupsOf } from '../../core/groups.ts'
 import type { Participant } from '../../core/participant.ts'
+import { laneWords, type WordRun } from './lane-state.ts'
 
 /** A table with one row for each participant. */
 export interface ParticipantTable {
@@ -21,6 +22,18 @@ export function tabulateParticipants(participants: readonly Participant[], earli
     )
     return headings.length === 0 ? [] : [{ headings, rows }]
   })
+}
+
+/** Like `laneWords`, but takes the status of each lane from the participant that has its title. */
+export function findDisplayedStatuses(
+  titles: readonly string[],
+  displays: readonly (readonly Participant[])[],
+): readonly (readonly WordRun[])[] {
+  const toSlotName = (name: string): string => name.replace(/\d+$/, '[$&]')
+  return laneWords(
+    titles.map((title) => ({ slots: [toSlotName(title)] })),
+    displays.map((participants) => Object.fromEntries(participants.map(({ name, fields }) => [toSlotName(name), fields]))),
+  )
 }
 
 /** Formats a field as plain text. A list becomes a row of boxes, such as `[1][1][2]`. */

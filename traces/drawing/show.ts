@@ -19,6 +19,7 @@ import { buildHeadline, headerConstants, titleOf } from './headline.ts'
 import { laneWords, type WordRun } from './lane-state.ts'
 import { Lanes, laneLines } from './lanes.ts'
 import { kindOf, literal } from './literal.ts'
+import { findDisplayedStatuses } from './participants.ts'
 import type { Parties } from './parties.ts'
 import { describeParticipants, describeState, renderLastState, renderParticipants, stateRecord } from './show-state.ts'
 import { stepRows, type TextRow } from './show-step.ts'
@@ -35,9 +36,11 @@ export interface ShowOptions {
   readonly states?: boolean
   /** Whether to print raw states, state changes and messages even if the model has `display` or `narrate`. Defaults to false. */
   readonly verbose?: boolean
+  /** Whether to start with the names of the model and its bugs, and its constants. Defaults to true. */
+  readonly title?: boolean
 }
 
-const showOptionNames: OptionRules<ShowOptions> = { width: true, colour: true, states: true, verbose: true }
+const showOptionNames: OptionRules<ShowOptions> = { width: true, colour: true, states: true, verbose: true, title: true }
 
 /**
  * Replays a trace and renders it as a text sequence diagram.
@@ -54,7 +57,7 @@ export function showTrace(model: Model, trace: TraceDocument, options: ShowOptio
 /** Like `showTrace`, for a trace that has already been replayed. */
 export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {}): string {
   validateOptions('showReplay', options, showOptionNames, badHistoryOption)
-  const { width: requestedWidth = 80, colour = false, states = true, verbose = false } = options
+  const { width: requestedWidth = 80, colour = false, states = true, verbose = false, title = true } = options
   const width = Math.max(requestedWidth, widthMin)
   const completed = drawable(replayed)
   const drawn: Drawable = { ...completed, execution: includeFailedStep(completed) }
@@ -67,8 +70,7 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   const final = last ? renderParticipants(last, endLabel(drawn), width) : renderLastState(execution, timeline, endLabel(drawn), width)
   const isEmpty = execution.steps.length === 0 && trace.loop === undefined
   const lines: StyledText[] = [
-    ...renderTitle(drawn, width),
-    [],
+    ...(title ? [...renderTitle(drawn, width), []] : []),
     ...(states ? withLabel('initially', initial, width) : []),
     [],
     ...(isEmpty ? [] : rows),
@@ -79,7 +81,9 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
     ...(isEmpty || !states ? [] : layOutState(endLabel(drawn), final, width)),
     ...('simulation' in replayed ? renderAlias(replayed, width) : []),
   ]
-  lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(timeline.parties)), width, 2))
+  // A model's display says what matters about a violation, but waiting messages can explain a lack of progress.
+  if (last === undefined || trace.kind === 'deadlock' || trace.loop !== undefined)
+    lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(timeline.parties)), width, last ? 2 : 1))
   const seen = Object.entries(symbols).filter(([symbol]) => rows.some((row) => row.some(({ text }) => text.includes(symbol))))
   const hasAbbreviations = rows.length > 0 && seen.length > 0 && timeline.nodes.length > 0 && !drawn.spellsOutLanes
   const legend = [...(hasAbbreviations ? timeline.parties.legend() : []), ...seen]
@@ -88,7 +92,7 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   for (const error of execution.narrationErrors ?? []) lines.push(...wrap([span(`! ${visible(error)}`, 'yellow')], { width, indent: 2 }))
   const { real } = trace
   const run = real === undefined ? '' : `\n${showRun(verbose ? real : narrateRun(real, execution.steps), { width, colours: colour })}`
-  return `${renderLines(lines, colour).replace(/\n{3,}/g, '\n\n')}${run}`
+  return `${renderLines(lines, colour).replace(/^\n+|(?<=\n\n)\n+/g, '')}${run}`
 }
 
 /** Renders the last state. `others` follow the tables, or stand beside the label if there are none. */
@@ -207,12 +211,18 @@ function renderDiagram(
       span(' '.repeat(indent)),
       ...line,
     ])
-  const words = laneWords(
-    timeline.nodes.map((node) => ({ slots: timeline.slotsOf(node) })),
-    execution.states.map((_, i) => stateRecord(execution, i)),
-  )
+  const words = execution.displays
+    ? findDisplayedStatuses(
+        timeline.nodes.map((node) => timeline.parties.titleOf(node)),
+        execution.displays,
+      )
+    : laneWords(
+        timeline.nodes.map((node) => ({ slots: timeline.slotsOf(node) })),
+        execution.states.map((_, i) => stateRecord(execution, i)),
+      )
   const ranks = words.map((runs) => runs.flatMap(({ from, to, rank }) => Array.from({ length: to - from + 1 }, () => rank)))
   const start = lanes.row()
+  const seenActions = new Set<string>()
   const rows = timeline.steps.flatMap((step, i) => {
     const acting = step.lane ?? (isEnvironmentStep(step) ? environment : null)
     const become = (): void => {
@@ -220,6 +230,9 @@ function renderDiagram(
     }
     const ownedSlots = step.lane === null ? [] : timeline.slotsOf(step.lane)
     const bracket = (line: number): string => (loop === null || i < loop ? '' : i === loop && line === 0 ? '╭' : '│')
+    // A sentence fills its line, so it is followed by the action's location only the first time.
+    const isLocated = step.sentence === undefined || !seenActions.has(step.action)
+    seenActions.add(step.action)
     return stepRows(step, lanes, {
       at: i + 1,
       acting,
@@ -229,6 +242,7 @@ function renderDiagram(
       updateLanes: become,
       hidesState,
       verbose,
+      isLocated,
     }).flatMap((row, line) => put(line === 0 ? String(i + 1) : '', row, bracket(line)))
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, timeline.steps.length), 'bold')], { width, indent: 6 }))

@@ -1,4 +1,5 @@
 /** A cluster of real Dynamo nodes that stores one key. Nodes 0 to N - 1 are its replicas. */
+
 import { z } from 'zod'
 import {
   cell,
@@ -15,6 +16,7 @@ import type { PropertyBuilder, PropertyRecord } from '../../../checker/internal.
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { type KeyOperation, programOf } from '../../../models/dynamo/clients.ts'
 import { siblingSessions } from '../../../models/dynamo/sessions.ts'
+import { linearizability } from '../../../models/parts/wording.ts'
 import { converged } from '../../../properties/in-models/convergence.ts'
 import { history } from '../../../properties/in-models/history.ts'
 import { sessions } from '../../../properties/in-models/sessions.ts'
@@ -327,7 +329,7 @@ function createReadProperties(on: PropertyBuilder<DynamoLayout>, c: DynamoConsta
         on.always(sentence, (s) => (c.versions === 'lww' ? s.sessions : s.siblings)[name as keyof typeof guarantees]),
       ]),
     )
-  if (c.check === 'linearizability') return { linearizable: on.always('the register is linearizable', (s) => s.ops.linearizable) }
+  if (c.check === 'linearizability') return { linearizable: on.always(linearizability, (s) => s.ops.linearizable) }
   if (!checksFreshness(c)) return {}
   return { freshReads: on.always('no read returns a value older than a write acknowledged before it began', (s) => s.staleRead ?? true) }
 }

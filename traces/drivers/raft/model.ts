@@ -1,5 +1,7 @@
 /** A cluster of real Raft nodes that replicates a register. */
+
 import { cell, ids, type Model, monitor, UserError } from '../../../checker/index.ts'
+import { linearizability } from '../../../models/parts/wording.ts'
 import { defineCluster } from '../cluster.ts'
 import type { Guide } from '../guide.ts'
 import { type NodeDriver, unstartedNode } from '../node-driver.ts'
@@ -127,7 +129,7 @@ export function createRaftModel(driver: NodeDriver, guide: Guide | null, model: 
     },
     properties: (on, c) => ({
       ...declareNodeProperties(on, c.servers),
-      linearizable: on.always('the register is linearizable', (s) => s.clients.linearizable),
+      linearizable: on.always(linearizability, (s) => s.clients.linearizable),
       recovers: on.always('once faults stop, a connected majority commits a write', (s) => s.recovery ?? true),
       ...(c.transfers > 0 &&
         c.isElected &&

@@ -1,5 +1,6 @@
 /** The geometry of the diagram: lane spacing, row height and text position. */
-import { laneWords, type WordRun } from '../../../../traces/drawing/lane-state.ts'
+import { laneTitle, laneWords, type WordRun } from '../../../../traces/drawing/lane-state.ts'
+import { findDisplayedStatuses } from '../../../../traces/drawing/participants.ts'
 import type { TraceView } from '../../document.ts'
 import { fitWords } from './fit-text.ts'
 import type { Row } from './rows.ts'
@@ -11,7 +12,7 @@ export interface DiagramData extends Omit<TraceView, 'exports'> {
 }
 
 export function toDiagramData(view: Omit<TraceView, 'exports'>, states: readonly StateRecord[] = statesOf(view)): DiagramData {
-  return { ...view, words: laneWords(view.lanes, states) }
+  return { ...view, words: view.displays ? findDisplayedStatuses(view.lanes.map(laneTitle), view.displays) : laneWords(view.lanes, states) }
 }
 
 export interface Scale {

@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest'
+import { transactions } from './transactions.ts'
+import { rewordViolation } from './wording.ts'
+
+/** Returns the verdict on transactions that each read the initial x and write it, one after the other. */
+function loseUpdate(level: Parameters<typeof transactions>[0], processes: number[]): string {
+  const { initial, events, queries } = transactions(level)
+  const value = processes.reduce(
+    (before, p, i) => events.commit(events.write(events.read(events.begin(before, p), p, 'x', null), p, 'x', i), p),
+    initial,
+  )
+  return rewordViolation(String(queries.isolated(value)))
+}
+
+it('names the transactions of an anomaly after their clients', () => {
+  expect(loseUpdate('strict-serializable', [4, 7])).toMatchInlineSnapshot(
+    `"lost-update (P4): client 4 read x before anything was written to it, and wrote 0. Client 7 also read x before anything was written to it, and wrote 1. Both updated the same version, so one update was lost."`,
+  )
+})
+
+it.each([
+  ['share a client', 'strict-serializable', [4, 4]],
+  ['have no client', 'serializable', [4, 7]],
+] as const)('keeps the legend, without event numbers, if the transactions %s', (_, level, processes) => {
+  const text = loseUpdate(level, [...processes])
+  expect(text).toMatch(/Let T1 = .*; T2 = /)
+  expect(text).not.toContain('event')
+})
