@@ -108,7 +108,7 @@ describe('counterpoint check', () => {
     const { status, stdout } = await runCli(['check', 'examples/lost-update.ts'])
     expect(status).toBe(1)
     expect(stdout).toContain('takes long\n\n✗ violated: noLostUpdate\n\nlost-update · 4 steps')
-    expect(stdout).toMatch(/process 1: write.*\(after 4 steps: .*\n12 distinct states/s)
+    expect(stdout).toMatch(/process 1: write.*after 4 steps\n.*\n12 distinct states/s)
     expect(stdout).not.toMatch(/depth|node/)
   })
 
@@ -402,14 +402,14 @@ describe('bad usage', () => {
       return name
     }
     expect(await refusal('show', 'missing.json')).toBe(
-      'missing.json: file not found; give the path of a trace saved with counterpoint check --out',
+      'missing.json: file not found; give the path of a trace saved with counterpoint check MODEL --out FILE',
     )
     expect(await refusal('show', '.')).toContain('.: cannot read the file (it is a directory')
     expect(await refusal('show', written('damaged.json', writeTrace(witness).slice(0, -20)))).toMatch(
       /^damaged\.json: .*not valid JSON.*; write the trace again/,
     )
     expect(await refusal('replay', written('foreign.json', '{"#meta": {}, "vars": [], "states": []}'))).toBe(
-      'foreign.json: not a Counterpoint trace: "schema" is missing; write one with counterpoint check --out',
+      'foreign.json: not a Counterpoint trace: "schema" is missing; write one with counterpoint check MODEL --out FILE',
     )
     expect(await refusal('replay', written('later.json', JSON.stringify({ ...witness, schema: 7 })))).toContain(
       'later.json: schema: expected 1 or 2, found 7; ',
@@ -429,7 +429,7 @@ describe('bad usage', () => {
     const steps = witness.steps.map((step, i) => (i === 1 ? { ...step, action: 'giveUp' } : step))
     writeFileSync(join(folder, 'old.json'), writeTrace({ ...witness, steps }))
     expect(await refusal('replay', 'old.json')).toBe(
-      'old.json: model two-phase-commit no longer allows this trace: step 2, giveUp(1), is not possible: unknown action giveUp; run counterpoint check --out to write a new one',
+      'old.json: model two-phase-commit no longer allows this trace: step 2, giveUp(1), is not possible: unknown action giveUp; run counterpoint check MODEL --out FILE to write a new one',
     )
   })
 
@@ -496,7 +496,7 @@ describe('end to end', () => {
     expect(checked.stdout).toContain('minimized: no single step can be removed\n\n✗ electionSafety ')
     expect(readdirSync(folder).filter((name) => name.endsWith('.tmp'))).toEqual([])
     const { property } = readTrace(readFileSync(join(folder, 'raft.json'), 'utf8'), 'raft.json')
-    expect(checked.stdout).toContain(`\n  ${property} is violated: `)
+    expect(checked.stdout).toContain(`\n  ${property} requires: `)
     const again = `counterpoint check raft --bug ${bug} --strategy pct --seed 1`
     expect(checked.stdout.trimEnd().split('\n').slice(-3)).toEqual([
       `reproduce: ${again}`,
@@ -506,9 +506,9 @@ describe('end to end', () => {
     expect((await runCli(['replay', 'raft.json'], { cwd: folder })).status).toBe(1)
     const picture = await runCli(['show', 'raft.json'], { cwd: folder })
     expect(picture.status).toBe(0)
-    // The check leaves the constants out of the drawing's title, because its header has them.
+    // The check leaves out the drawing's title, which would repeat its header.
     const drawing = picture.stdout.slice(picture.stdout.indexOf('\ninitially'), picture.stdout.indexOf('\nreplay:'))
-    expect(drawing).toContain('is violated')
+    expect(drawing).toContain('both lead term')
     expect(checked.stdout).toContain(drawing)
   })
 })

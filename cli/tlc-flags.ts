@@ -65,7 +65,7 @@ const tlcFlags: ReadonlyMap<string, TlcFlag> = new Map(
     '-dfid': defineFlag(1, noEquivalent('the default search also finds shortest traces, and --max-depth bounds it')),
     '-difftrace': defineFlag(0, notNeeded('traces show only what changes')),
     '-dump': defineFlag((next) => (/^(dot|json)(,|$)/.test(next) ? 2 : 1), translateDump),
-    '-dumpTrace': defineFlag(2, noEquivalent(`save the trace with --out, and convert it with ${launcher()} show --tlc`)),
+    '-dumpTrace': defineFlag(2, noEquivalent(`save the trace with --out, and convert it with ${launcher()} show TRACE --tlc FILE`)),
     '-fp': tuningFlag,
     '-fpbits': tuningFlag,
     '-fpmem': tuningFlag,

@@ -3,12 +3,12 @@ import { protocols } from '../../cluster/testing/protocols.ts'
 import { racePrograms } from '../../races/programs/testing/programs.ts'
 import { deepModelNames } from '../deep/names.ts'
 import type { CorpusCase } from './case.ts'
-import { editedModelCases } from './edited-model-cases.ts'
 import { listLockCases, listObjectCases } from './object-cases.ts'
 import { listOperationsCases } from './operations-cases.ts'
 import { createModelCase, listClusterCases } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { raftCases } from './raft-cases.ts'
+import { designCases, editedModelCases } from './small-model-cases.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
@@ -30,5 +30,6 @@ export const corpus: readonly CorpusCase[] = [
   ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
   ...raftCases,
   ...editedModelCases,
+  ...designCases,
   ...deepModelNames.map(createModelCase),
 ]

@@ -125,7 +125,7 @@ export function disk(options: DiskOptions<unknown> = {}): Slot<unknown, unknown>
         DiskHandle.crash(handleOf(s[name], node))
         return spec.then(s, node)
       },
-      narrate: (before, after, node) => spec.narrate?.(before, after, nodes === undefined ? 0 : node),
+      narrate: (before, after, ...args) => spec.narrate?.(before, after, ...((nodes === undefined ? [0, ...args] : args) as [Id])),
     })
     control.handlers.add(action)
     return action

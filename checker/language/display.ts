@@ -5,7 +5,7 @@ import { kindOf } from './actions.ts'
 import { requireRecord } from './blame.ts'
 
 /**
- * The fields of one participant, by column heading. A list is drawn as a row of boxes, like a log. `null` and `undefined` leave the column
+ * The fields of one participant, by column heading. A list is drawn as a row of boxes, like a log. `null` and an empty list leave the column
  * blank.
  */
 export type DisplayFields = Readonly<Record<string, string | number | boolean | null | undefined | readonly (string | number)[]>>
@@ -29,7 +29,7 @@ function createParticipant(name: string, fields: object): Participant {
   const formatField = ([heading, value]: [string, unknown]): [string, string | string[]] => {
     const format = (one: unknown): string => {
       if (Object(one) !== one) return String(one ?? '')
-      throw badModel(`${heading} of ${name} contains ${kindOf(one)}; use a string, a number or a list of those`)
+      throw badModel(`${heading} of ${name} contains ${kindOf(one)}; use a primitive value, or an array of strings or numbers`)
     }
     return [heading, Array.isArray(value) ? Array.from(value, format) : format(value)]
   }

@@ -86,7 +86,7 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
   if (isSystem(target))
     throw new UserError(
       'bad-option',
-      `fuzz compares a model's actions, but ${on} has client operations; use ${launcher()} replay --on instead`,
+      `fuzz compares a model's actions, but ${on} has client operations; use ${launcher()} replay --on FILE instead`,
     )
   validateOutputs(
     writes,

@@ -39,8 +39,8 @@ describe('liveness properties in the CLI', () => {
       cwd: folder,
     })
     expect(checked).toMatchObject({ status: 1, stderr: '' })
-    expect(checked.stdout.replaceAll(/\s+/g, ' ')).toContain(
-      '(2 steps, then 3 steps repeated forever: triggered after step 2, never satisfied afterwards)',
+    expect(checked.stdout.replaceAll(/\s+/g, ' ')).toMatch(
+      /triggered after step 2, never satisfied afterwards.* violated 2 steps, then 3 steps repeated forever/,
     )
     expect(checked.stdout).toContain('╰⟲ back to the state after step 2, forever')
     const replayed = await runCli(['replay', 'lasso.json'], { cwd: folder })

@@ -50,7 +50,7 @@ export async function openDrawing(file: string, cwd: string, override: string | 
 }
 
 export function readDocument(file: string, cwd: string): TraceDocument {
-  return readTrace(readText(file, cwd, `the path of a trace saved with ${launcher()} check --out`), file)
+  return readTrace(readText(file, cwd, `the path of a trace saved with ${launcher()} check MODEL --out FILE`), file)
 }
 
 /** A trace and its model, before the steps are executed. */

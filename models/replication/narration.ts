@@ -134,7 +134,7 @@ function describeToken(s: State, [j, i]: Connection): string | null {
   const entry = log[token.count - 1]
   return entry === undefined
     ? `in epoch ${epoch}, it ignores the session token, ${formatToken(token)}`
-    : `the session token is ${formatToken(token)}, where it has write ${entry.id} of epoch ${entry.epoch}`
+    : `the session token is ${formatToken(token)}, but that position of the server's log has write ${entry.id} of epoch ${entry.epoch}`
 }
 
 function describeResult({ id, value }: ReplicationEntry): string {

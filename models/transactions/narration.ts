@@ -84,7 +84,7 @@ export function narrateDeadlock(system: TransactionSystem, before: Database, aft
 
 export function narrateTimeout({ system, before, after, t }: NarratedStep): string {
   const statement = nextStep(system, before, t) as Statement
-  const outcome = hasStatus(after, t, 'running') ? 'continues without that statement' : 'is aborted'
+  const outcome = hasStatus(after, t, 'running') ? 'continues as if it had succeeded' : 'is aborted'
   return `transaction ${t} times out waiting to ${formatStatement(statement)}, and ${outcome}`
 }
 
@@ -113,7 +113,8 @@ function describeEffect(step: NarratedStep, { is, key }: Statement): string {
 function formatRead({ system, control, after, t }: NarratedStep, { key, version }: TransactionRead): string {
   if (version === t) return `its own ${key}`
   const newer = newerThan(after, key, version).filter((writer) => writer !== t)
-  const missed = newer.length > 0 ? ` (missing the write of ${formatTransactions(newer)})` : ''
+  const isUncommitted = newer.every((writer) => hasStatus(after, writer, 'running'))
+  const missed = newer.length > 0 ? ` (${isUncommitted ? 'not the uncommitted' : 'missing the'} write of ${formatTransactions(newer)})` : ''
   if (version === null) return `${system.rows.includes(key) ? 'no row' : 'the initial'} ${key}${missed}`
   if (hasStatus(after, version, 'running')) return `transaction ${version}'s uncommitted ${key}`
   const isOutside = formatSnapshot(after, t, control) !== null && !isInSnapshot(after, t, version)

@@ -29,7 +29,7 @@ export function locateTrace(walker: Walker, trace: TraceDocument, maxSteps: numb
   if (start < 0)
     throw new UserError(
       'bad-trace',
-      `the trace does not start in an initial state of model ${model.name} with these constants; run ${launcher()} check --out to write a new one`,
+      `the trace does not start in an initial state of model ${model.name} with these constants; run ${launcher()} check MODEL --out FILE to write a new one`,
     )
   const path = [start]
   for (const [i, step] of trace.steps.entries()) {

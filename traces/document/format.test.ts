@@ -102,7 +102,9 @@ describe('readTrace', () => {
   it.each(['[]', 'null', '3', '"text"', '{}', '{"#meta": {}, "vars": [], "states": []}'])(
     'rejects JSON that is not a trace: %s',
     (text) => {
-      expect(readError(text)).toBe('trace.json: not a Counterpoint trace: "schema" is missing; write one with counterpoint check --out')
+      expect(readError(text)).toBe(
+        'trace.json: not a Counterpoint trace: "schema" is missing; write one with counterpoint check MODEL --out FILE',
+      )
     },
   )
 
@@ -114,7 +116,7 @@ describe('readTrace', () => {
   })
 
   it('reports the path of a missing or invalid field', () => {
-    const remedy = '; write the trace again with counterpoint check --out'
+    const remedy = '; write the trace again with counterpoint check MODEL --out FILE'
     expect(readError(withField('model', undefined))).toBe(`trace.json: model: missing (expected string)${remedy}`)
     expect(readError(withField('constants', { nodes: [3] }))).toContain('trace.json: constants.nodes: ')
     expect(readError(withField('kind', 'never'))).toBe(

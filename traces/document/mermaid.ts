@@ -3,9 +3,12 @@ import { escapeInvisible } from '../../core/text/characters.ts'
 import { paint, span, wrap } from '../../core/text/text.ts'
 import { type Drawable, drawable, includeFailedStep } from '../drawing/drawable.ts'
 import { explainEnding } from '../drawing/ending.ts'
+import { buildHeadline } from '../drawing/headline.ts'
 import { literal } from '../drawing/literal.ts'
+import type { Parties } from '../drawing/parties.ts'
 import { describeParticipants } from '../drawing/show-state.ts'
-import { buildTimeline, type DrawnMessage, type SlotChange } from '../drawing/timeline.ts'
+import { buildTimeline, type DrawnMessage, type SlotChange, type TimelineStep } from '../drawing/timeline.ts'
+import { stepWords } from '../drawing/words.ts'
 import { type Replay, stepText } from './replay.ts'
 
 /**
@@ -21,15 +24,17 @@ export function traceMermaid(replayed: Replay | Drawable): string {
     lane !== null && nodes.includes(lane) ? `n${lane}` : first === last ? `n${first ?? 0}` : `n${first},n${last}`
   const arrow = ({ from, to, content, label }: DrawnMessage, line: string, suffix = ''): string =>
     `n${from ?? to}${line}n${to}: ${escapeMermaid(`${label ?? literal(content, 80)}${suffix}`)}`
-  const stepLines = steps.flatMap(({ lane, arrived, lost, called, operations, sentence, ...step }, i) => [
+  const note = (text: string): string => `Note over ${over(null)}: ${wrapNote(text)}`
+  const stepLines = steps.flatMap((step, i) => [
     ...(loop === i ? ['loop forever'] : []),
-    ...arrived.map((message) => arrow(message, '->>')),
-    ...lost.map((message) => arrow(message, '-x', ' (lost)')),
-    sentence !== undefined
-      ? `Note over ${over(lane)}: ${wrapNote(`${i + 1} ${sentence}`)}`
-      : `Note over ${over(lane)}: ${[`${i + 1} ${stepText(step)}${step.isFailed ? ' (throws)' : ''}`, ...operations.flatMap(contentText)].map(escapeMermaid).join('<br/>')}`,
-    ...called.map((call) => (call.content === null ? `n${call.from}->>n${call.to}: ${escapeMermaid(step.action)}` : arrow(call, '->>'))),
+    ...step.arrived.map((message) => arrow(message, '->>')),
+    ...step.lost.map((message) => arrow(message, '-x', ' (lost)')),
+    `Note over ${over(step.lane)}: ${i + 1} ${describeStep(step, parties)}`,
+    ...step.called.map((call) =>
+      call.content === null ? `n${call.from}->>n${call.to}: ${escapeMermaid(step.action)}` : arrow(call, '->>'),
+    ),
   ])
+  const verdict = drawn.finding === null ? [] : [buildHeadline(drawn, drawn.finding).headline]
   const finalState = describeParticipants(drawn.execution.displays?.at(-1) ?? []).map((line) => escapeMermaid(paint(line, false)))
   const end = loop === undefined ? [] : loop === steps.length ? [`Note over ${over(null)}: then stuttering forever`] : ['end']
   return `${[
@@ -40,9 +45,21 @@ export function traceMermaid(replayed: Replay | Drawable): string {
     ...stepLines,
     ...end,
     ...(finalState.length === 0 ? [] : [`Note over ${over(null)}: ${finalState.join('<br/>')}`]),
-    ...explainEnding(replayed).map((text) => `Note over ${over(null)}: ${wrapNote(text)}`),
+    ...[...explainEnding(replayed), ...verdict, ...(drawn.execution.narrationErrors ?? [])].map(note),
     ...inFlight.map((message) => arrow(message, '--)', ' (in flight)')),
   ].join('\n  ')}\n`
+}
+
+/** Describes a step in the model's words, if it has any for the step or its messages, and otherwise by its action and arguments. */
+function describeStep(step: TimelineStep, parties: Parties): string {
+  const messages = [...step.arrived, ...step.lost, ...step.copied.map(({ copy }) => copy)]
+  if (step.sentence !== undefined || messages.some(({ label }) => label !== undefined))
+    return wrapNote(
+      stepWords(step, parties)
+        .map(({ text }) => text)
+        .join(''),
+    )
+  return [`${stepText(step)}${step.isFailed ? ' (throws)' : ''}`, ...step.operations.flatMap(contentText)].map(escapeMermaid).join('<br/>')
 }
 
 /** Breaks a paragraph into lines, because Mermaid widens the diagram to fit a note. */

@@ -77,7 +77,7 @@ describe('replay of a trace that no longer fits the model', () => {
     ['timeout', 1],
     ['timeout', 2],
   ])
-  const again = '; run counterpoint check --out to write a new one'
+  const again = '; run counterpoint check MODEL --out FILE to write a new one'
   const unfit = 'model election no longer allows this trace: '
 
   it('rejects a step with an unknown action', () => {

@@ -151,7 +151,7 @@ export function programOf(model: Model, trace: TraceDocument): Program {
   if (loop !== undefined && loop > steps.length)
     throw new UserError(
       'bad-trace',
-      `loop: ${loop} exceeds the number of steps, ${steps.length}; write the trace again with ${launcher()} check --out`,
+      `loop: ${loop} exceeds the number of steps, ${steps.length}; write the trace again with ${launcher()} check MODEL --out FILE`,
     )
   return instance
 }
@@ -196,6 +196,6 @@ function describeMismatch(sim: Simulation, states: readonly State[], initial: Re
 export function mismatchError(trace: TraceDocument, what: string): UserError {
   return new UserError(
     'bad-trace',
-    `model ${trace.model} no longer allows this trace: ${what}; run ${launcher()} check --out to write a new one`,
+    `model ${trace.model} no longer allows this trace: ${what}; run ${launcher()} check MODEL --out FILE to write a new one`,
   )
 }

@@ -77,7 +77,7 @@ describe('a narrated trace', () => {
 
   test('adds the raw changes and states if verbose', () => {
     const text = showReplay(findViolation(defineBackups()), { verbose: true })
-    expect(text).toMatch(/server 0 appends 7.*\n.*logs.*7/)
+    expect(text).toMatch(/server 0 appends 7.*\n.*append\(0, 7\)\n.*logs.*7/)
     expect(text).toContain('logs[0..2]: []')
   })
 
@@ -89,7 +89,9 @@ describe('a narrated trace', () => {
 
   test('exports its sentences to Mermaid and ITF', () => {
     const replayed = findViolation(defineBackups())
-    expect(traceMermaid(replayed)).toMatch(/1 server 0 appends 7.*n0->>n1: entry 7.*server 0: role primary, log \[7\]/s)
+    expect(traceMermaid(replayed)).toMatch(
+      /1 server 0 appends 7.*n0->>n1: entry 7.*3 entry 7 from server 0 to 2 is lost.*server 0: role primary, log \[7\].*a backup is behind/s,
+    )
     expect(JSON.parse(traceItf(replayed)).states[1]).toMatchObject({
       '#meta': { description: 'server 0 appends 7: 0 to 1' },
       action: 'append(0, 7)',
@@ -123,6 +125,7 @@ describe('a narrated trace', () => {
   ])('falls back to raw state and reports each function once if it %s', (_, say, error) => {
     const replayed = findViolation(defineBackups(say as never))
     expect(drawable(replayed).execution.narrationErrors).toEqual(Array(4).fill(expect.stringMatching(error)))
+    expect(traceMermaid(replayed)).toContain('narrate')
     expect(showReplay(replayed, { width: 200 })).toMatch(/server 0: append \(7\).*✗ a backup is behind.*narrate of action append/s)
   })
 })

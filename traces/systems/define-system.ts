@@ -235,6 +235,9 @@ function readTraceFile(file: string | URL): TraceDocument {
     return readTrace(decodeText(readFileSync(file)), String(file))
   } catch (error) {
     if (isUserError(error)) throw error
-    throw new UserError('bad-file', `${file}: cannot read the trace (${thrownText(error)}); save one with ${launcher()} check --out`)
+    throw new UserError(
+      'bad-file',
+      `${file}: cannot read the trace (${thrownText(error)}); save one with ${launcher()} check MODEL --out FILE`,
+    )
   }
 }

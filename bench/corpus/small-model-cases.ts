@@ -1,4 +1,4 @@
-/** The cases of mistakes in the models of `init --from`, which a default check must report. They come from a blind trial. */
+/** The cases of mistakes in small models, which a default check must report: edits of those of `init --from`, and publicly reported bugs. */
 import { readFileSync } from 'node:fs'
 import once from 'lodash/once.js'
 import type { CheckResult } from '../../checker/index.ts'
@@ -29,18 +29,39 @@ const mistakes: Readonly<Record<string, readonly PlantedBug[]>> = {
   ],
 }
 
-async function checkSource(source: string): Promise<CheckResult> {
-  const { result } = await measurePackagedCheck({ source, flags: [] })
+async function checkSource(source: string, flags: readonly string[] = []): Promise<CheckResult> {
+  const { result } = await measurePackagedCheck({ source, flags })
   if (result === null) throw new Error('the command line has rejected the model')
   return result
 }
 
+async function requirePass(source: string): Promise<void> {
+  const { verdict, warnings } = await checkSource(source)
+  if (verdict !== 'holds' || warnings.length > 0) throw new Error(`${verdict}: ${warnings.join(' ')}`)
+}
+
+/** The bug of each model in subjects/designs. */
+const designBugs = {
+  lock: 'blind-release',
+  pool: 'reuse-after-timeout',
+  shadow: 'no-fsync',
+  votes: 'count-duplicates',
+  wakeup: 'forget-wakeup',
+}
+
+export const designCases: readonly CorpusCase[] = Object.entries(designBugs).map(([name, bug]) => {
+  const readSource = (): string => readFileSync(new URL(`subjects/designs/${name}.mjs`, import.meta.url), 'utf8')
+  const findBug = async (): Promise<number | null> => {
+    const { verdict, generated } = await checkSource(readSource(), ['--bug', bug])
+    return verdict === 'violated' ? generated : null
+  }
+  const passFix = (): Promise<void> => requirePass(readSource())
+  return { subject: `design ${name}: ${bug}`, entryPoint: 'check', variation: unvaried, isQuick: false, findBug, passFix }
+})
+
 export const editedModelCases: readonly CorpusCase[] = Object.entries(mistakes).flatMap(([protocol, list]) => {
   const readSource = (): string => readFileSync(new URL(`../../examples/protocols/${protocol}-model.ts`, import.meta.url), 'utf8')
-  const passFix = once(async () => {
-    const { verdict, warnings } = await checkSource(readSource())
-    if (verdict !== 'holds' || warnings.length > 0) throw new Error(`${verdict}: ${warnings.join(' ')}`)
-  })
+  const passFix = once(() => requirePass(readSource()))
   return list.map(([name, correct, wrong]): CorpusCase => {
     const findBug = async (): Promise<number | null> => {
       if (!readSource().includes(correct)) throw new Error(`the model no longer contains ${correct}`)
