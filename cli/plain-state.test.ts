@@ -48,7 +48,7 @@ describe('a saved trace', () => {
          3  ┇     │     ●     retry (Job {owner: 0, tries: 1n})
             ┇     │     │       queue[0].tries: 1n → 2n, timers[0].tries: 1n → 2n
       ✗ once is violated
-        a job is retried at most once
+        it requires: a job is retried at most once
 
       finally    process 0      process 1
       phase      waiting        idle

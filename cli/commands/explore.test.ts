@@ -111,7 +111,7 @@ describe('counterpoint explore', () => {
     }
     const lasso = (await runCli(['show', 'toggle-trace-3.json'], { cwd: join(folder, 'work') })).stdout
     expect(lasso).toContain('╰⟲ back to the initial state, forever')
-    expect(lasso).toContain('✗ no state of this execution satisfies it: steps 1 to 2 repeat forever\n  two is violated')
+    expect(lasso).toContain('✗ no state of this execution satisfies it: steps 1 to 2 repeat forever\n  two requires')
   })
 
   it('replays a lasso that violates no property, and rejects one whose loop does not close', async () => {

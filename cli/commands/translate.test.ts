@@ -28,7 +28,7 @@ it('check offers --retranslate and translate for an edited algorithm, and both f
 
   expect(await runCli(['translate', path])).toMatchObject({ status: 0, stdout: expect.stringContaining('wrote the translation') })
   const fresh = await runCli(['check', path])
-  expect([fresh.status, fresh.stdout]).toEqual([1, expect.stringContaining('Take at Shop.tla:10')])
+  expect([fresh.status, fresh.stdout]).toEqual([1, expect.stringContaining('Take [Shop.tla:10]')])
   expect(readFileSync(path, 'utf8')).not.toContain('chksum')
   expect((await runCli(['translate', path])).stdout).toContain('up to date')
 })

@@ -17,9 +17,9 @@ describe('traceMermaid', () => {
       .split('\n')
       .map((line) => line.trim())
     expect(lines.slice(0, 4)).toEqual(['sequenceDiagram', ...[0, 1, 2].map((i) => `participant n${i} as server ${i}`)])
-    const arrival = lines.findIndex((line) => line.startsWith('n0->>n1: requestVote'))
-    expect(lines[arrival + 1]).toMatch(/^Note over n1: \d+ receive\(1/)
-    expect(lines.filter((line) => line.startsWith('Note over'))).toHaveLength(counterexample(raft, 'commit-on-half').trace.steps.length)
+    const arrival = lines.findIndex((line) => line.startsWith('n0->>n1: RequestVote'))
+    expect(lines[arrival + 1]).toMatch(/^Note over n1: \d+ server 1 votes for 0/)
+    expect(lines.filter((line) => /^Note over n\d: /.test(line))).toHaveLength(counterexample(raft, 'commit-on-half').trace.steps.length)
   })
 
   it('marks the loop of a lasso', () => {
