@@ -41,9 +41,7 @@ describe("a user's model file, in a folder without this package", () => {
     mkdirSync(join(folder, 'traces'))
     const checked = await start(['check', './lock.ts', '--bug', 'no-guard', '--out', 'traces/lock.json'], folder)
     expect({ status: checked.status, stderr: checked.stderr }).toEqual({ status: 1, stderr: '' })
-    expect(checked.stdout).toMatch(
-      /✗ 2 clients are inside\n {2}exclusive is violated.*\nreplay: {4}counterpoint replay traces\/lock\.json\n/s,
-    )
+    expect(checked.stdout).toMatch(/✗ 2 clients are inside\n {2}exclusive requires.*\nreplay: {4}counterpoint replay traces\/lock\.json\n/s)
     expect(JSON.parse(readFileSync(join(folder, 'traces/lock.json'), 'utf8')).file).toBe('../lock.ts')
     writeFileSync(join(folder, 'fixed.ts'), lockModel.replace("bug('no-guard') || ", ''))
     writeFileSync(join(folder, 'lenient.ts'), lockModel.replace('s.inside < 2', 's.inside < 3'))
@@ -73,8 +71,8 @@ describe("a user's model file, in a folder without this package", () => {
       folder,
     )
     expect(status).toBe(1)
-    expect(stdout).toMatch(/counterexample 1 of 2\n\nlock[^✗]*✗ 2 clients are inside\n.*exclusive is violated/)
-    expect(stdout).toMatch(/counterexample 2 of 2\n\nlock[^✗]*✗ 2 clients are inside\n.*exclusive is violated/)
+    expect(stdout).toMatch(/counterexample 1 of 2\n\nlock[^✗]*✗ 2 clients are inside\n.*exclusive requires/)
+    expect(stdout).toMatch(/counterexample 2 of 2\n\nlock[^✗]*✗ 2 clients are inside\n.*exclusive requires/)
     for (const name of ['two.json', 'two-2.json']) expect(stdout).toContain(`counterpoint replay ${name}\n`)
     const [first, second] = ['two.json', 'two-2.json'].map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')))
     expect([first.file, second.file]).toEqual(['lock.ts', 'lock.ts'])

@@ -64,6 +64,7 @@ describe('lazy loading', () => {
       'properties/drawing/picture-operations.ts',
       'properties/in-models/wording.ts',
       'properties/operation-text.ts',
+      'traces/replay/narrate-run.ts',
       'traces/replay/show-run.ts',
     ])
     expect(packages).toEqual(['commander', 'fastest-levenshtein', 'immer', 'lodash', 'pure-rand', 'ts-pattern'])

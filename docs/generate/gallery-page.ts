@@ -90,7 +90,7 @@ export const pictures: readonly Picture[] = [
     hash: '#view=0',
     sentence: 'reproduced: linearizable violated: stale read: client 1 read null',
     target: 'etcd',
-    height: 560,
+    height: 700,
   },
   {
     name: 'etcd-history',

@@ -37,9 +37,9 @@ const workloads: ReadonlySet<string> = new Set(['clients', 'workload'])
 
 /**
  * The bugs whose workload is not varied, because it shows the anomaly that their description names. Smaller workloads violate the same
- * property with a lost update instead.
+ * property with another anomaly, such as a lost update.
  */
-const bugsWithFixedWorkload: ReadonlySet<string> = new Set(['timeout-aborts-statement-only', 'writers-do-not-wait'])
+const bugsWithFixedWorkload: ReadonlySet<string> = new Set(['timeout-aborts-statement-only', 'writers-do-not-wait', 'late-write-admitted'])
 
 /**
  * Tries every smaller variant of a bug's constants. Throws if the model does not hold at those constants without the bug.

@@ -110,7 +110,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
         expect(await accessibilityViolations(page)).toEqual([])
         await page.getByRole('button', { name: 'save as lasso' }).focus()
         await page.keyboard.press('Enter')
-        await waitForStatus(page, /^saved as lasso\.json: process0GetsIn is violated forever; open it with counterpoint show or replay$/)
+        await waitForStatus(page, /^saved as lasso\.json: process0GetsIn is violated forever; open it with the command show or replay$/)
         const trace = readTrace(readFileSync(join(folder, 'lasso.json'), 'utf8'), 'lasso.json')
         expect(trace.loop).toBe(4)
         expect(replay(peterson, trace).finding?.property).toBe('process0GetsIn')

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { program, type Simulation, simulation } from '../../checker/index.ts'
 import { writeTrace } from '../document/format.ts'
 import { readTrace } from '../document/read-trace.ts'
@@ -50,6 +50,7 @@ describe('fuzz', () => {
     const { adapter } = await target.open({}, scenarioOf(target, replayed), replayed)
     expect(await replayOn(adapter, scenarioOf(target, replayed))).toMatchObject({ verdict: 'diverged', at: trace.steps.length - 1 })
     const walked = new WalkRunner(target, {}, sim)
+    onTestFinished(() => walked.close())
     for (const candidate of shrinkPath(sim, replayed, true)) expect(await walked.walk(candidate)).toMatchObject({ verdict: 'conforms' })
   })
 
@@ -71,6 +72,7 @@ describe('fuzz', () => {
 /** Returns the length of the shortest diverging walk, found by exhaustive search. */
 async function shortestDivergence(target: Target, model: Simulation): Promise<number> {
   const walked = new WalkRunner(target, {}, model)
+  onTestFinished(() => walked.close())
   let paths: readonly StatePath[] = initialPaths(model)
   for (let length = 1; ; length++) {
     paths = paths.flatMap((path) => continuations(model, path))

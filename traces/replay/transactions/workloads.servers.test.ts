@@ -95,8 +95,10 @@ for (const [database, controls] of databases) {
         for (const plan of found.length > 0 ? found : attempts) {
           const { verdict, reason } = await run(workload, level, plan)
           const context = `${level}: ${plan.steps.map(({ text }) => text).join('; ')}: ${reason}`
-          // InnoDB's update waits for an uncommitted insert of its row. The model, like PostgreSQL, does not see that row.
-          const waitsForInsert = database !== postgresDatabases[0] && /update p .*waits for a lock/.test(reason)
+          // InnoDB's update waits for an uncommitted insert of its row. The model, like PostgreSQL, does not see that row. An
+          // insert also waits for the gap lock of an update that found no row, which the model states as a limit.
+          const waitsForInsert =
+            database !== postgresDatabases[0] && workload.includes('u[p]') && /(update|write) p .*waits for a lock/.test(reason)
           expect(found.length > 0 && !waitsForInsert ? ['reproduced'] : ['prevented'], context).toContain(verdict)
         }
         attempts.push(...found)
