@@ -8,7 +8,7 @@ import type { Strategy } from '../language/trace.ts'
 import type { Journal } from '../search/checkpoint.ts'
 import type { ThreadStarter } from '../search/thread-protocol.ts'
 import type { WalkThread } from './companion.ts'
-import type { ParallelWalks } from './walks.ts'
+import type { ParallelWalks } from './walk-results.ts'
 
 /** The options of `check` and `explore`: what to check, how to search, and when to stop. */
 export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, 'signal'> {

@@ -7,7 +7,7 @@ import type { Trace } from '../language/trace.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration } from '../search/search.ts'
 import type { CallCounter } from './call-counter.ts'
-import type { WalkCounts } from './simulate.ts'
+import type { WalkCounts } from './walk-results.ts'
 
 /** The position of a breadth-first search. Apart from the time and memory in `progress`, it is the same on every machine. */
 export interface SearchPosition {

@@ -12,7 +12,8 @@
  */
 import type { Random } from '../../core/random.ts'
 import type { Guarantee } from '../search/result.ts'
-import type { Scheduler, WalkChoice, WalkMaxima } from './walks.ts'
+import type { WalkMaxima } from './walk-results.ts'
+import type { Scheduler, WalkChoice } from './walks.ts'
 
 export interface PctOptions {
   /** d, the number of ordering constraints that a bug may need. */

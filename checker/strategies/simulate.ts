@@ -6,6 +6,7 @@
  *
  * A scratch machine is a temporary `Machine`, which is replaced from time to time to free its interned values.
  */
+
 import { isUserError } from '../../core/errors.ts'
 import { recoverLimit } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
@@ -21,6 +22,7 @@ import type { Limit, Progress } from '../search/result.ts'
 import { ProgressTimer, progressOf, type Search } from '../search/search.ts'
 import type { SearchProvenance } from '../search/traces.ts'
 import { MachineMeter, releaseModelValues } from './scratch.ts'
+import type { WalkCounts } from './walk-results.ts'
 import { PathWalker, type SimulatedPath, type SimulatedStep, type StepFilter } from './walker.ts'
 import { isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
 
@@ -48,14 +50,6 @@ export interface WalkGuide {
   findStep(state: Int32Array, accept: StepFilter): SimulatedStep | null | 'stop'
   /** Is called by `Simulator.sample` after the walk, while its machine is still in use, unless a limit has ended it. */
   finish?(): void
-}
-
-/** The counts of some walks; see `Exploration`. */
-export interface WalkCounts {
-  walks: number
-  generated: number
-  depth: number
-  terminal: number
 }
 
 /** The counters that a walk updates. */

@@ -13,7 +13,7 @@ import { planSearch } from '../plan.ts'
 import { withSettings } from '../settings.ts'
 import { randomModel } from '../testing/random-model.ts'
 import type { CheckOptions } from './check-options.ts'
-import type { WalkBatch } from './walks.ts'
+import type { WalkBatch } from './walk-results.ts'
 
 const walksPerBatch = 4
 

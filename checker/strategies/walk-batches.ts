@@ -9,7 +9,8 @@ import { Findings } from '../search/findings.ts'
 import type { Progress } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type SearchProvenance, traceOf } from '../search/traces.ts'
-import type { ParallelWalks, WalkBatch, WalkExploration } from './walks.ts'
+import type { ParallelWalks, WalkBatch } from './walk-results.ts'
+import type { WalkExploration } from './walks.ts'
 
 /** Distributes batch numbers among threads. */
 export interface BatchQueue {

@@ -7,18 +7,16 @@ import { cacheUsage } from '../../core/cache-usage.ts'
 import { isUserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { recoverLimit } from '../../core/halt.ts'
-import type { Json } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { outside, type Space } from '../engine/space.ts'
 import { isLiveness } from '../language/properties.ts'
 import type { Strategy, Trace } from '../language/trace.ts'
 import { findSampledLassos } from '../liveness/sampled.ts'
-import type { MissingMember } from '../memo/missing-members.ts'
 import { attachWalkTrace } from '../search/error-trace.ts'
-import type { SearchFinding } from '../search/findings.ts'
 import type { Guarantee, Limit, Progress } from '../search/result.ts'
 import { checkDeadlock, type Exploration, ProgressTimer, progressOf, type Search } from '../search/search.ts'
 import { type CursorPath, WalkCursor } from './walk-cursor.ts'
+import type { WalkBatch, WalkMaxima } from './walk-results.ts'
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
@@ -49,14 +47,6 @@ export interface Scheduler {
    */
   taken(candidate: WalkChoice, led: 'nowhere' | 'back' | 'on'): void
   guarantee(walks: number): Guarantee | null
-}
-
-/** Maxima and flags over all walks, from which PCT computes its guarantee. */
-export interface WalkMaxima {
-  chains: number
-  steps: number
-  passesMessages: boolean
-  hasFallen: boolean
 }
 
 export interface WalkSearchOptions {
@@ -322,36 +312,4 @@ const noMessages: readonly string[] = []
 
 function messageKey(slot: number, argument: unknown): string {
   return argument === null ? `${slot}` : `${slot} ${JSON.stringify(argument)}`
-}
-
-/** The serializable result of one batch of walks. State and value IDs are local to the thread that ran it. */
-export interface WalkBatch extends Pick<WalkExploration, 'generated' | 'depth' | 'terminal' | 'growing'> {
-  readonly block: number
-  readonly walks: number
-  /** The limit that cut the batch short, if any. */
-  readonly limit: Limit | null
-  /** The values that the thread has interned since its previous batch, indexed by slot family. */
-  readonly values: readonly (readonly Json[])[]
-  /** The layout of the packed states in `words`, as bits per family. */
-  readonly bits: readonly number[]
-  readonly words: Int32Array
-  readonly ends: readonly number[]
-  readonly found: readonly SearchFinding[]
-  readonly reached: WalkMaxima
-  readonly outside: number
-  readonly enabled: Float64Array
-  readonly taken: Float64Array
-  readonly effective: readonly number[]
-  readonly missing: ReadonlyMap<string, MissingMember>
-  readonly modelRuns: number
-  /** The model's warnings so far, some of which arise only in the thread that evaluates a step. */
-  readonly warnings: readonly string[]
-}
-
-/** The batches of a parallel run, to be merged by the coordinator. */
-export interface ParallelWalks {
-  /** The batches of each thread, in the order in which it ran them. */
-  readonly threads: readonly (readonly WalkBatch[])[]
-  /** The elapsed time, which counts towards the time limit. */
-  readonly ms: number
 }
