@@ -3,7 +3,7 @@
 import { linkDeprecatedMembers } from '../core/deprecated-members.ts'
 import { badModel, UserError } from '../core/errors.ts'
 import { validateOptions } from '../core/options.ts'
-import { requireRecord } from './language/blame.ts'
+import { requireRecord } from './language/calls/blame.ts'
 import type { ConstantDecls } from './language/constants.ts'
 import { withDeprecatedConstants, withDeprecatedDeclarations } from './language/deprecated-constants.ts'
 import { type Bug, type ErasedSpec, isModel, type Model, type ModelSpec, type RefinedModel, type Variant } from './language/model.ts'

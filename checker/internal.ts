@@ -12,8 +12,10 @@ export { checkLasso, fairnessViolation, type LassoRun } from './interpreter/chec
 export { Narrator } from './interpreter/narrator.ts'
 export { initialStateOf } from './interpreter/simulation.ts'
 export { type Action, type ActionBuilder, type FairUnit, generatedInfoOf, kindOf, type ProgramAction } from './language/actions.ts'
-export { blame, blameModel } from './language/blame.ts'
-export { calls } from './language/call.ts'
+export { blame, blameModel } from './language/calls/blame.ts'
+export { calls } from './language/calls/call.ts'
+export { iterateWithWrappers, loadWithWrappers, watchCheck } from './language/calls/model-scope.ts'
+export { proxyWrappers } from './language/calls/native-functions.ts'
 export { type DecodedAccess, type SetCodec, type SlotCodec, slotAccessKey } from './language/codecs.ts'
 export {
   type ConstantDecls,
@@ -28,9 +30,7 @@ export type { DirectEvaluator, DirectMember, DirectPredicate, SuccessorSink, Val
 export type { FairSteps } from './language/fairness.ts'
 export type { KnownName, WithKnownNames } from './language/known-names.ts'
 export type { InternalState, JoinedSlots, ModelSpec, SelectedValue, StateEquivalence, TlcFormat } from './language/model.ts'
-export { iterateWithWrappers, loadWithWrappers, watchCheck } from './language/model-scope.ts'
-export { proxyWrappers } from './language/native-functions.ts'
-export type { NetworkSlot } from './language/network.ts'
+export type { NetworkSlot } from './language/network/network.ts'
 export { checkOptionNames, programOptionNames } from './language/options.ts'
 export { deadlockProperty, initialValues, requireInitial } from './language/program.ts'
 export {

@@ -28,7 +28,7 @@ import {
   sets,
   simulation,
 } from './index.ts'
-import { loadWithWrappers } from './language/model-scope.ts'
+import { loadWithWrappers } from './language/calls/model-scope.ts'
 import type { Slot } from './language/slots.ts'
 import { anyReads, listReads, listWrites, recordReads, recordWrites, setReads, setWrites } from './testing/ordinary-code.ts'
 import { referenceExplore } from './testing/reference.ts'

@@ -14,7 +14,7 @@ import {
   perId,
   program,
 } from './index.ts'
-import type { NetworkOptions, NetworkView } from './language/network.ts'
+import type { NetworkOptions, NetworkView } from './language/network/network.ts'
 import { withSettings } from './settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from './testing/memory-journal.ts'
 import { inWebAssembly, smallMemory } from './testing/settings.ts'

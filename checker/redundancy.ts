@@ -3,7 +3,7 @@ import { canonicalKey, type Json } from '../core/json.ts'
 import { tags } from '../core/value-tags.ts'
 import type { Machine } from './engine/machine.ts'
 import { sorted } from './language/collections.ts'
-import { isPlainField } from './language/decoded-cells.ts'
+import { isPlainField } from './language/plain/decoded-cells.ts'
 import type { RedundantField } from './search/result.ts'
 
 /** The maximum number of a field's values to compare. It is small, because every check pays for it. */

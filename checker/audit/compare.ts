@@ -3,7 +3,7 @@ import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { tags } from '../../core/value-tags.ts'
-import { isObject } from '../language/object-contents.ts'
+import { isObject } from '../language/plain/object-contents.ts'
 import { type Classifier, listContents } from '../values/classes.ts'
 import { summarize } from '../values/summary.ts'
 

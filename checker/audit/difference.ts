@@ -1,9 +1,9 @@
 /** The wording of the audit's warnings. */
 import { inspect } from 'node:util'
-import { isHiddenCell } from '../language/decoded-cells.ts'
-import { locateDefinitions } from '../language/definition-sites.ts'
+import { locateDefinitions } from '../language/calls/definition-sites.ts'
+import { modelLocation } from '../language/calls/source-location.ts'
+import { isHiddenCell } from '../language/plain/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
-import { modelLocation } from '../language/source-location.ts'
 import type { Mismatch } from './compare.ts'
 import { listPrefixes, listSteps, type Path } from './paths.ts'
 

@@ -2,7 +2,6 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import { type ActionRecord, actionBuilder } from '../language/actions.ts'
-import { withCrashes } from '../language/disk.ts'
 import { initialValues, type Program, withFaults } from '../language/program.ts'
 import {
   type AccumulatorSlot,
@@ -15,6 +14,7 @@ import {
   type Slot,
 } from '../language/slots.ts'
 import type { FlatSlot, Layout, StateObject } from '../language/state.ts'
+import { withCrashes } from '../language/storage/disk.ts'
 import { LabelledArguments } from '../values/summary.ts'
 import { addMembers } from './collections.ts'
 

@@ -2,7 +2,7 @@
  * Protects the model's constants from a replay. A cell gets a copy of a constant, but a replay stores the constant itself and may change it.
  * Constants cannot be told from new objects, so every object is saved when it enters the state.
  */
-import { isObject } from '../language/object-contents.ts'
+import { isObject } from '../language/plain/object-contents.ts'
 import { type Classifier, listContents, type ObjectClass } from '../values/classes.ts'
 
 /** A shallow copy of an object. */

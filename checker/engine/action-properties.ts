@@ -5,7 +5,7 @@
  */
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
-import { nameModelFunction } from '../language/blame.ts'
+import { nameModelFunction } from '../language/calls/blame.ts'
 import { shiftAccess } from '../language/collections.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import { type PredicateResult, requirePredicateResult, type StepProperty, violationMessage } from '../language/properties.ts'

@@ -6,12 +6,12 @@
  */
 
 import type { Json } from '../../core/json.ts'
-import { nameModelFunction } from '../language/blame.ts'
+import { nameModelFunction } from '../language/calls/blame.ts'
+import { needsRealObjects } from '../language/calls/real-objects.ts'
 import { Combinations } from '../language/combinations.ts'
-import { hasValueSlots } from '../language/decoded-cells.ts'
 import type { DirectEvaluator } from '../language/direct-evaluator.ts'
+import { hasValueSlots } from '../language/plain/decoded-cells.ts'
 import { initialValues, type Program } from '../language/program.ts'
-import { needsRealObjects } from '../language/real-objects.ts'
 import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'

@@ -1,7 +1,7 @@
 /** Removes obsolete messages from the successors of a state. `reduction/obsolete-check.ts` verifies that they had no effect. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
-import type { FilteredInbox } from '../language/obsolete.ts'
+import type { FilteredInbox } from '../language/network/obsolete.ts'
 import type { Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
 import type { MemoizedFunction } from '../memo/memo.ts'

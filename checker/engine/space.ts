@@ -7,7 +7,7 @@
  * An action instance is an action with values for its arguments; see `ActionTable`.
  */
 import { extended } from '../../core/growing-array.ts'
-import { nameModelFunction } from '../language/blame.ts'
+import { nameModelFunction } from '../language/calls/blame.ts'
 import { cacheMismatchError } from '../memo/tiers.ts'
 import { StateLayout } from '../store/layout.ts'
 import { TreeCompressedSet } from '../store/tree-compressed-set.ts'

@@ -5,7 +5,7 @@
  * between using a cache and evaluating the model directly.
  */
 import { sameJson } from '../../core/json.ts'
-import { nameModelFunction } from '../language/blame.ts'
+import { nameModelFunction } from '../language/calls/blame.ts'
 import type { Program } from '../language/program.ts'
 import { isLiveness, requirePredicateResult, violationMessage } from '../language/properties.ts'
 import type { StateObject } from '../language/state.ts'

@@ -4,10 +4,10 @@
  */
 import { inspect } from 'node:util'
 import { canonicalKey, type Json } from '../../core/json.ts'
-import { calls, fail, requireNative } from './call.ts'
+import { calls, fail, requireNative } from './calls/call.ts'
+import { callerFile, readUnknown, unknownMemberText } from './calls/strict-members.ts'
+import { arrayKeys, indexOfKey, View } from './calls/view.ts'
 import { domain, domainOf, type SlotAccess } from './collections.ts'
-import { callerFile, readUnknown, unknownMemberText } from './strict-members.ts'
-import { arrayKeys, indexOfKey, View } from './view.ts'
 
 type Elements = readonly Json[]
 

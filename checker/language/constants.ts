@@ -1,7 +1,7 @@
 /** Constants of a model: declared with a default and a range, overridden by callers, validated in one place. */
 import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
-import { fail } from './call.ts'
+import { fail } from './calls/call.ts'
 
 /** A numeric parameter of a model. */
 interface NumberConstant {

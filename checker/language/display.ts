@@ -2,7 +2,7 @@
 import { badModel } from '../../core/errors.ts'
 import type { Participant } from '../../core/participant.ts'
 import { kindOf } from './actions.ts'
-import { requireRecord } from './blame.ts'
+import { requireRecord } from './calls/blame.ts'
 
 /**
  * The fields of one participant, by column heading. A list is drawn as a row of boxes, like a log. `null` and an empty list leave the column

@@ -4,7 +4,7 @@ import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { simulation } from '../interpreter/simulation.ts'
 import type { Model } from './model.ts'
-import { network } from './network.ts'
+import { network } from './network/network.ts'
 import { program } from './program.ts'
 import { bag, cell, cells } from './slots.ts'
 

@@ -5,7 +5,7 @@ import { defineModel } from '../define-model.ts'
 import { checkTable } from '../table.ts'
 import { isModel, type Model } from './model.ts'
 import { monitor } from './monitors.ts'
-import { network } from './network.ts'
+import { network } from './network/network.ts'
 import { type ProgramOptions, program } from './program.ts'
 import { bags, cell, ids } from './slots.ts'
 

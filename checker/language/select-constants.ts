@@ -2,7 +2,7 @@
 import { pick } from '../../core/collections.ts'
 import { badOption, UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
-import { requireRecord, runWithBlame } from './blame.ts'
+import { requireRecord, runWithBlame } from './calls/blame.ts'
 import { type ConstantValue, formatConstants, guardedConstants, isBound, resolveConstants } from './constants.ts'
 import { downgradeConstants, upgradeConstants, withDeprecatedConstants } from './deprecated-constants.ts'
 import type { Model } from './model.ts'

@@ -4,7 +4,7 @@
  * message does not depend on the other messages in flight.
  */
 import type { Json } from '../../core/json.ts'
-import { fail } from './call.ts'
+import { fail } from './calls/call.ts'
 import type { SetCodec, SlotCodec } from './codecs.ts'
 import { bagHandle, fifoHandle, setHandle } from './collection-views.ts'
 import {

@@ -2,9 +2,9 @@
 
 import { CellCodec } from '../values/cell-codec.ts'
 import type { ValueRegistry } from '../values/registry.ts'
-import { PlainFields } from './plain-heap.ts'
+import { type SlotNode, StateObjects } from './calls/state-view.ts'
+import { PlainFields } from './plain/plain-heap.ts'
 import type { AccumulatorSlot, AnyOf, CellSlot, CompositeSlot, FamilySlot, Slot, SlotAccess } from './slots.ts'
-import { type SlotNode, StateObjects } from './state-view.ts'
 
 /** The slots of a model by name, with a cell for each plain field. */
 export type Layout = Readonly<Record<string, Slot<unknown, unknown>>>

@@ -13,8 +13,8 @@ import { containsTag, findTag, tags, unescapeKey } from '../../core/value-tags.t
 import { ScratchForms } from '../values/forms.ts'
 import { attachSharedObjects, detachSharedObjects, findLabel, isLinked } from '../values/shared-objects.ts'
 import { kindOf } from './actions.ts'
-import { FieldJoiner, joinedTag } from './joined-fields.ts'
-import type { PlainFields } from './plain-heap.ts'
+import { FieldJoiner, joinedTag } from './plain/joined-fields.ts'
+import type { PlainFields } from './plain/plain-heap.ts'
 import type { FlatSlot, Layout, StateShape } from './state.ts'
 import type { ValueSymmetry } from './value-symmetry.ts'
 

@@ -7,8 +7,8 @@
  */
 import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
-import { fail, outdatedText } from '../language/call.ts'
-import { View } from '../language/view.ts'
+import { fail, outdatedText } from '../language/calls/call.ts'
+import { View } from '../language/calls/view.ts'
 import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
 

@@ -17,8 +17,8 @@
 
 import { isUserError, UserError } from '../../core/errors.ts'
 import { poll, throwIfHalted } from '../../core/halt.ts'
-import { blameModel } from '../language/blame.ts'
-import { type CallHost, callModel } from '../language/call.ts'
+import { blameModel } from '../language/calls/blame.ts'
+import { type CallHost, callModel } from '../language/calls/call.ts'
 import { recordFailedCall } from './failed-call.ts'
 import type { Probes } from './projections.ts'
 import type { CoarseSlots } from './read-set.ts'

@@ -1,4 +1,4 @@
-import { type CellPath, locateParts } from '../language/arguments.ts'
+import { type CellPath, locateParts } from '../language/calls/arguments.ts'
 
 /**
  * The value of a cell for functions that must not change it. Its objects are not frozen, because a write to a frozen object goes unnoticed

@@ -1,6 +1,6 @@
 /** The values of cells as guards and properties receive them: read-only proxies that record every read. */
-import { fail, outdatedText } from '../language/call.ts'
-import { View } from '../language/view.ts'
+import { fail, outdatedText } from '../language/calls/call.ts'
+import { View } from '../language/calls/view.ts'
 import type { AccessPath } from './access-path.ts'
 
 /** The tracker's callbacks for readers. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, type CheckResult, cell, check as checkWithAudit, defineModel, type Model, network } from '../index.ts'
-import type { NetworkOptions, NetworkView } from '../language/network.ts'
+import type { NetworkOptions, NetworkView } from '../language/network/network.ts'
 import { withSettings } from '../settings.ts'
 import { checkWithResumes, MemoryJournal } from '../testing/memory-journal.ts'
 import { inWebAssembly, smallMemory } from '../testing/settings.ts'

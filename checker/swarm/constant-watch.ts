@@ -1,4 +1,4 @@
-import { isPlainField } from '../language/decoded-cells.ts'
+import { isPlainField } from '../language/plain/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
 import { findReachable } from '../values/classes.ts'

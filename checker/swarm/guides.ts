@@ -6,7 +6,7 @@
 import { sameJson } from '../../core/json.ts'
 import type { Random } from '../../core/random.ts'
 import type { ActionCall } from '../engine/action-table.ts'
-import type { Envelope } from '../language/network.ts'
+import type { Envelope } from '../language/network/network.ts'
 import { isSameState } from '../search/error-trace.ts'
 import type { WalkGuide } from '../strategies/simulate.ts'
 import {

@@ -1,7 +1,7 @@
 import { uniqBy } from '../../core/collections.ts'
 import { accessKey } from '../language/collection-views.ts'
 import { domain } from '../language/collections.ts'
-import type { Envelope } from '../language/network.ts'
+import type { Envelope } from '../language/network/network.ts'
 import type { MessageCodec } from './message-codec.ts'
 
 type AnyEnvelope = Envelope<unknown>

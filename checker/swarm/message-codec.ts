@@ -1,6 +1,6 @@
 import { canonicalKey, type Json, plain } from '../../core/json.ts'
 import { copyTree } from '../audit/snapshots.ts'
-import { storeOrEncode } from '../language/decoded-cells.ts'
+import { storeOrEncode } from '../language/plain/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
 import { CellCodec } from '../values/cell-codec.ts'
 import { ValueRegistry } from '../values/registry.ts'

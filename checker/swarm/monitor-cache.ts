@@ -1,7 +1,7 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, plain } from '../../core/json.ts'
 import type { Accumulator } from '../audit/ordinary-slots.ts'
-import { calls } from '../language/call.ts'
+import { calls } from '../language/calls/call.ts'
 import type { SlotAccess } from '../language/slots.ts'
 
 /** A value of a monitor, with the results of the events and queries that have been applied to it. */

@@ -6,7 +6,7 @@
  */
 import type { Expander } from '../engine/expander.ts'
 import { outside } from '../engine/space.ts'
-import { needsRealObjects } from '../language/real-objects.ts'
+import { needsRealObjects } from '../language/calls/real-objects.ts'
 import { checkDeadlock, type Search, type StateIntArray } from '../search/search.ts'
 import { declined, type ThreadStarter } from '../search/thread-protocol.ts'
 import { type Chunk, Dispatcher } from './dispatcher.ts'

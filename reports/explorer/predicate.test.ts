@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError, program, simulation } from '../../checker/index.ts'
-import { calls } from '../../checker/language/call.ts'
+import { calls } from '../../checker/language/calls/call.ts'
 import { models, raft } from '../../models/index.ts'
 import { compilePredicate, examplePredicate } from './predicate.ts'
 

@@ -6,7 +6,7 @@
 import { groupBy } from '../../../core/collections.ts'
 import { badModel } from '../../../core/errors.ts'
 import type { Machine } from '../../engine/machine.ts'
-import { nameModelFunction } from '../../language/blame.ts'
+import { nameModelFunction } from '../../language/calls/blame.ts'
 import { isLiveness, requirePredicateResult } from '../../language/properties.ts'
 import type { SymmetrySubject } from '../../language/value-symmetry.ts'
 import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'

@@ -18,7 +18,7 @@ import {
   type Slot,
   set,
 } from '../../index.ts'
-import { type NetworkSlot, network } from '../../language/network.ts'
+import { type NetworkSlot, network } from '../../language/network/network.ts'
 import { emptyHistory, isLinearizable, type RecordedHistory, recordInvocation, recordReturn } from './recorded-history.ts'
 
 export type ClientMessage =
