@@ -42,7 +42,7 @@ export {
 export type { FieldMap } from '../histories/formats/field-map.ts'
 export type { FormatName } from '../histories/formats/formats.ts'
 export type { Ties } from '../histories/formats/polylin.ts'
-export type { SkippedLines } from '../histories/formats/text-source.ts'
+export type { SkippedLines } from '../histories/formats/syntax/text-source.ts'
 export type { TimeUnit } from '../histories/formats/time-unit.ts'
 export { type WrittenFormat, writeHistory } from '../histories/formats/write.ts'
 export { fileChunks } from '../histories/reading/file-chunks.ts'

@@ -49,7 +49,7 @@ const lodashWrapper = 'core/lodash.cjs'
 const zodFolder = join('node_modules', 'zod', sep)
 /** The libraries that a module in `folder` requires on demand. `build` is a file of the package without imports; otherwise we make one. */
 const vendored = [
-  { name: 'csv-parse', specifier: 'csv-parse/sync', build: 'dist/cjs/sync.cjs', folder: 'histories/formats' },
+  { name: 'csv-parse', specifier: 'csv-parse/sync', build: 'dist/cjs/sync.cjs', folder: 'histories/formats/syntax' },
   { name: 'bson', specifier: 'bson', build: 'lib/bson.cjs', folder: 'races/adapters/mongodb' },
   { name: 'memfs', specifier: 'memfs', folder: 'cluster/files' },
 ]

@@ -4,8 +4,8 @@
  */
 
 import { isRecord } from '../core/value.ts'
-import { parseJson } from '../histories/formats/json.ts'
-import { showJson } from '../histories/formats/write-json.ts'
+import { parseJson } from '../histories/formats/syntax/json.ts'
+import { showJson } from '../histories/formats/syntax/write-json.ts'
 import type { Value } from '../properties/index.ts'
 import type { Integer } from '../properties/isolation/workloads/integer.ts'
 

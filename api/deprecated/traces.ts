@@ -51,7 +51,7 @@ export type {
 export type {
   /** @deprecated Use `SkippedLines` from `counterpoint/histories`. */
   SkippedLines as SetAside,
-} from '../../histories/formats/text-source.ts'
+} from '../../histories/formats/syntax/text-source.ts'
 export {
   /** @deprecated An internal utility. */
   nanosecondsIn,

@@ -6,7 +6,7 @@
 import { committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
 import { parseScalar } from './container-names.ts'
 import type { RawEvent } from './raw-event.ts'
-import { quoted, type TextSource } from './text-source.ts'
+import { quoted, type TextSource } from './syntax/text-source.ts'
 
 const stepLine = /^\s*([rw])\s+(-?\d+)\s+(-?\d+)\s*$/
 

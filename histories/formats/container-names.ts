@@ -1,5 +1,5 @@
 /** Translates the object and method names of LiMo and PolyLin into specification and operation names. */
-import { numberLengthMax } from './read-limits.ts'
+import { numberLengthMax } from './syntax/read-limits.ts'
 
 /** Returns the specification name for an object, such as `stack` for `atomic-stack`. Unknown kinds are passed through. */
 export function modelOfObject(object: string): string {

@@ -1,10 +1,10 @@
 /** Reads Counterpoint's own history format: `{"counterpoint": "history", "version": 1, "events": [...]}`. */
 import { showValue } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
-import { arrayEvents } from './jepsen-json.ts'
-import { JsonReader } from './json.ts'
+import { arrayEvents } from './jepsen/jepsen-json.ts'
 import type { RawEvent } from './raw-event.ts'
-import { quoted, type TextSource } from './text-source.ts'
+import { JsonReader } from './syntax/json.ts'
+import { quoted, type TextSource } from './syntax/text-source.ts'
 
 /** The version of the format that this package reads and writes. */
 export const historyVersion = 1

@@ -5,8 +5,8 @@ import { isRecord, keyOf, showValue, type Value } from '../../core/value.ts'
 import type { DecodedRecord, Spec } from '../../properties/spec.ts'
 import { ProcessLanes } from './process-lanes.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
-import type { FileRecord } from './row-table.ts'
-import type { TextSource } from './text-source.ts'
+import type { FileRecord } from './rows/row-table.ts'
+import type { TextSource } from './syntax/text-source.ts'
 import { parseTimestamp } from './time-unit.ts'
 
 type DecodedOperation = Extract<DecodedRecord, { readonly start: unknown }>

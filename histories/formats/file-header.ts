@@ -3,10 +3,10 @@
  * in EDN and the field `counterpoint` of the first event in JSON, so that Jepsen's tools ignore it.
  */
 import type { FailReading, Reading } from '../../core/history-options.ts'
-import { parseJson } from './json.ts'
 import type { ReadNotes } from './read-notes.ts'
-import { quoted, type TextSource } from './text-source.ts'
-import { showJson } from './write-json.ts'
+import { parseJson } from './syntax/json.ts'
+import { quoted, type TextSource } from './syntax/text-source.ts'
+import { showJson } from './syntax/write-json.ts'
 
 /** The options of the check that saved a history. */
 export interface SavedCheck {

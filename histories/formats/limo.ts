@@ -8,7 +8,7 @@ import type { Value } from '../../properties/index.ts'
 import { operationOfMethod, parseScalar } from './container-names.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
 import type { ReadNotes } from './read-notes.ts'
-import { quoted, type TextSource } from './text-source.ts'
+import { quoted, type TextSource } from './syntax/text-source.ts'
 
 const eventLine = /^\s*\[\s*([^\]\s]+)\s*\]\s*(call|return)\b\s*(.*?)\s*$/
 const call = /^([A-Za-z_][\w-]*)\s*(?:\(\s*(.*?)\s*\)|(.*))$/

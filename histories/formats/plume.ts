@@ -8,7 +8,7 @@ import type { Value } from '../../properties/index.ts'
 import { abortedEvents, committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
 import { parseScalar } from './container-names.ts'
 import type { RawEvent } from './raw-event.ts'
-import { quoted, type TextSource } from './text-source.ts'
+import { quoted, type TextSource } from './syntax/text-source.ts'
 
 const stepLine = /^\s*([rw])\(\s*(-?\d+)\s*,\s*(-?\d+)\s*,\s*(-?\d+)\s*,\s*(-?\d+)\s*\)\s*$/
 

@@ -6,9 +6,9 @@
 import type { Value } from '../../properties/index.ts'
 import { operationOfMethod, parseScalar } from './container-names.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
-import { numberLengthMax } from './read-limits.ts'
 import type { ReadNotes } from './read-notes.ts'
-import { quoted, type TextSource } from './text-source.ts'
+import { numberLengthMax } from './syntax/read-limits.ts'
+import { quoted, type TextSource } from './syntax/text-source.ts'
 
 /** Whether two operations are concurrent or sequential if one ends at the time when the other begins. */
 export type Ties = 'concurrent' | 'sequential'

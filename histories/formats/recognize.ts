@@ -3,14 +3,14 @@ import { HistoryError } from '../../core/history-error.ts'
 import { launcher } from '../../core/launcher.ts'
 import { isAwditStep } from './awdit.ts'
 import { modelOfObject } from './container-names.ts'
-import { findCsvHeader } from './csv-records.ts'
 import { detectSavedFormat } from './file-header.ts'
 import { type FormatName, listFormats } from './formats.ts'
-import { isLogEvent, modelOfLog } from './jepsen-log.ts'
+import { isLogEvent, modelOfLog } from './jepsen/jepsen-log.ts'
 import { isLimoEvent } from './limo.ts'
 import { isPlumeStep } from './plume.ts'
 import { isPolylinEvent } from './polylin.ts'
-import { isPorcupineJson, modelOfPorcupineJson } from './porcupine-json.ts'
+import { isPorcupineJson, modelOfPorcupineJson } from './porcupine/porcupine-json.ts'
+import { findCsvHeader } from './syntax/csv-records.ts'
 
 export interface DetectedFormat {
   readonly format: FormatName

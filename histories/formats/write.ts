@@ -4,8 +4,8 @@ import { isList, keyOf } from '../../core/value.ts'
 import type { History, HistoryEvent, Value } from '../../properties/index.ts'
 import { historyVersion } from './counterpoint.ts'
 import { ednHeaderPrefix, jsonHeaderField, type SavedCheck, showHeader } from './file-header.ts'
-import { showEdn, showEdnName } from './write-edn.ts'
-import { showJson } from './write-json.ts'
+import { showEdn, showEdnName } from './syntax/write-edn.ts'
+import { showJson } from './syntax/write-json.ts'
 
 /** The formats in which a history can be saved. */
 export type WrittenFormat = 'jepsen-edn' | 'jepsen-json' | 'counterpoint'

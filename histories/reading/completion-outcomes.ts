@@ -28,7 +28,7 @@ import { isZeroValue } from '../../properties/specs/versioned-values.ts'
 import { formatMapOption } from '../formats/field-map.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { Ambiguity, ReadNotes } from '../formats/read-notes.ts'
-import { quoted, type TextSource } from '../formats/text-source.ts'
+import { quoted, type TextSource } from '../formats/syntax/text-source.ts'
 import { isDiagnostic } from './field-behaviour.ts'
 
 export interface InterpretedCompletion {

@@ -3,7 +3,7 @@
  * times are unknown, only the order within each process is meaningful.
  */
 import { type RawEvent, rawEvent } from '../formats/raw-event.ts'
-import type { TextSource } from '../formats/text-source.ts'
+import type { TextSource } from '../formats/syntax/text-source.ts'
 import { isNemesis } from './independent.ts'
 import type { HistoryRepairs } from './repairs.ts'
 

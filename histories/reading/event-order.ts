@@ -5,7 +5,7 @@
 import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
-import { quoted } from '../formats/text-source.ts'
+import { quoted } from '../formats/syntax/text-source.ts'
 import { parseTimestamp } from '../formats/time-unit.ts'
 import { groupByTime, type TieBreaker } from './ties.ts'
 

@@ -14,7 +14,7 @@ import { isLookupName, memoizeByText, splitWords } from '../../properties/outcom
 import { isDone } from '../../properties/signature.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { ReadNotes } from '../formats/read-notes.ts'
-import { quoted } from '../formats/text-source.ts'
+import { quoted } from '../formats/syntax/text-source.ts'
 
 /**
  * Matches the words of field names that are only diagnostic. Their values would mislead: a host name behaves like a key in a history with

@@ -4,7 +4,7 @@ import { validateOptions } from '../../core/options.ts'
 import { isList } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import { isRowFormat } from '../formats/formats.ts'
-import { TextSource } from '../formats/text-source.ts'
+import { TextSource } from '../formats/syntax/text-source.ts'
 import { fileChunks } from './file-chunks.ts'
 import { openFile, type ReadOptions, readOptionNames, recognizeFile } from './read.ts'
 

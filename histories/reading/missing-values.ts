@@ -6,7 +6,7 @@ import type { Reading } from '../../core/history-options.ts'
 import type { HistoryError, Spec } from '../../properties/index.ts'
 import { repeatsArgument, returnsValue } from '../../properties/operation.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
-import { quoted } from '../formats/text-source.ts'
+import { quoted } from '../formats/syntax/text-source.ts'
 
 export class MissingValues {
   readonly #refuse: (raw: RawEvent, message: string) => HistoryError

@@ -8,7 +8,7 @@ import { TableBuilder } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
-import type { SkippedLines } from '../formats/text-source.ts'
+import type { SkippedLines } from '../formats/syntax/text-source.ts'
 import { withErrorLocation } from './error-location.ts'
 import { OrderError } from './event-order.ts'
 import {

@@ -6,9 +6,9 @@ import { type HistoryEvent, operations as pairs } from '../../properties/history
 import { isWithoutEffect, operationOf } from '../../properties/operation.ts'
 import { toWarnings } from '../../properties/review/caveat.ts'
 import { HistorySurvey } from '../../properties/review/history-survey.ts'
-import { suggestTransferMapping } from '../formats/argument-members.ts'
 import { formats } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
+import { suggestTransferMapping } from '../formats/rows/argument-members.ts'
 import { withErrorLocation } from '../reading/error-location.ts'
 import {
   describeUnusedOptions,

@@ -3,7 +3,7 @@ import { withTimeLeft } from '../../core/history-options.ts'
 import type { LevelName } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
 import { reviewObjects } from '../../properties/review/objects.ts'
-import { requireSameFields } from '../formats/porcupine-json.ts'
+import { requireSameFields } from '../formats/porcupine/porcupine-json.ts'
 import { checkWithTimes, withDefaultVersions } from '../reading/time-requirements.ts'
 import { type FileCheck, type FileCheckResult, isStartKnown, withInitial } from './pass.ts'
 

@@ -1,7 +1,7 @@
 /** Builds the `--map` option that renames the operations which a specification lacks. */
 import { distance } from 'fastest-levenshtein'
 import { type FieldMap, formatMapOption } from '../formats/field-map.ts'
-import { normalizeOperation } from '../formats/row-names.ts'
+import { normalizeOperation } from '../formats/rows/row-names.ts'
 
 /**
  * Returns advice with a `--map` option that renames unknown operations to similar known ones.

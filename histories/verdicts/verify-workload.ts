@@ -11,11 +11,11 @@ import type { HistoryEvent, Reading, Value, WorkloadDecision, WorkloadName } fro
 import { workloads } from '../../properties/isolation/workloads/index.ts'
 import { UnknownOperationsError } from '../../properties/isolation/workloads/objects.ts'
 import { toWarnings } from '../../properties/review/caveat.ts'
-import { suggestTransferMapping } from '../formats/argument-members.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
-import type { SkippedLines } from '../formats/text-source.ts'
+import { suggestTransferMapping } from '../formats/rows/argument-members.ts'
+import type { SkippedLines } from '../formats/syntax/text-source.ts'
 import { withErrorLocation } from '../reading/error-location.ts'
 import {
   describeUnusedOptions,
