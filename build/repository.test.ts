@@ -64,6 +64,7 @@ const checkerLayers = [
   'liveness',
   'threads',
   'strategies',
+  'ordinary',
   'audit',
   'swarm',
 ]

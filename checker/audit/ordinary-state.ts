@@ -12,12 +12,12 @@ import { isObject } from '../language/plain/object-contents.ts'
 import type { Program } from '../language/program.ts'
 import { type CellSlot, isSlot, type SlotAccess } from '../language/slots.ts'
 import type { FlatSlot, StateObject } from '../language/state.ts'
+import { createCollection } from '../ordinary/collections.ts'
+import { type Accumulator, createOrdinary, declareAgain, findAlternative, type SlotPlace } from '../ordinary/ordinary-slots.ts'
+import { copyTree, Snapshots } from '../ordinary/snapshots.ts'
 import { isEncoded } from '../values/cell-codec.ts'
-import { createCollection } from './collections.ts'
 import { Comparison, type Mismatch } from './compare.ts'
-import { type Accumulator, createOrdinary, declareAgain, findAlternative, type SlotPlace } from './ordinary-slots.ts'
 import type { SlotRecord } from './paths.ts'
-import { copyTree, Snapshots } from './snapshots.ts'
 
 /** The connection between a flat slot and the ordinary value that stands for it. */
 interface Binding {

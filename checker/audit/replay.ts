@@ -14,9 +14,9 @@ import { isObject } from '../language/plain/object-contents.ts'
 import type { Program } from '../language/program.ts'
 import type { StepProperty } from '../language/properties.ts'
 import type { StateObject } from '../language/state.ts'
+import { type Candidates, labelCandidates } from '../ordinary/ordinary-slots.ts'
 import type { Mismatch } from './compare.ts'
 import { type AuditFinding, type Definition, describeError, describeMismatch, formatCall } from './difference.ts'
-import { type Candidates, labelCandidates } from './ordinary-slots.ts'
 import { OrdinaryState } from './ordinary-state.ts'
 import {
   type CheckedMember,

@@ -6,7 +6,14 @@
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
-import { createCollection } from '../audit/collections.ts'
+import type { NetworkActions } from '../language/actions.ts'
+import type { Envelope } from '../language/network/network.ts'
+import { isPlainField } from '../language/plain/decoded-cells.ts'
+import { isObject } from '../language/plain/object-contents.ts'
+import type { Program } from '../language/program.ts'
+import type { Id } from '../language/slots.ts'
+import type { FlatSlot, StateObject } from '../language/state.ts'
+import { createCollection } from '../ordinary/collections.ts'
 import {
   type Accumulator,
   createOrdinary,
@@ -15,15 +22,8 @@ import {
   findAlternative,
   type SlotPlace,
   selectAlternative,
-} from '../audit/ordinary-slots.ts'
-import { copyTree } from '../audit/snapshots.ts'
-import type { NetworkActions } from '../language/actions.ts'
-import type { Envelope } from '../language/network/network.ts'
-import { isPlainField } from '../language/plain/decoded-cells.ts'
-import { isObject } from '../language/plain/object-contents.ts'
-import type { Program } from '../language/program.ts'
-import type { Id } from '../language/slots.ts'
-import type { FlatSlot, StateObject } from '../language/state.ts'
+} from '../ordinary/ordinary-slots.ts'
+import { copyTree } from '../ordinary/snapshots.ts'
 import { isEncoded } from '../values/cell-codec.ts'
 import { Inbox } from './inbox.ts'
 import { MessageCodec } from './message-codec.ts'

@@ -4,12 +4,12 @@
  * A member is an action with one element of its `each`.
  */
 import type { Json } from '../../core/json.ts'
-import { labelCandidates } from '../audit/ordinary-slots.ts'
 import type { ActionCall } from '../engine/action-table.ts'
 import { type Action, generatedInfoOf, type ProgramAction } from '../language/actions.ts'
 import { requireFewChoices, withChooser } from '../language/choices.ts'
 import { isObject } from '../language/plain/object-contents.ts'
 import type { StateObject } from '../language/state.ts'
+import { labelCandidates } from '../ordinary/ordinary-slots.ts'
 import { Inbox } from './inbox.ts'
 import type { LiveModel, LiveState, StoredState } from './live-model.ts'
 import { listMembers, type Member } from './members.ts'

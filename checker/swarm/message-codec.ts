@@ -1,7 +1,7 @@
 import { canonicalKey, type Json, plain } from '../../core/json.ts'
-import { copyTree } from '../audit/snapshots.ts'
 import { storeOrEncode } from '../language/plain/decoded-cells.ts'
 import type { Program } from '../language/program.ts'
+import { copyTree } from '../ordinary/snapshots.ts'
 import { CellCodec } from '../values/cell-codec.ts'
 import { ValueRegistry } from '../values/registry.ts'
 

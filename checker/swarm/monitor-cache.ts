@@ -1,8 +1,8 @@
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, plain } from '../../core/json.ts'
-import type { Accumulator } from '../audit/ordinary-slots.ts'
 import { calls } from '../language/calls/call.ts'
 import type { SlotAccess } from '../language/slots.ts'
+import type { Accumulator } from '../ordinary/ordinary-slots.ts'
 
 /** A value of a monitor, with the results of the events and queries that have been applied to it. */
 interface MonitorValue {
