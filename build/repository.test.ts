@@ -66,7 +66,7 @@ const checkerLayers = [
   'strategies',
   'ordinary',
   'audit',
-  'swarm',
+  'walks',
 ]
 
 /** These folders use no files, processes, network or terminal. Their tests obey the layer table; other tests may import any folder. */

@@ -28,7 +28,7 @@ import type { Search } from './search/search.ts'
 import { settingsOf, withSettings } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 import { estimateStateCount } from './strategies/size-estimate.ts'
-import { estimateStepCost } from './swarm/swarm.ts'
+import { estimateStepCost } from './walks/swarm/swarm.ts'
 
 /** A search that starts when `run` is first resumed. */
 export interface PreparedSearch {

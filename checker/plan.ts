@@ -16,7 +16,7 @@ import type { Strategy } from './language/trace.ts'
 import type { ReducePlan } from './search/network-watch.ts'
 import { settingsOf } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { workPerSecond } from './swarm/swarm.ts'
+import { workPerSecond } from './walks/swarm/swarm.ts'
 
 export interface SearchPlan {
   readonly strategy: Strategy

@@ -7,9 +7,9 @@ import { type Simulation, type State, simulation } from '../interpreter/simulati
 import { isCollection } from '../language/collections.ts'
 import type { Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
-import { LiveModel } from '../swarm/live-model.ts'
-import { LiveSteps } from '../swarm/live-steps.ts'
-import { LiveWalker } from '../swarm/live-walker.ts'
+import { LiveModel } from '../walks/swarm/live-model.ts'
+import { LiveSteps } from '../walks/swarm/live-steps.ts'
+import { LiveWalker } from '../walks/swarm/live-walker.ts'
 
 /**
  * Builds a model from the members of its definition.
