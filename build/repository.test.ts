@@ -188,7 +188,7 @@ describe('the source and documentation', () => {
     const exempt = [
       /^core\/clock\.ts$/,
       // These replace or trap the clocks, or follow a user's fake timers.
-      /^(runtime|races|cluster|maelstrom|histories\/recording)\/|^checker\/language\/mistakes/,
+      /^(runtime|races|cluster|maelstrom|histories\/recording)\/|^checker\/language\/calls\/mistakes/,
       // These systems under test read the virtual clock.
       /^traces\/systems\/(testing\/|.*\.test\.ts$)/,
       /^traces\/fuzz\/virtual-time\.test\.ts$/,
