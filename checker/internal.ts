@@ -26,7 +26,7 @@ export {
   listLoweredBounds,
 } from './language/constants.ts'
 export { type DeprecatedConstants, downgradeConstants, upgradeConstants, withDeprecatedConstants } from './language/deprecated-constants.ts'
-export type { DirectEvaluator, DirectMember, DirectPredicate, SuccessorSink, ValueIds } from './language/direct-evaluator.ts'
+export type { DirectAction, DirectEvaluator, DirectPredicate, SuccessorSink, ValueIds } from './language/direct-evaluator.ts'
 export type { FairSteps } from './language/fairness.ts'
 export type { KnownName, WithKnownNames } from './language/known-names.ts'
 export type { InternalState, JoinedSlots, ModelSpec, SelectedValue, StateEquivalence, TlcFormat } from './language/model.ts'

@@ -23,7 +23,7 @@ import { checkWithUnknownArguments } from './unknown-arguments.ts'
 export interface VerifyOperationsOptions extends LevelOptions, LimitOptions {
   /** One of `levelNames`; `linearizable` by default. */
   readonly level?: LevelName
-  /** The algorithm for linearizability. `general` decides linearizability by search alone, without the polynomial-time monitors. */
+  /** The algorithm for linearizability. `general` decides linearizability by search alone, without the polynomial-time procedures. */
   readonly algorithm?: 'auto' | 'general'
   /** Overrides the specification's initial state. */
   readonly initial?: Value

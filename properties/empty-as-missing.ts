@@ -1,5 +1,5 @@
 import { equal, isList, type Value } from '../core/value.ts'
-import { appendsWithEmptyAsMissingMonitor } from './linearizability/procedures/appends.ts'
+import { appendsWithEmptyAsMissingProcedure } from './linearizability/procedures/appends.ts'
 import { isDone } from './signature.ts'
 import type { Operation, Outcome, Spec } from './spec.ts'
 import { keyValue } from './specs/key-value.ts'
@@ -20,7 +20,7 @@ export const keyValueWithEmptyAsMissing: Spec<Value> = {
         ? { state: '', returns: (output) => isDone(output, [from, to]) }
         : compareAndSet(from === null && value === '' ? null : value, [from, to]),
   },
-  monitors: [appendsWithEmptyAsMissingMonitor],
+  monitors: [appendsWithEmptyAsMissingProcedure],
   access: (operation) => {
     const { reads, writes } = keyValue.access?.(operation) ?? {}
     return { ...(reads !== undefined && { reads: reads ?? '' }), ...(writes !== undefined && { writes: writes ?? '' }) }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Value } from '../core/value.ts'
 import type { HistoryEvent } from './history.ts'
-import { history as createMonitor } from './in-models/history.ts'
+import { history as createProcedure } from './in-models/history.ts'
 import { LinearizabilityStream } from './linearizability/stream.ts'
 import { operationsOf } from './operation.ts'
 import { defineSpec, type Spec, type SpecDefinition } from './spec.ts'
@@ -65,7 +65,7 @@ describe('partition', () => {
   })
 
   it('is rejected by the monitor for models, which checks one object', () => {
-    expect(() => createMonitor(defineFiles({ partition: () => null }))).toThrow('files has a partition')
+    expect(() => createProcedure(defineFiles({ partition: () => null }))).toThrow('files has a partition')
   })
 
   it('is rejected if it is no function, or returns undefined', () => {

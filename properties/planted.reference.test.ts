@@ -84,7 +84,7 @@ function check(workload: Workload, isViolated: boolean, property: (history: Plan
   return longest
 }
 
-/** Whether the stream can check the workload. `eventsOf` drops timestamps, and the stream has no monitors or pruning. */
+/** Whether the stream can check the workload. `eventsOf` drops timestamps, and the stream has no procedures or pruning. */
 function isStreamed({ spec, isHardToSearch = false }: Workload): boolean {
   return !spec.timed && !isHardToSearch
 }

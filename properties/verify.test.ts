@@ -116,7 +116,7 @@ describe('the result of verify', () => {
     expect(verify([], register)).toMatchObject({ verdict: 'unknown', operations: 0, objects: 0, algorithm: 'nothing to check' })
   })
 
-  it("comes from the type's monitor unless the general search is requested", () => {
+  it("comes from the type's procedure unless the general search is requested", () => {
     const operations = parseHistoryLine('0 push 1, 0 ok, 0 pop, 0 ok 1')
     expect(verifyOperations(operations, stack).algorithm).toContain('Lee & Mathur')
     expect(verifyOperations(operations, stack, { algorithm: 'general' }).algorithm).toBe('just-in-time linearization')

@@ -24,7 +24,7 @@ function compareWithInterpreter(model: Model): number {
   const interpreter = simulation(instance)
   const machine = new Machine(instance, { checkPurity: false, memoize: false })
   const direct = instance.direct?.(machine.values)
-  const members = instance.actions.flatMap(({ name, each }) => each.map((one) => direct?.member(name, one)))
+  const boundActions = instance.actions.flatMap(({ name, each }) => each.map((one) => direct?.bindAction(name, one)))
   const states = new Map(interpreter.initialStates().map((state) => [JSON.stringify(state), state]))
   for (const state of states.values()) {
     const vector = machine.encode(interpreter.record(state))
@@ -38,7 +38,7 @@ function compareWithInterpreter(model: Model): number {
       next = vector.slice()
     }
     direct?.select(vector)
-    for (const member of members) member?.({ write, emit })
+    for (const boundAction of boundActions) boundAction?.({ write, emit })
     const expected = interpreter.transitions(state).map(({ after }) => after)
     expect(found.map((one) => machine.record(one))).toEqual(expected.map((one) => interpreter.record(one)))
     // Equal values must also have equal IDs.

@@ -5,7 +5,7 @@
  */
 
 import type { PredicateResult } from '../checker/index.ts'
-import type { DirectEvaluator, DirectMember, DirectPredicate, ValueIds } from '../checker/internal.ts'
+import type { DirectAction, DirectEvaluator, DirectPredicate, ValueIds } from '../checker/internal.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { poll, throwIfHalted } from '../core/halt.ts'
 import type { Json } from '../core/json.ts'
@@ -60,7 +60,7 @@ class SuccessorWriter implements AssignmentSink {
 export function createDirectEvaluator(ids: ValueIds, { specification, findSubaction, boundary }: DirectInputs): DirectEvaluator {
   const { storage, functions, generator } = specification
   const createCursor = (): VectorCursor => new VectorCursor(storage, ids)
-  // Predicates run between the members of an expansion, so the members have a cursor of their own.
+  // Predicates run between the bound actions of an expansion, so the bound actions have a cursor of their own.
   const [source, current, before, after] = [createCursor(), createCursor(), createCursor(), createCursor()]
   const writer = new SuccessorWriter(storage, source.slots)
   const generate = <F>(build: (generator: CodeGenerator) => F | null): GeneratedSlot<F> =>
@@ -89,7 +89,7 @@ export function createDirectEvaluator(ids: ValueIds, { specification, findSubact
     return evaluate && ((state) => evaluate(current.load(state), current) as PredicateResult)
   }
 
-  const member = (subaction: Subaction): DirectMember => {
+  const bind = (subaction: Subaction): DirectAction => {
     const { slots } = source
     const generated = generate((code) => {
       if (specification.hasActionConstraints) writer.filter ??= specification.generateStepFilter(code)
@@ -121,9 +121,9 @@ export function createDirectEvaluator(ids: ValueIds, { specification, findSubact
 
   return {
     select: (state) => void source.load(state),
-    member: (action, each) => {
+    bindAction: (action, each) => {
       const subaction = findSubaction(action, each)
-      return subaction && member(subaction)
+      return subaction && bind(subaction)
     },
     predicate,
     conjunction: (checks) => {

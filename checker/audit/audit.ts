@@ -2,7 +2,7 @@
  * The audit: after a search, replays its traces and a sample of other paths on ordinary objects that are never copied, and reports where the
  * model then behaves differently. The sample is seeded and its size is counted, so it is the same on every machine.
  *
- * A member is an action with one element of its `each`.
+ * A bound action is an action with one element of its `each`.
  */
 
 import type { Caveats } from '../../core/caveats.ts'
@@ -18,7 +18,7 @@ import { claimsAbsence } from '../search/caveats.ts'
 import type { CheckResult } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type AuditFinding, formatWarning } from './difference.ts'
-import { type CheckedMember, type CheckedState, listPrefixes, listSteps, type Path, PathBuilder } from './paths.ts'
+import { type CheckedAction, type CheckedState, listPrefixes, listSteps, type Path, PathBuilder } from './paths.ts'
 import { Replayer } from './replay.ts'
 
 export interface AuditResult extends Caveats {
@@ -69,10 +69,10 @@ class Auditor {
   readonly #replayer: Replayer
   readonly #random: Random = seeded(1)
   readonly #found: AuditFinding[] = []
-  /** The members that the audit's random walks have taken so far. */
-  readonly #taken: Set<CheckedMember> = new Set()
-  /** The members whose only step is a stuttering step. Walks take each once. */
-  readonly #stuttering: Set<CheckedMember> = new Set()
+  /** The bound actions that the audit's random walks have taken so far. */
+  readonly #taken: Set<CheckedAction> = new Set()
+  /** The bound actions whose only step is a stuttering step. Walks take each once. */
+  readonly #stuttering: Set<CheckedAction> = new Set()
 
   constructor(search: Search, result: CheckResult) {
     this.#search = search
@@ -121,8 +121,8 @@ class Auditor {
       const path = this.#replay(build)
       if (path === null || extended.has(path.state) || listSteps(path).length >= lengthMax) continue
       extended.add(path.state)
-      for (const member of path.state.members)
-        for (const instance of member.enabled) queue.push(() => this.#builder.extend(path, member, instance, this.#pick))
+      for (const boundAction of path.state.boundActions)
+        for (const instance of boundAction.enabled) queue.push(() => this.#builder.extend(path, boundAction, instance, this.#pick))
     }
   }
 
@@ -130,14 +130,19 @@ class Auditor {
   #walk(lengthMax: number, workMax: number): Path {
     let path = this.#start()
     for (let length = 0, work = 0; length < lengthMax && work < workMax; length++) {
-      const members = path.state.members.filter((member) => member.enabled.length > 0 && !this.#stuttering.has(member))
-      if (members.length === 0) break
-      const untaken = members.filter((member) => !this.#taken.has(member))
-      const member = this.#pick(this.#pick(Object.values(groupBy(untaken.length > 0 ? untaken : members, ({ action }) => action))))
-      this.#taken.add(member)
+      const boundActions = path.state.boundActions.filter(
+        (boundAction) => boundAction.enabled.length > 0 && !this.#stuttering.has(boundAction),
+      )
+      if (boundActions.length === 0) break
+      const untaken = boundActions.filter((boundAction) => !this.#taken.has(boundAction))
+      const boundAction = this.#pick(
+        this.#pick(Object.values(groupBy(untaken.length > 0 ? untaken : boundActions, ({ action }) => action))),
+      )
+      this.#taken.add(boundAction)
       work += this.#replayer.estimateWork(path.state)
-      path = this.#builder.extend(path, member, this.#pick(member.enabled), this.#pick)
-      if (path.last?.from.state === path.state && member.enabled.length + path.last.step.offers.length === 1) this.#stuttering.add(member)
+      path = this.#builder.extend(path, boundAction, this.#pick(boundAction.enabled), this.#pick)
+      if (path.last?.from.state === path.state && boundAction.enabled.length + path.last.step.offers.length === 1)
+        this.#stuttering.add(boundAction)
     }
     return path
   }

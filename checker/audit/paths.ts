@@ -1,7 +1,8 @@
 /**
  * The paths that the audit replays, with the results that the engine computes along them.
  *
- * A member is an action with one element of its `each`. An action instance is an action with values for its arguments; see `ActionTable`.
+ * A bound action is an action with one element of its `each`. An action instance is an action with values for its arguments; see
+ * `ActionTable`.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { throwIfHalted } from '../../core/halt.ts'
@@ -25,9 +26,9 @@ export interface Predicate {
 }
 
 /** An action with one element of `each`, in one state. */
-export interface CheckedMember {
+export interface CheckedAction {
   readonly action: number
-  /** The index of the member's element in the action's `each`. */
+  /** The index of the bound action's element in the action's `each`. */
   readonly position: number
   /** The instances whose guards hold. */
   readonly enabled: readonly number[]
@@ -38,13 +39,13 @@ export interface CheckedState {
   readonly vector: Int32Array
   readonly values: SlotRecord
   readonly verdicts: ReadonlyMap<Predicate, boolean>
-  /** The members of the actions in this state. Empty outside the boundary. */
-  readonly members: readonly CheckedMember[]
+  /** The bound actions in this state. Empty outside the boundary. */
+  readonly boundActions: readonly CheckedAction[]
 }
 
 /** A step as the checker has taken it. */
 export interface CheckedStep extends ActionCall {
-  readonly member: CheckedMember
+  readonly boundAction: CheckedAction
   /** The candidates of each `choose`. The choices are the last elements of `args`. */
   readonly offers: readonly (readonly Json[])[]
   /** The values before obsolete messages are discarded. `null` if the last `choose` had no candidate, which ends the path. */
@@ -72,13 +73,13 @@ export function listSteps(path: Path): CheckedStep[] {
 export class PathBuilder {
   readonly machine: Machine
   readonly #predicates: ReadonlyMap<Predicate, MemoizedFunction<boolean>>
-  /** The member IDs of each action. */
-  readonly #members: readonly (readonly number[])[]
+  /** The bound action IDs of each action. */
+  readonly #boundActions: readonly (readonly number[])[]
   readonly #states: Map<string, CheckedState> = new Map()
 
   constructor(machine: Machine) {
     this.machine = machine
-    this.#members = machine.given.actions.map((_, action) => machine.actions.membersOf(action))
+    this.#boundActions = machine.given.actions.map((_, action) => machine.actions.boundActionsOf(action))
     this.#predicates = new Map(
       listPredicates(machine.given).map((one) => [one, machine.predicate(one.subject, () => one.test(machine.view) === true)]),
     )
@@ -98,11 +99,11 @@ export class PathBuilder {
    * Returns a path extended by a step of the action instance `first`.
    * @param pick selects one of the instances that a `choose` leads to
    */
-  extend(from: Path, member: CheckedMember, first: number, pick: (instances: readonly number[]) => number | undefined): Path {
+  extend(from: Path, boundAction: CheckedAction, first: number, pick: (instances: readonly number[]) => number | undefined): Path {
     const { vector } = from.state
     const offers: Json[][] = []
     for (let instance = first; ; ) {
-      const step = { ...this.callOf(instance), member, offers, outcome: null }
+      const step = { ...this.callOf(instance), boundAction, offers, outcome: null }
       const effect = this.machine.actions.outcomeOrChoices(instance, vector)
       if ('writes' in effect) {
         const state = this.#evaluate(this.machine.applyEffect(instance, effect, vector))
@@ -111,7 +112,7 @@ export class PathBuilder {
       }
       offers.push(effect.map((chosen) => this.callOf(chosen).args.at(-1) as Json))
       const chosen = effect.length > 0 ? pick(effect) : undefined
-      if (chosen === undefined) return { state: { ...from.state, members: [] }, last: { from, step } }
+      if (chosen === undefined) return { state: { ...from.state, boundActions: [] }, last: { from, step } }
       instance = chosen
     }
   }
@@ -122,15 +123,15 @@ export class PathBuilder {
     for (const { action, args } of steps) {
       const pick = (instances: readonly number[]): number | undefined =>
         instances.find((instance) => this.callOf(instance).args.every((argument, i) => i < args.length && sameJson(argument, args[i])))
-      const member = path.state.members.find((one) => one.action === action && pick(one.enabled) !== undefined)
-      if (member === undefined) break
-      path = this.extend(path, member, pick(member.enabled) as number, pick)
+      const boundAction = path.state.boundActions.find((one) => one.action === action && pick(one.enabled) !== undefined)
+      if (boundAction === undefined) break
+      path = this.extend(path, boundAction, pick(boundAction.enabled) as number, pick)
     }
     return path
   }
 
-  /** Lists the outcomes of a member for all elements of `over` and all choices. */
-  listOutcomes({ vector }: CheckedState, { enabled }: CheckedMember): { readonly choices: number; readonly outcome: SlotRecord }[] {
+  /** Lists the outcomes of a bound action for all elements of `over` and all choices. */
+  listOutcomes({ vector }: CheckedState, { enabled }: CheckedAction): { readonly choices: number; readonly outcome: SlotRecord }[] {
     const outcomes: { choices: number; outcome: SlotRecord }[] = []
     for (const first of enabled)
       this.machine.actions.eachOutcome(first, vector, null, (instance, effect) => {
@@ -157,18 +158,19 @@ export class PathBuilder {
           // The search does not evaluate every predicate in every state.
           throwIfHalted()
         }
-        if (predicate.test === this.machine.given.boundary && !verdicts.get(predicate)) return { vector, values, verdicts, members: [] }
+        if (predicate.test === this.machine.given.boundary && !verdicts.get(predicate))
+          return { vector, values, verdicts, boundActions: [] }
       }
-      return { vector, values, verdicts, members: this.#listMembers(vector) }
+      return { vector, values, verdicts, boundActions: this.#listBoundActions(vector) }
     })
   }
 
-  #listMembers(vector: Int32Array): CheckedMember[] {
+  #listBoundActions(vector: Int32Array): CheckedAction[] {
     const { actions } = this.machine
     try {
-      return this.#members.flatMap((members, action) =>
-        members.map((member, position) => {
-          const enabled = actions.instancesOf([member], vector, null).filter((instance) => actions.isEnabled(instance, vector, null))
+      return this.#boundActions.flatMap((boundActions, action) =>
+        boundActions.map((boundAction, position) => {
+          const enabled = actions.instancesOf([boundAction], vector, null).filter((instance) => actions.isEnabled(instance, vector, null))
           return { action, position, enabled }
         }),
       )

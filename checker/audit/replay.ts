@@ -1,7 +1,7 @@
 /**
  * Replays a path on an ordinary state, and compares its values, enabled steps, choices and properties with those of the check.
  *
- * A member is an action with one element of its `each`.
+ * A bound action is an action with one element of its `each`.
  */
 import { throwIfHalted } from '../../core/halt.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
@@ -19,7 +19,7 @@ import type { Mismatch } from './compare.ts'
 import { type AuditFinding, type Definition, describeError, describeMismatch, formatCall } from './difference.ts'
 import { OrdinaryState } from './ordinary-state.ts'
 import {
-  type CheckedMember,
+  type CheckedAction,
   type CheckedState,
   type CheckedStep,
   listPrefixes,
@@ -78,8 +78,8 @@ export class Replayer {
   }
 
   /** Estimates the cost of replaying one step from a state. */
-  estimateWork({ members, verdicts, vector }: CheckedState): number {
-    return stepCost + members.length + verdicts.size + 2 * vector.length
+  estimateWork({ boundActions, verdicts, vector }: CheckedState): number {
+    return stepCost + boundActions.length + verdicts.size + 2 * vector.length
   }
 
   /** Replays a path once, with copies of the selected constants. */
@@ -134,12 +134,12 @@ export class Replayer {
       const replayed = this.#call(subject, definition, () => test(state.root) === true)
       if (replayed !== checked) throw new ReplayStop(describeMismatch({ subject, replayed, checked }), definition)
     }
-    for (const member of path.state.members) this.#compareGuards(state, member)
+    for (const boundAction of path.state.boundActions) this.#compareGuards(state, boundAction)
     this.#compared.add(path)
   }
 
-  #takeStep(state: OrdinaryState, before: CheckedState, { member, args, offers }: CheckedStep): void {
-    const { definition, action, each } = this.#resolveMember(state, member)
+  #takeStep(state: OrdinaryState, before: CheckedState, { boundAction, args, offers }: CheckedStep): void {
+    const { definition, action, each } = this.#resolveAction(state, boundAction)
     const labels = args.slice(each.length)
     const { size } = this.#program.registry
     let stop: ReplayStop | null = null
@@ -165,18 +165,18 @@ export class Replayer {
     if (this.#program.registry.size > size) throw new ReplayStop()
     if (stop === null) return
     // A loop over a set makes the same choices in another order.
-    throw this.#builder.listOutcomes(before, member).some((outcome) => outcome.choices > 1) ? new ReplayStop() : stop
+    throw this.#builder.listOutcomes(before, boundAction).some((outcome) => outcome.choices > 1) ? new ReplayStop() : stop
   }
 
   #compareValues(state: OrdinaryState, { last, state: { values } }: Path): void {
     const text = this.#findValueDifference(state, last?.step.outcome ?? values)
     if (text === null) return
     if (last === null) throw new ReplayStop(text)
-    const { member } = last.step
+    const { boundAction } = last.step
     // An index into a set may select another element, but the search has tried them all.
-    const outcomes = this.#builder.listOutcomes(last.from.state, member)
+    const outcomes = this.#builder.listOutcomes(last.from.state, boundAction)
     const isCovered = outcomes.some(({ outcome }) => this.#findValueDifference(state, outcome) === null)
-    throw isCovered ? new ReplayStop() : new ReplayStop(text, this.#resolveMember(state, member).definition)
+    throw isCovered ? new ReplayStop() : new ReplayStop(text, this.#resolveAction(state, boundAction).definition)
   }
 
   #findValueDifference(state: OrdinaryState, values: SlotRecord): string | null {
@@ -188,12 +188,14 @@ export class Replayer {
     return state.hasPlainFields ? this.#interpreter.observe(this.#toState(values), 'the audit', compare).result : compare({})
   }
 
-  #compareGuards(state: OrdinaryState, member: CheckedMember): void {
-    const { definition, action, each } = this.#resolveMember(state, member)
+  #compareGuards(state: OrdinaryState, boundAction: CheckedAction): void {
+    const { definition, action, each } = this.#resolveAction(state, boundAction)
     const enabled = this.#call(`\`when\` or \`over\` of action ${definition.name}`, definition, () =>
       this.#listEnabled(state, action, each),
     )
-    const labels = member.enabled.map((instance) => (action.over === null ? null : (this.#builder.callOf(instance).args.at(-1) as Json)))
+    const labels = boundAction.enabled.map((instance) =>
+      action.over === null ? null : (this.#builder.callOf(instance).args.at(-1) as Json),
+    )
     const mismatch = compareLabels('', [...enabled.keys()], labels)
     if (mismatch === null) return
     const call = formatCall(definition.name, each)
@@ -252,14 +254,14 @@ export class Replayer {
     }
   }
 
-  /** Returns a member's action and element of `each` as the replay has declared them. */
-  #resolveMember(state: OrdinaryState, member: CheckedMember): { definition: Definition; action: Action; each: readonly unknown[] } {
-    const { name, each: labels } = this.#program.actions[member.action] as ProgramAction
+  /** Returns a bound action's action and element of `each` as the replay has declared them. */
+  #resolveAction(state: OrdinaryState, boundAction: CheckedAction): { definition: Definition; action: Action; each: readonly unknown[] } {
+    const { name, each: labels } = this.#program.actions[boundAction.action] as ProgramAction
     const action = state.actions[name] as Action
     // With plain fields, an object that `each` lists twice has one instance.
     const each =
       action.each?.length === labels.length ? action.each : action.each?.filter((one, i, all) => !isObject(one) || all.indexOf(one) === i)
-    return { definition: { section: 'actions', name }, action, each: each ? [each[member.position]] : [] }
+    return { definition: { section: 'actions', name }, action, each: each ? [each[boundAction.position]] : [] }
   }
 
   #call<T>(subject: string, definition: Definition | null, run: () => T): T {

@@ -1,7 +1,7 @@
 /**
  * Checks the step properties that read the whole state.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
@@ -11,7 +11,7 @@ import type { DirectEvaluator } from '../language/direct-evaluator.ts'
 import { type PredicateResult, requirePredicateResult, type StepProperty, violationMessage } from '../language/properties.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
-import { Probes } from '../memo/projections.ts'
+import { Projections } from '../memo/projections.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import type { Runtime } from './action-table.ts'
 import { FieldViews } from './field-views.ts'
@@ -30,10 +30,10 @@ interface ActionPropertyCheck {
  */
 export class ActionPropertyChecker {
   readonly #checks: readonly ActionPropertyCheck[]
-  readonly #probes: Probes
+  readonly #projections: Projections
   readonly #slots: number
   readonly #pair: Int32Array
-  /** Caches, per probe, whether it compares the same path of the same slot before and after the step. */
+  /** Caches, per projection, whether it compares the same path of the same slot before and after the step. */
   readonly #comparesSamePath: boolean[] = []
   readonly #memoize: (label: string, check: StepProperty['check'], kind: 'step' | 'eventually') => MemoizedFunction<PredicateResult>
 
@@ -60,17 +60,17 @@ export class ActionPropertyChecker {
       argument: (value) => values.argument(value),
       answer: (slot, query, argument, value) => values.answer(slot % count, query, argument, value),
     }
-    this.#probes = new Probes({
+    this.#projections = new Projections({
       slots: 2 * count,
       domainOf: (slot) => values.familyOf[slot % count] as number,
       termOf: (slot, id) => values.termOf(slot % count, id),
       sameBefore: (slot, value, part) => values.sameBefore(slot % count, value, part),
       ...pairValues,
     })
-    memo.probes.dependents.push(this.#probes)
-    const tracker = new Tracker(pairValues, this.#probes, memo.tracker.missing, count)
+    memo.projections.dependents.push(this.#projections)
+    const tracker = new Tracker(pairValues, this.#projections, memo.tracker.missing, count)
     const direct = memo.direct && createDirectAccess(pairValues, tracker, count)
-    const pairContext: MemoContext = { ...memo, probes: this.#probes, tracker, direct, runs: 0 }
+    const pairContext: MemoContext = { ...memo, projections: this.#projections, tracker, direct, runs: 0 }
     const afterAccess = shiftAccess(tracker, count)
     const [before, after] = [this.#pair.subarray(0, count), this.#pair.subarray(count)]
     this.#memoize = (label, check, kind) => {
@@ -123,25 +123,26 @@ export class ActionPropertyChecker {
     this.#pair.set(before)
     this.#pair.set(before, this.#slots)
     for (const [slot, value] of changes) this.#pair[this.#slots + slot] = value
-    const probesRead: number[] = []
+    const projectionsRead: number[] = []
     const failed: StepFailure[] = []
     for (const { property, sentence, predicate } of this.#checks) {
-      const result = predicate.call(this.#pair, reads && probesRead)
+      const result = predicate.call(this.#pair, reads && projectionsRead)
       if (result !== true) failed.push({ property, message: violationMessage(result, sentence) })
     }
     if (reads === null) return failed
-    for (const slot of this.#probes.slotsOf(probesRead.filter((probe) => !this.#isAlwaysEqual(probe)))) reads.push(slot % this.#slots)
+    for (const slot of this.#projections.slotsOf(projectionsRead.filter((projection) => !this.#isAlwaysEqual(projection))))
+      reads.push(slot % this.#slots)
     return failed
   }
 
   /**
-   * Returns whether a probe compares a path with itself in a slot that the step leaves unchanged. Its result then does not depend on the
-   * slot's value.
+   * Returns whether a projection compares a path with itself in a slot that the step leaves unchanged. Its result then does not depend on
+   * the slot's value.
    */
-  #isAlwaysEqual(probe: number): boolean {
-    const { slot, part } = this.#probes.partOf(probe)
+  #isAlwaysEqual(projection: number): boolean {
+    const { slot, part } = this.#projections.partOf(projection)
     if (part?.kind !== 'equals') return false
-    this.#comparesSamePath[probe] ??= Math.abs(slot - part.otherSlot) === this.#slots && sameJson(part.path, part.otherPath)
-    return this.#comparesSamePath[probe] && this.#pair[slot] === this.#pair[part.otherSlot]
+    this.#comparesSamePath[projection] ??= Math.abs(slot - part.otherSlot) === this.#slots && sameJson(part.path, part.otherPath)
+    return this.#comparesSamePath[projection] && this.#pair[slot] === this.#pair[part.otherSlot]
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Applies a model's `boundary` during a search.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Machine } from './machine.ts'
@@ -50,7 +50,7 @@ export class Boundary {
     return this.#inside.ask(state) || (this.#outsideChecker !== null && this.#outsideChecker.check(state).length > 0)
   }
 
-  /** Like `admits`, but also appends the probes that the result depends on to `reads`. */
+  /** Like `admits`, but also appends the projections that the result depends on to `reads`. */
   admitsWithReads(state: Int32Array, reads: number[]): boolean {
     if (this.#inside.call(state, reads)) return true
     if (this.#outsideChecker === null) return false

@@ -1,11 +1,11 @@
 /**
  * Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state.
  *
- * A member is an action with one element of its `each`. An action instance is an action with values for its arguments; see `ActionTable`. A
- * front end, such as that for TLA+, compiles another language into a model.
+ * A bound action is an action with one element of its `each`. An action instance is an action with values for its arguments; see
+ * `ActionTable`. A front end, such as that for TLA+, compiles another language into a model.
  */
 import { throwIfHalted } from '../../core/halt.ts'
-import type { DirectMember, SuccessorSink } from '../language/direct-evaluator.ts'
+import type { DirectAction, SuccessorSink } from '../language/direct-evaluator.ts'
 import type { RecordedEffect, SlotChanges } from '../memo/recorded-effect.ts'
 import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
 import type { EntryBuilder } from './entries.ts'
@@ -26,11 +26,11 @@ export class EmittedSuccessors implements SuccessorSink {
   #state: Int32Array = new Int32Array(0)
   #changes: SlotChanges = []
 
-  collect(member: DirectMember, state: Int32Array): void {
+  collect(boundAction: DirectAction, state: Int32Array): void {
     if (this.successors.length > 0) this.successors = []
     if (this.#changes.length > 0) this.#changes = []
     this.#state = state
-    member(this)
+    boundAction(this)
   }
 
   write(slot: number, id: number): void {
@@ -66,21 +66,24 @@ export class DirectSuccessors {
   }
 
   /**
-   * Returns the offset of the members' successors, or `noList`.
+   * Returns the offset of the bound actions' successors, or `noList`.
    * @param needsInstances if false, an entry that violates no step property may hold an `emittedStep` instead of an instance
    */
-  listOfMembers(members: readonly number[], state: Int32Array, checksSteps: boolean, needsInstances: boolean): number {
+  listSuccessors(boundActions: readonly number[], state: Int32Array, checksSteps: boolean, needsInstances: boolean): number {
     const actions = this.#actions
     this.#begin(state, checksSteps)
     // A sample of a cache must not depend on the plain evaluator, which may overlook a special property.
     const plainEvaluator = this.#runtime.memo.tiers.isBypassed ? null : this.#plainEvaluator
     if (!needsInstances) (plainEvaluator ?? this.#runtime.evaluator)?.select(state)
-    for (let i = 0; i < members.length; i++) {
-      const member = members[i] as number
-      if (!needsInstances && this.#addEmitted(member, plainEvaluator === null ? this.#emit(member) : plainEvaluator.listSuccessors(member)))
+    for (let i = 0; i < boundActions.length; i++) {
+      const boundAction = boundActions[i] as number
+      if (
+        !needsInstances &&
+        this.#addEmitted(boundAction, plainEvaluator === null ? this.#emit(boundAction) : plainEvaluator.listSuccessors(boundAction))
+      )
         continue
-      const ids = actions.argumentsOf(member, state, null)
-      for (let j = 0; j < ids.length; j++) this.#addInstance(actions.instanceWith(member, ids[j] as number))
+      const ids = actions.argumentsOf(boundAction, state, null)
+      for (let j = 0; j < ids.length; j++) this.#addInstance(actions.instanceWith(boundAction, ids[j] as number))
     }
     return this.#list
   }
@@ -118,9 +121,9 @@ export class DirectSuccessors {
     this.#add(instance, action, this.#checkStep(changes), this.#omitIfIdle(action, changes), noOperations)
   }
 
-  /** Returns a member's successors from the front end's evaluator, or `null` if the model's functions must compute them. */
-  #emit(member: number): readonly SlotChanges[] | null {
-    const evaluate = this.#actions.directMember(member)
+  /** Returns a bound action's successors from the front end's evaluator, or `null` if the model's functions must compute them. */
+  #emit(boundAction: number): readonly SlotChanges[] | null {
+    const evaluate = this.#actions.directAction(boundAction)
     if (evaluate === null) return null
     try {
       this.#runtime.memo.runs++
@@ -133,19 +136,19 @@ export class DirectSuccessors {
   }
 
   /** Adds successors that have no instances. Returns false, having added none, if the model's functions must compute them. */
-  #addEmitted(member: number, successors: readonly SlotChanges[] | null): boolean {
+  #addEmitted(boundAction: number, successors: readonly SlotChanges[] | null): boolean {
     const actions = this.#actions
     if (successors === null) return false
-    if (actions.awaitsInstance(member, successors.length > 0)) return false
+    if (actions.awaitsInstance(boundAction, successors.length > 0)) return false
     if (successors.length === 0) return true
-    if (actions.emittedStep(member, successors.length) === 0) return false
+    if (actions.emittedStep(boundAction, successors.length) === 0) return false
     if (this.#checksSteps) for (const changes of successors) if (this.#checkStep(changes) >= 0) return false
-    const action = actions.actionOf(member)
+    const action = actions.actionOf(boundAction)
     const inside = this.#plainEvaluator?.mayPrune && !this.#runtime.memo.tiers.isBypassed ? admittedEntry : -1
     for (let position = 0; position < successors.length; position++) {
       const changes = successors[position] as SlotChanges
       const failed = changes === leavesBoundary ? prunedEntry : inside
-      this.#add(actions.emittedStep(member, position), action, failed, this.#omitIfIdle(action, changes), noOperations)
+      this.#add(actions.emittedStep(boundAction, position), action, failed, this.#omitIfIdle(action, changes), noOperations)
     }
     return true
   }

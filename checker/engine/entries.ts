@@ -1,8 +1,8 @@
 /**
  * Builds the entries of successor lists. Such a list holds the steps that some actions can take from a state, with one entry per step.
  *
- * An action instance is an action with values for its arguments; see `ActionTable`. A probe is a read of a slot or of a part of one, and a
- * read set lists the probes that a result depends on; see `Probes`.
+ * An action instance is an action with values for its arguments; see `ActionTable`. A projection is a read of a slot or of a part of one,
+ * and a read set lists the projections that a result depends on; see `Projections`.
  */
 import { PairMap } from '../../core/pair-map.ts'
 import type { RecordedEffect } from '../memo/recorded-effect.ts'
@@ -52,9 +52,9 @@ export class EntryBuilder {
   readonly hasStepProperties: boolean
   readonly #runtime: Runtime
   readonly #actions: ActionTable
-  /** Caches of the probes that test whether a slot changes, by slot and value and by slot and operation. */
-  readonly #valueProbes: PairMap = new PairMap()
-  readonly #operationProbes: PairMap = new PairMap()
+  /** Caches of the projections that test whether a slot changes, by slot and value and by slot and operation. */
+  readonly #valueProjections: PairMap = new PairMap()
+  readonly #operationProjections: PairMap = new PairMap()
 
   constructor(runtime: Runtime, actions: ActionTable) {
     this.#runtime = runtime
@@ -67,7 +67,7 @@ export class EntryBuilder {
 
   /**
    * Returns one entry per enabled outcome.
-   * @param reads the read set of the guards and effects; receives the further probes that the entries depend on
+   * @param reads the read set of the guards and effects; receives the further projections that the entries depend on
    */
   build(
     enabled: readonly EnabledOutcome[],
@@ -76,14 +76,14 @@ export class EntryBuilder {
     { goesByParts, checksProperties }: EntryOptions,
   ): SuccessorEntry[] {
     if (enabled.length === 0) return []
-    const { probes } = this.#runtime.memo
-    const compared = new Set(probes.slotsOf(reads))
-    for (const { done } of enabled) this.#addChangeProbes(done, compared, reads, { goesByParts, checksProperties })
-    const whole = goesByParts ? new Set(reads.filter((probe) => probes.isWhole(probe))) : compared
+    const { projections } = this.#runtime.memo
+    const compared = new Set(projections.slotsOf(reads))
+    for (const { done } of enabled) this.#addChangeProjections(done, compared, reads, { goesByParts, checksProperties })
+    const whole = goesByParts ? new Set(reads.filter((projection) => projections.isWhole(projection))) : compared
     return enabled.map((step) => this.#entry(step, state, reads, { compared, whole, checksProperties }))
   }
 
-  /** Returns whether to skip a step as idle, and adds the probes to `reads` on which that depends. See `IdleSteps`. */
+  /** Returns whether to skip a step as idle, and adds the projections to `reads` on which that depends. See `IdleSteps`. */
   skipIfIdle(instance: number, done: RecordedEffect, state: Int32Array, reads: number[]): boolean {
     const { idleSteps } = this.#runtime
     const { action } = this.#actions.instances[instance] as ActionInstance
@@ -91,28 +91,28 @@ export class EntryBuilder {
     if (idleSteps.isDrop(action)) return idleSteps.skipIfIdle(action, [], state)
     const changes = this.#actions.changesOf(instance, done, state)
     // The first operation of a delivery takes its message. One change to any other slot shows that it is not idle, so the slots that need
-    // no probe come first. The order must not depend on values that have not been read.
+    // no projection come first. The order must not depend on values that have not been read.
     const inbox = done.operations[0]?.[0]
     const others = new Set([...done.writes, ...done.operations].flatMap(([slot]) => (slot === inbox ? [] : [slot])))
-    const tests = [...others].map((slot) => ({ slot, probes: this.#listChangeProbes(done, slot) }))
-    for (const { slot, probes } of tests.sort((one, other) => one.probes.length - other.probes.length)) {
-      reads.push(...probes)
+    const tests = [...others].map((slot) => ({ slot, projections: this.#listChangeProjections(done, slot) }))
+    for (const { slot, projections } of tests.sort((one, other) => one.projections.length - other.projections.length)) {
+      reads.push(...projections)
       if (changes.some(([changed]) => changed === slot)) break
     }
     return idleSteps.skipIfIdle(action, changes, state)
   }
 
-  /** Returns the probes that determine whether an effect changes a slot. */
-  #listChangeProbes({ writes, operations, altered }: RecordedEffect, slot: number): number[] {
+  /** Returns the projections that determine whether an effect changes a slot. */
+  #listChangeProjections({ writes, operations, altered }: RecordedEffect, slot: number): number[] {
     if (altered.includes(slot)) return []
     const written = writes.find(([at]) => at === slot)
-    if (written !== undefined) return [this.#equalityProbe(slot, written[1])]
+    if (written !== undefined) return [this.#equalityProjection(slot, written[1])]
     const own = operations.filter(([at]) => at === slot)
-    return own.flatMap(([, operation]) => this.#changeProbe(slot, operation, own.length === 1) ?? [])
+    return own.flatMap(([, operation]) => this.#changeProjection(slot, operation, own.length === 1) ?? [])
   }
 
-  /** Adds probes to `reads` so that all states sharing the list agree on whether the step changes each compared slot. */
-  #addChangeProbes(
+  /** Adds projections to `reads` so that all states sharing the list agree on whether the step changes each compared slot. */
+  #addChangeProjections(
     { writes, operations, altered }: RecordedEffect,
     compared: Set<number>,
     reads: number[],
@@ -122,34 +122,34 @@ export class EntryBuilder {
     const isWhole = hasProperties || !goesByParts
     for (const [slot, value] of writes) {
       if (hasProperties || this.steps.watches(slot)) compared.add(slot)
-      if (compared.has(slot)) reads.push(isWhole ? slot : this.#equalityProbe(slot, value))
+      if (compared.has(slot)) reads.push(isWhole ? slot : this.#equalityProjection(slot, value))
     }
     for (const [slot, operation] of operations) {
       if (hasProperties) compared.add(slot)
       if (!compared.has(slot) || (!isWhole && altered.includes(slot))) continue
       const isAlone = operations.every((other) => other[0] !== slot || other[1] === operation)
-      const probe = isWhole ? slot : this.#changeProbe(slot, operation, isAlone)
-      if (probe !== null) reads.push(probe)
+      const projection = isWhole ? slot : this.#changeProjection(slot, operation, isAlone)
+      if (projection !== null) reads.push(projection)
     }
   }
 
-  /** Returns the probe that tests whether a slot equals `value`. */
-  #equalityProbe(slot: number, value: number): number {
-    const cached = this.#valueProbes.get(slot, value)
+  /** Returns the projection that tests whether a slot equals `value`. */
+  #equalityProjection(slot: number, value: number): number {
+    const cached = this.#valueProjections.get(slot, value)
     if (cached >= 0) return cached
-    const probe = this.#runtime.memo.probes.of(slot, { kind: 'is', value })
-    this.#valueProbes.set(slot, value, probe)
-    return probe
+    const projection = this.#runtime.memo.projections.of(slot, { kind: 'is', value })
+    this.#valueProjections.set(slot, value, projection)
+    return projection
   }
 
-  /** Returns the probe that determines whether an operation changes a slot, or `null` if that does not depend on the slot's value. */
-  #changeProbe(slot: number, operation: number, isAlone: boolean): number | null {
-    const cached = this.#operationProbes.get(2 * slot + Number(isAlone), operation)
+  /** Returns the projection that determines whether an operation changes a slot, or `null` if that does not depend on the slot's value. */
+  #changeProjection(slot: number, operation: number, isAlone: boolean): number | null {
+    const cached = this.#operationProjections.get(2 * slot + Number(isAlone), operation)
     if (cached >= -1) return cached < 0 ? null : cached
     const part = changeDependsOn(this.#runtime.values.operationAt(operation), isAlone)
-    const probe = part === 'nothing' ? -1 : part === 'all' ? slot : this.#runtime.memo.probes.of(slot, part)
-    this.#operationProbes.set(2 * slot + Number(isAlone), operation, probe)
-    return probe < 0 ? null : probe
+    const projection = part === 'nothing' ? -1 : part === 'all' ? slot : this.#runtime.memo.projections.of(slot, part)
+    this.#operationProjections.set(2 * slot + Number(isAlone), operation, projection)
+    return projection < 0 ? null : projection
   }
 
   #entry(

@@ -11,7 +11,7 @@
 import type { Json } from '../../core/json.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { bagKind, fifoKind, setKind } from '../language/collections.ts'
-import type { Probes, ReadPart } from '../memo/projections.ts'
+import type { Projections, ReadPart } from '../memo/projections.ts'
 import { isSameEffect, type RecordedEffect } from '../memo/recorded-effect.ts'
 import type { Source } from './action-table.ts'
 import { affects, type EngineOperation, operationsCommute } from './operations.ts'
@@ -48,7 +48,7 @@ export const outcomesMax: number = 2 ** 11
 
 /** Assigns IDs to outcomes, and decides whether two of them commute. */
 export class Independence {
-  readonly #probes: Probes
+  readonly #projections: Projections
   readonly #values: SlotValues
   readonly #elementOf: (instance: number) => number
   readonly #outcomes: ObservedStep[] = []
@@ -56,8 +56,8 @@ export class Independence {
   readonly #idsByHash: Map<number, readonly number[]> = new Map()
 
   /** @param elementOf returns the argument ID of the element that an instance takes from its source */
-  constructor(probes: Probes, values: SlotValues, elementOf: (instance: number) => number) {
-    this.#probes = probes
+  constructor(projections: Projections, values: SlotValues, elementOf: (instance: number) => number) {
+    this.#projections = projections
     this.#values = values
     this.#elementOf = elementOf
   }
@@ -74,7 +74,7 @@ export class Independence {
     const existing = bucket?.find((id) => isSameOutcome(this.#outcomes[id] as ObservedStep, instance, reads, done))
     if (existing !== undefined) return existing
     if (this.size === outcomesMax) return outcomesMax
-    const id = this.#outcomes.push({ instance, reads: this.#probes.internReadSet(reads), done, source, effect: null }) - 1
+    const id = this.#outcomes.push({ instance, reads: this.#projections.internReadSet(reads), done, source, effect: null }) - 1
     this.#idsByHash.set(hash, [...(bucket ?? []), id])
     return id
   }
@@ -97,9 +97,14 @@ export class Independence {
     const operations = done.operations.map(([slot, operation]) => ({ slot, ...this.#values.operationAt(operation) }))
     outcome.effect = {
       slots: [
-        ...new Set([...this.#probes.slotsOf(reads), ...writes, ...operations.map(({ slot }) => slot), ...(source ? [source.slot] : [])]),
+        ...new Set([
+          ...this.#projections.slotsOf(reads),
+          ...writes,
+          ...operations.map(({ slot }) => slot),
+          ...(source ? [source.slot] : []),
+        ]),
       ],
-      reads: this.#probes.distinct(reads).map((probe) => this.#probes.partOf(probe)),
+      reads: this.#projections.distinct(reads).map((projection) => this.#projections.partOf(projection)),
       taken: source && { slot: source.slot, element: this.#elementOf(instance) },
       writes,
       operations,
@@ -111,7 +116,7 @@ export class Independence {
 /** Hashes an outcome into V8's small-integer range. */
 function hashOf(instance: number, reads: readonly number[], { writes, operations }: RecordedEffect): number {
   let hash = instance
-  for (const probe of reads) hash = hashPair(hash, probe)
+  for (const projection of reads) hash = hashPair(hash, projection)
   for (const [, value] of writes) hash = hashPair(hash, value)
   for (const [, operation] of operations) hash = hashPair(hash, operation)
   return hash >> 2
@@ -119,7 +124,7 @@ function hashOf(instance: number, reads: readonly number[], { writes, operations
 
 function isSameOutcome(existing: ObservedStep, instance: number, reads: readonly number[], done: RecordedEffect): boolean {
   if (existing.instance !== instance || existing.reads.length !== reads.length) return false
-  return existing.reads.every((probe, i) => probe === reads[i]) && isSameEffect(existing.done, done)
+  return existing.reads.every((projection, i) => projection === reads[i]) && isSameEffect(existing.done, done)
 }
 
 function intersects(slots: readonly number[], others: readonly number[]): boolean {

@@ -16,7 +16,7 @@ import type { StateObject } from '../language/state.ts'
 import { Lookup } from '../memo/lookup.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
-import { Probes } from '../memo/projections.ts'
+import { Projections } from '../memo/projections.ts'
 import type { RecordedEffect } from '../memo/recorded-effect.ts'
 import type { DirectAccess } from '../memo/state-access.ts'
 import { Tiers } from '../memo/tiers.ts'
@@ -110,7 +110,7 @@ export class Machine {
     this.program = program
     this.slots = program.shape.slots.length
     this.values = new SlotValues(program.shape, program.cellCodec, settings.onIntern && new MeteredTermTable(settings.onIntern))
-    const probes = new Probes({
+    const projections = new Projections({
       slots: this.slots,
       domainOf: (slot) => this.values.familyOf[slot] as number,
       terms: this.values.terms,
@@ -119,13 +119,13 @@ export class Machine {
       isEncoded: (slot, term) => this.values.isEncoded(slot, term),
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
-    const tracker = new Tracker(this.values, probes)
+    const tracker = new Tracker(this.values, projections)
     const catches = hasValueSlots(given.shape) && hasCatch(given)
     const tiers = new Tiers(memoize, this)
     const direct = catches || given.tlc !== null ? null : createDirectAccess(this.values, tracker)
     this.memo = {
       tiers,
-      probes,
+      projections,
       tracker,
       direct,
       isDirect: false,
@@ -160,7 +160,7 @@ export class Machine {
   }
 
   get memoBytes(): number {
-    const tables = [this.values, this.actions, this.successors, this.memo.tiers, this.memo.probes, ...this.#lookups]
+    const tables = [this.values, this.actions, this.successors, this.memo.tiers, this.memo.projections, ...this.#lookups]
     return tables.reduce((sum, table) => sum + table.bytes, 0)
   }
 
@@ -169,7 +169,7 @@ export class Machine {
     this.successors.dropCaches()
     this.values.dropCaches()
     this.memo.tiers.release()
-    this.memo.probes.clear()
+    this.memo.projections.clear()
   }
 
   /** Returns the initial states. The result is empty until its `search` has run to completion. */
@@ -184,7 +184,7 @@ export class Machine {
       if (direct) return direct.initially(vector, read)
       const reads: number[] = []
       const isAccepted = test === null || test.call(vector, reads)
-      read.push(...this.memo.probes.slotsOf(reads))
+      read.push(...this.memo.projections.slotsOf(reads))
       return isAccepted
     }
     return new Combinations({ values, accepts, ...(reserve !== undefined && { reserve }) })
@@ -251,7 +251,7 @@ export class Machine {
 
   /** Creates a lookup table, which `adapt` resizes and `memoBytes` counts. */
   lookup(trie: Trie): Lookup {
-    const made = new Lookup(trie, this.memo.probes, (slot) => this.values.sizeOf(slot), this.settings)
+    const made = new Lookup(trie, this.memo.projections, (slot) => this.values.sizeOf(slot), this.settings)
     this.#lookups.push(made)
     return made
   }

@@ -5,13 +5,13 @@
  * If anything fails, the engine calls the model's labelled functions instead, which report the error or name the new class or constant. It
  * also repeats a sample of the steps with those, because they check purity and inspect every property.
  *
- * A member is an action with one element of its `each`. A term is the integer ID of an interned value; see `TermTable`. A label is the JSON
- * value that identifies an argument in a step.
+ * A bound action is an action with one element of its `each`. A term is the integer ID of an interned value; see `TermTable`. A label is
+ * the JSON value that identifies an argument in a step.
  */
 import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { ReusedList } from '../../core/reused-list.ts'
-import { checkEffectResult, type UnlabelledMember } from '../language/actions.ts'
+import { checkEffectResult, type UnlabelledAction } from '../language/actions.ts'
 import { nameModelFunction } from '../language/calls/blame.ts'
 import { type CallHost, callModel, calls } from '../language/calls/call.ts'
 import { renewState } from '../language/calls/state-view.ts'
@@ -35,16 +35,16 @@ const noSuccessors: readonly SlotChanges[] = []
 /** The number of counters for the branches of effects. */
 const branchesMax = 4096
 
-/** A member, and its steps in the last state in which it was evaluated. States are numbered as they are selected. */
-interface MemberSteps {
+/** A bound action, and its steps in the last state in which it was evaluated. States are numbered as they are selected. */
+interface BoundActionSteps {
   readonly id: number
-  readonly functions: UnlabelledMember
+  readonly functions: UnlabelledAction
   requestedIn: number
   evaluatedIn: number
   enabled: readonly unknown[]
   /**
-   * Whether the member has been enabled before. Its first steps are left to the purity check, which would miss an outer variable that an
-   * earlier run has already changed.
+   * Whether the bound action has been enabled before. Its first steps are left to the purity check, which would miss an outer variable that
+   * an earlier run has already changed.
    */
   wasEnabled: boolean
   /** The changes of each step, or `null` if the labelled functions must compute them. */
@@ -65,8 +65,8 @@ export class PlainEvaluator {
   readonly #slots: DirectAccess | null
   /** The last state object of a model with slots, if `renewState` applies to it. */
   #proxy: StateObject | null = null
-  /** The steps of each member, by ID; `null` for one that needs labels. */
-  readonly #members: (MemberSteps | null)[] = []
+  /** The steps of each bound action, by ID; `null` for one that needs labels. */
+  readonly #boundActions: (BoundActionSteps | null)[] = []
   readonly #selected: Int32Array
   #selection = 0
   #prunes = false
@@ -79,8 +79,8 @@ export class PlainEvaluator {
   readonly #branches: Int32Array = new Int32Array(branchesMax)
   readonly #host: CallHost<unknown>
   #running: (s: StateObject) => unknown = () => undefined
-  /** The members that are being evaluated. */
-  readonly #batch: ReusedList<MemberSteps> = new ReusedList()
+  /** The bound actions that are being evaluated. */
+  readonly #batch: ReusedList<BoundActionSteps> = new ReusedList()
 
   constructor(runtime: Runtime, actions: ActionTable, shape: ExpandedShape, fields: PlainFields, slots: DirectAccess) {
     const { values, memo } = runtime
@@ -107,8 +107,16 @@ export class PlainEvaluator {
       isSame: Object.is,
     }
     for (const id of actions.groups.flat()) {
-      const functions = actions.bindMember(id)
-      this.#members[id] = functions && { id, functions, requestedIn: -1, evaluatedIn: -1, enabled: [], wasEnabled: false, successors: null }
+      const functions = actions.bindUnlabelled(id)
+      this.#boundActions[id] = functions && {
+        id,
+        functions,
+        requestedIn: -1,
+        evaluatedIn: -1,
+        enabled: [],
+        wasEnabled: false,
+        successors: null,
+      }
     }
   }
 
@@ -144,33 +152,33 @@ export class PlainEvaluator {
     this.#prunes = this.mayPrune
   }
 
-  /** Returns the successors of a member in the order of its instances, or `null` if its labelled functions must compute them. */
+  /** Returns the successors of a bound action in the order of its instances, or `null` if its labelled functions must compute them. */
   listSuccessors(id: number): readonly SlotChanges[] | null {
-    const member = this.#members[id] as MemberSteps | null
-    if (member === null) return null
-    member.requestedIn = this.#selection
-    if (member.evaluatedIn !== this.#selection) this.#evaluateMembers()
-    const { successors } = member
+    const boundAction = this.#boundActions[id] as BoundActionSteps | null
+    if (boundAction === null) return null
+    boundAction.requestedIn = this.#selection
+    if (boundAction.evaluatedIn !== this.#selection) this.#evaluateRequested()
+    const { successors } = boundAction
     if (successors === null || successors.length === 0) return successors
     if (!this.#isSampled(id, successors) || this.#agrees(id, successors)) return successors
     const { program } = this.#runtime
     throw cacheMismatchError(nameModelFunction(`action ${program.actions[this.#actions.actionOf(id)]?.name}`, program))
   }
 
-  /** Evaluates the members that were requested in this state or the previous one. The transition cache serves the others. */
-  #evaluateMembers(): void {
+  /** Evaluates the bound actions that were requested in this state or the previous one. The transition cache serves the others. */
+  #evaluateRequested(): void {
     const selection = this.#selection
     const batch = this.#batch
     batch.length = 0
-    for (const member of this.#members) {
-      if (member === null || member.requestedIn < selection - 1 || member.evaluatedIn === selection) continue
-      member.evaluatedIn = selection
-      batch.push(member)
+    for (const boundAction of this.#boundActions) {
+      if (boundAction === null || boundAction.requestedIn < selection - 1 || boundAction.evaluatedIn === selection) continue
+      boundAction.evaluatedIn = selection
+      batch.push(boundAction)
     }
     try {
       this.#call(this.#selected, this.#evaluateGuards)
     } catch {
-      for (const member of batch.toArray()) member.successors = null
+      for (const boundAction of batch.toArray()) boundAction.successors = null
       throwIfHalted()
     }
   }
@@ -210,23 +218,23 @@ export class PlainEvaluator {
 
   readonly #evaluateGuards = (s: StateObject): void => {
     for (let i = 0; i < this.#batch.length; i++) {
-      const member = this.#batch.items[i] as MemberSteps
-      member.enabled = member.functions.listEnabled(s)
+      const boundAction = this.#batch.items[i] as BoundActionSteps
+      boundAction.enabled = boundAction.functions.listEnabled(s)
     }
   }
 
   readonly #takeEnabledSteps = (): void => {
     for (let i = 0; i < this.#batch.length; i++) {
-      const member = this.#batch.items[i] as MemberSteps
-      if (member.enabled.length === 0) member.successors = noSuccessors
+      const boundAction = this.#batch.items[i] as BoundActionSteps
+      if (boundAction.enabled.length === 0) boundAction.successors = noSuccessors
       else {
-        member.successors = member.wasEnabled || !this.#runtime.memo.checkPurity ? this.#takeSteps(member) : null
-        member.wasEnabled = true
+        boundAction.successors = boundAction.wasEnabled || !this.#runtime.memo.checkPurity ? this.#takeSteps(boundAction) : null
+        boundAction.wasEnabled = true
       }
     }
   }
 
-  #takeSteps({ id, functions, enabled }: MemberSteps): SlotChanges[] {
+  #takeSteps({ id, functions, enabled }: BoundActionSteps): SlotChanges[] {
     const received = this.#actions.received[this.#actions.actionOf(id)]
     const successors: SlotChanges[] = []
     for (let i = 0; i < enabled.length; i++) {
@@ -240,7 +248,7 @@ export class PlainEvaluator {
   }
 
   /** Runs an effect and returns its changes, or `null` if it chooses from an empty list. */
-  #takeStep(functions: UnlabelledMember, argument: unknown): SlotChanges | null {
+  #takeStep(functions: UnlabelledAction, argument: unknown): SlotChanges | null {
     poll(modelCallCost)
     const copy = this.#copy
     const s = this.#createState(true)
@@ -263,7 +271,7 @@ export class PlainEvaluator {
     return changes
   }
 
-  #runEffect(functions: UnlabelledMember, s: StateObject, argument: unknown): unknown {
+  #runEffect(functions: UnlabelledAction, s: StateObject, argument: unknown): unknown {
     this.#choices.rewind()
     markUnlabelledEffect(true)
     try {
@@ -292,14 +300,14 @@ export class PlainEvaluator {
   }
 
   /**
-   * Counts a member's steps, and returns whether to verify them with its labelled functions. Each branch of an effect has its own count,
-   * because a uniform sample misses rare ones.
+   * Counts a bound action's steps, and returns whether to verify them with its labelled functions. Each branch of an effect has its own
+   * count, because a uniform sample misses rare ones.
    */
-  #isSampled(member: number, successors: readonly SlotChanges[]): boolean {
+  #isSampled(boundAction: number, successors: readonly SlotChanges[]): boolean {
     const { familyOf } = this.#runtime.values
     let isSampled = false
     for (const changes of successors) {
-      let branch = this.#actions.actionOf(member)
+      let branch = this.#actions.actionOf(boundAction)
       for (const change of changes) branch = hashPair(branch, familyOf[change[0]] as number)
       const count = (this.#branches[branch & (branchesMax - 1)] as number) + 1
       this.#branches[branch & (branchesMax - 1)] = count
@@ -308,13 +316,13 @@ export class PlainEvaluator {
     return isSampled
   }
 
-  /** Whether the labelled functions of a member give the same successors. Those also check that it is pure. */
-  #agrees(member: number, successors: readonly SlotChanges[]): boolean {
+  /** Whether the labelled functions of a bound action give the same successors. Those also check that it is pure. */
+  #agrees(boundAction: number, successors: readonly SlotChanges[]): boolean {
     const actions = this.#actions
     const state = this.#selected
     const describe = (changes: SlotChanges): string => changes.map(String).sort().join(' ')
     const expected: SlotChanges[] = []
-    for (const instance of actions.instancesOf([member], state, null))
+    for (const instance of actions.instancesOf([boundAction], state, null))
       if (actions.isEnabled(instance, state, null))
         actions.eachOutcome(instance, state, null, (chosen, effect) => expected.push(actions.changesOf(chosen, effect, state)))
     const isConfirmed = (changes: SlotChanges, i: number): boolean =>

@@ -229,7 +229,7 @@ export class Space {
 
   /**
    * Returns the transition lists of the current state, in the model's order.
-   * @param needsInstances see `DirectSuccessors.listOfMembers`
+   * @param needsInstances see `DirectSuccessors.listSuccessors`
    */
   lists(needsInstances = true): number[] {
     const { values } = this

@@ -1,8 +1,8 @@
 /**
  * Checks the properties of single states. A finding is a violated `always` property or a satisfied `sometimes` property.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`. A `Tier` chooses
- * between using a cache and evaluating the model directly.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`. A
+ * `Tier` chooses between using a cache and evaluating the model directly.
  */
 import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/calls/blame.ts'
@@ -37,10 +37,10 @@ interface PropertyPart {
 
 const noFindings: readonly StateFinding[] = []
 
-/** The findings in a state, and the probes that they depend on. */
+/** The findings in a state, and the projections that they depend on. */
 export interface StateVerdict {
   readonly findings: readonly StateFinding[]
-  /** The IDs of the probes that the properties read, or `null` if they were evaluated without read tracking. */
+  /** The IDs of the projections that the properties read, or `null` if they were evaluated without read tracking. */
   readonly reads: readonly number[] | null
 }
 
@@ -77,7 +77,7 @@ export class StatePropertyChecker {
 
   constructor(machine: Machine, properties: Program['properties'] = machine.program.properties) {
     this.#machine = machine
-    this.#representatives = new Representatives(machine.memo.probes, machine.slots, machine.settings, () =>
+    this.#representatives = new Representatives(machine.memo.projections, machine.slots, machine.settings, () =>
       this.#groups.map(({ cache }) => cache),
     )
     this.#parts = [...properties].flatMap(([property, definition]) => {
@@ -206,10 +206,10 @@ export class StatePropertyChecker {
     const leaf = cache.find(key)
     if (leaf >= 0) return verdicts[leaf] as StateVerdict
     group.together.miss(this.#states - group.createdAt)
-    const { probes } = this.#machine.memo
+    const { projections } = this.#machine.memo
     const all: number[] = []
     const findings = this.#evaluate(parts, state, all)
-    const reads = probes.internReadSet(probes.distinct(all))
+    const reads = projections.internReadSet(projections.distinct(all))
     const verdict = { findings, reads }
     this.#representatives.add(reads)
     cache.record(reads, this.#representatives.of(state), verdicts.push(verdict) - 1)

@@ -1,7 +1,7 @@
 /**
  * Checks the step properties that watch one cell or family.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
@@ -9,7 +9,7 @@ import type { Program } from '../language/program.ts'
 import { type PredicateResult, requirePredicateResult, type StepProperty, violationMessage } from '../language/properties.ts'
 import { accessOf, type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { createDirectAccess } from '../memo/plain-access.ts'
-import { Probes } from '../memo/projections.ts'
+import { Projections } from '../memo/projections.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import type { SlotValues } from './slot-values.ts'
 
@@ -24,10 +24,10 @@ interface StepCheck {
   readonly family: string
   readonly sentence: string
   readonly predicate: MemoizedFunction<PredicateResult>
-  /** Probes into the pair of old and new values. */
-  readonly probes: Probes
-  /** Maps a state slot and a probe into the pair to the equivalent probe into that slot. */
-  readonly stateProbes: PairMap
+  /** Projections into the pair of old and new values. */
+  readonly projections: Projections
+  /** Maps a state slot and a projection into the pair to the equivalent projection into that slot. */
+  readonly stateProjections: PairMap
 }
 
 const [before, after] = [0, 1]
@@ -43,11 +43,11 @@ export class StepPropertyChecker {
   readonly #program: Program
   readonly #failureIds: Map<string, number> = new Map()
   readonly #pair: Int32Array = new Int32Array(2)
-  readonly #probes: Probes
+  readonly #projections: Projections
 
   constructor(program: Program, memo: MemoContext, values: SlotValues) {
     this.#program = program
-    this.#probes = memo.probes
+    this.#projections = memo.projections
     const { slots } = program.shape
     this.#checks = [...program.properties].flatMap(([name, property]) => {
       if (property.kind !== 'step' || property.slot === null) return []
@@ -64,7 +64,7 @@ export class StepPropertyChecker {
    * Checks a step, and returns the index of its violations in `failures`, or -1 if there are none.
    * @param changes the new value of each slot that the step changes
    * @param others violations already found for this step
-   * @param reads receives the probes that the result depends on, unless it is `null`
+   * @param reads receives the projections that the result depends on, unless it is `null`
    */
   check(
     changes: readonly (readonly [slot: number, value: number])[],
@@ -82,11 +82,11 @@ export class StepPropertyChecker {
       for (const check of this.#checks) {
         const { property, family, sentence } = check
         if (family !== written) continue
-        const probesRead: number[] = []
-        const result = check.predicate.call(this.#pair, reads && probesRead)
+        const projectionsRead: number[] = []
+        const result = check.predicate.call(this.#pair, reads && projectionsRead)
         // Translate each read, even of the new value, to a read of the old state: the parts that the step does not write come from there.
-        for (const probe of probesRead) {
-          const read = this.#toStateProbe(slot, probe, check)
+        for (const projection of projectionsRead) {
+          const read = this.#toStateProjection(slot, projection, check)
           if (read !== null) reads?.push(read)
         }
         if (result !== true) failed.push({ property, message: `${name}: ${violationMessage(result, sentence)}` })
@@ -95,14 +95,14 @@ export class StepPropertyChecker {
     return failed.length === 0 ? -1 : this.#internFailures(failed)
   }
 
-  #toStateProbe(slot: number, probe: number, { probes, stateProbes }: StepCheck): number | null {
-    const cached = stateProbes.get(slot, probe)
+  #toStateProjection(slot: number, projection: number, { projections, stateProjections }: StepCheck): number | null {
+    const cached = stateProjections.get(slot, projection)
     if (cached >= 0) return cached
-    const { part } = probes.partOf(probe)
-    // Comparing the whole values needs no probe. The check runs only if the slot changes, and the caller has recorded that dependency.
+    const { part } = projections.partOf(projection)
+    // Comparing the whole values needs no projection. The check runs only if the slot changes, and the caller has recorded that dependency.
     if (part?.kind === 'equals' && part.path.length + part.otherPath.length === 0) return null
-    const found = part === null ? slot : this.#probes.of(slot, part.kind === 'equals' ? { kind: 'whole', path: part.path } : part)
-    stateProbes.set(slot, probe, found)
+    const found = part === null ? slot : this.#projections.of(slot, part.kind === 'equals' ? { kind: 'whole', path: part.path } : part)
+    stateProjections.set(slot, projection, found)
     return found
   }
 
@@ -146,17 +146,17 @@ function createStepCheck(
     argument: impossible,
     answer: impossible,
   }
-  const probes = new Probes({
+  const projections = new Projections({
     slots: 2,
     domainOf: () => 0,
     termOf: (_, id) => slotValues.termOf(member, id),
     sameBefore: () => -1,
     ...values,
   })
-  memo.probes.dependents.push(probes)
-  const tracker = new Tracker(values, probes, memo.tracker.missing, after)
+  memo.projections.dependents.push(projections)
+  const tracker = new Tracker(values, projections, memo.tracker.missing, after)
   const direct = memo.direct && createDirectAccess(values, tracker, after)
-  const pairContext: MemoContext = { ...memo, probes, tracker, direct, runs: 0 }
+  const pairContext: MemoContext = { ...memo, projections, tracker, direct, runs: 0 }
   const run = (): PredicateResult => {
     memo.runs++
     const access = accessOf(pairContext)
@@ -170,5 +170,5 @@ function createStepCheck(
     Object.is,
     { tier: memo.tiers.forFunction(), agree: Object.is },
   )
-  return { property: name, family: property.slot, sentence: property.sentence, predicate, probes, stateProbes: new PairMap() }
+  return { property: name, family: property.slot, sentence: property.sentence, predicate, projections, stateProjections: new PairMap() }
 }

@@ -28,7 +28,7 @@ export interface SuccessorSink {
  * Emits one successor for each enabled instance of an action with one element of its `each`, in the order of `over`. The successors carry
  * no arguments; the engine gets those from the model's own functions when it needs them. All must have the same fairness unit.
  */
-export type DirectMember = (sink: SuccessorSink) => void
+export type DirectAction = (sink: SuccessorSink) => void
 export type DirectPredicate = (state: Int32Array) => PredicateResult
 export type DirectStepPredicate = (before: Int32Array, after: Int32Array) => PredicateResult
 
@@ -37,9 +37,9 @@ export type DirectStepPredicate = (before: Int32Array, after: Int32Array) => Pre
  * own function.
  */
 export interface DirectEvaluator {
-  /** Sets the state that the members start from. */
+  /** Sets the state that the bound actions start from. */
   select(state: Int32Array): void
-  member(action: string, each: Json | undefined): DirectMember | null
+  bindAction(action: string, each: Json | undefined): DirectAction | null
   /**
    * Returns the direct version of a state predicate.
    * @param check a function of the compiled model, such as a part of a state property

@@ -1,8 +1,8 @@
 /**
- * Paths into the values of slots. Each path is interned as one object that caches its probe IDs, so recording a read needs no lookup by
- * key.
+ * Paths into the values of slots. Each path is interned as one object that caches its projection IDs, so recording a read needs no lookup
+ * by key.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 
 /** The slot number of data outside the state. Reads of such data are not recorded. */
@@ -15,12 +15,12 @@ export class AccessPath {
   readonly id: number
   readonly slot: number
   readonly path: readonly string[]
-  /** The probe ID for each kind of read, or -1 before the first such read. */
+  /** The projection ID for each kind of read, or -1 before the first such read. */
   peek: number = unknown
   keys: number = unknown
   whole: number = unknown
   tree: number = unknown
-  /** Maps another path to the probe that compares the values at the two paths. */
+  /** Maps another path to the projection that compares the values at the two paths. */
   equalities: Map<AccessPath, number> | null = null
   /** The same path in the state on the other side of the step. Only step properties use it. */
   twin: AccessPath | null = null

@@ -3,12 +3,12 @@
  *
  * 1. A flat table indexed by the packed value IDs of all slots read so far, if they fit in `bitsMax` bits. A hit costs one load.
  * 2. A trie over whole slots.
- * 3. A trie over the parts of slots that were read, added once there are many leaves. Many more states agree on parts, but probes cost
+ * 3. A trie over the parts of slots that were read, added once there are many leaves. Many more states agree on parts, but projections cost
  * more.
  *
  * A hit at one level fills the levels above it. Levels 1 and 2, or level 3, are switched off if they almost always miss.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 
 import { isUserError } from '../../core/errors.ts'
@@ -16,7 +16,7 @@ import { GrowingArray } from '../../core/growing-array.ts'
 import { Interner } from '../../core/interner.ts'
 import type { EngineSettings } from '../settings.ts'
 import { MemoPolicy } from './memo.ts'
-import type { Probes } from './projections.ts'
+import type { Projections } from './projections.ts'
 import { type Trie, wholeSlots } from './trie.ts'
 
 const bitsMax = 18
@@ -26,7 +26,7 @@ const missRateMax = 0.85
 
 export class Lookup {
   readonly #trie: Trie
-  readonly #probes: Probes
+  readonly #projections: Projections
   readonly #sizeOf: (slot: number) => number
   #root: number
   /** Every slot that any leaf has depended on. */
@@ -51,11 +51,11 @@ export class Lookup {
   readonly #slotLists: Interner<readonly number[]> = new Interner((slots) => slots.join())
 
   /** @param sizeOf returns the number of distinct values that a slot has had so far */
-  constructor(trie: Trie, probes: Probes, sizeOf: (slot: number) => number, settings: EngineSettings) {
+  constructor(trie: Trie, projections: Projections, sizeOf: (slot: number) => number, settings: EngineSettings) {
     this.#partsFrom = settings.partLookupFrom
     this.#slotPolicy = new MemoPolicy(true, missRateMax, settings.slotReviewMisses)
     this.#trie = trie
-    this.#probes = probes
+    this.#projections = projections
     this.#sizeOf = sizeOf
     this.#root = trie.root()
   }
@@ -65,7 +65,8 @@ export class Lookup {
   }
 
   /**
-   * Whether level 3 is active. A recorded leaf must then be valid for all states that agree on its probes, not only on their whole slots.
+   * Whether level 3 is active. A recorded leaf must then be valid for all states that agree on its projections, not only on their whole
+   * slots.
    */
   get goesByParts(): boolean {
     return this.#partsRoot >= 0 && this.#partPolicy.on
@@ -91,9 +92,9 @@ export class Lookup {
     return leaf
   }
 
-  /** Caches a leaf under its read set. Each probe in `reads` must be determined by the values of the probes before it. */
+  /** Caches a leaf under its read set. Each projection in `reads` must be determined by the values of the projections before it. */
   record(reads: readonly number[], state: Int32Array, leaf: number): void {
-    const slots = this.#probes.slotsOf(reads)
+    const slots = this.#projections.slotsOf(reads)
     this.#recordSlots(slots, state, leaf)
     if (this.goesByParts) this.#recordParts(reads, state, leaf, slots)
     // Level 3 starts with the next leaf, because this one may be valid only for whole slots.
@@ -116,7 +117,7 @@ export class Lookup {
     if (found >= 0 || !this.goesByParts) return found
     this.#slotPolicy.miss(this.#slotPolicy.lookups)
     this.#partPolicy.lookups++
-    const at = this.#trie.findBy(this.#partsRoot, this.#probes, state)
+    const at = this.#trie.findBy(this.#partsRoot, this.#projections, state)
     if (at < 0) {
       this.#partPolicy.miss(this.#partPolicy.lookups)
       return at
@@ -132,14 +133,14 @@ export class Lookup {
     const at = this.#partEntries.length
     this.#partEntries.push(leaf)
     this.#partEntries.push(this.#slotLists.id(slots))
-    const path = this.#probes.distinct(reads)
+    const path = this.#projections.distinct(reads)
     try {
-      this.#trie.record(this.#partsRoot, path, this.#probes, state, at)
+      this.#trie.record(this.#partsRoot, path, this.#projections, state, at)
     } catch (error) {
       if (!isUserError(error)) throw error
       // A function that has switched to tracking a whole slot reads in a new order, so the old trie is discarded.
       this.#partsRoot = this.#trie.root()
-      this.#trie.record(this.#partsRoot, path, this.#probes, state, at)
+      this.#trie.record(this.#partsRoot, path, this.#projections, state, at)
     }
   }
 

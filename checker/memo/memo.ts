@@ -1,5 +1,5 @@
 /**
- * The transition cache: runs a model function once per distinct input, where the input is the values of the probes that it read.
+ * The transition cache: runs a model function once per distinct input, where the input is the values of the projections that it read.
  *
  * Invariants:
  * - A function is deterministic and reads the state only through the tracker. Two states that agree on a run's read set therefore produce
@@ -11,8 +11,8 @@
  * To detect impure functions, the first inputs and a sample of later ones are run twice. If the caller needs no read set, the function's
  * `Tier` may choose to run it directly instead.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`. A `Tier` chooses
- * between using a cache and evaluating the model directly.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`. A
+ * `Tier` chooses between using a cache and evaluating the model directly.
  */
 
 import { isUserError, UserError } from '../../core/errors.ts'
@@ -20,7 +20,7 @@ import { poll, throwIfHalted } from '../../core/halt.ts'
 import { blameModel } from '../language/calls/blame.ts'
 import { type CallHost, callModel } from '../language/calls/call.ts'
 import { recordFailedCall } from './failed-call.ts'
-import type { Probes } from './projections.ts'
+import type { Projections } from './projections.ts'
 import type { CoarseSlots } from './read-set.ts'
 import type { DirectAccess, StateAccess } from './state-access.ts'
 import { cacheMismatchError, type ReleasableCache, type Tier, type Tiers } from './tiers.ts'
@@ -30,7 +30,7 @@ import { type Trie, wholeSlots } from './trie.ts'
 /** The tables and the tracker that a group of cached functions share. Only one of these functions can run at a time. */
 export interface MemoContext {
   readonly tiers: Tiers
-  readonly probes: Probes
+  readonly projections: Projections
   readonly tracker: Tracker
   /** The access to the state that records no reads. If `null`, the tracker serves direct runs too. */
   direct: DirectAccess | null
@@ -95,7 +95,7 @@ const everySlot: CoarseSlots = { has: () => true, add: () => {} }
 
 interface MemoizedResult<T> {
   readonly result: T
-  /** The read set, as probe IDs. */
+  /** The read set, as projection IDs. */
   readonly reads: readonly number[]
 }
 
@@ -188,7 +188,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
   /** Returns the result in a state, and appends its read set to `reads` unless that is `null`. */
   call(state: Int32Array, reads: number[] | null): T {
     if (reads === null) return this.ask(state)
-    const { probes, tracker, checkPurity } = this.#memo
+    const { projections, tracker, checkPurity } = this.#memo
     const policy = this.#policy
     if (!policy.on) {
       const result = this.#runTracked(state, checkPurity && policy.isSampled(), everySlot)
@@ -205,13 +205,13 @@ export class MemoizedFunction<T> implements ReleasableCache {
       if (leaf >= 0) return unwrapResult(results[leaf] as MemoizedResult<T>, reads)
       this.#frontPolicy.miss(this.#frontPolicy.lookups)
     }
-    let leaf = trie.findBy(entries.root, probes, state)
+    let leaf = trie.findBy(entries.root, projections, state)
     if (leaf < 0) {
       policy.miss(policy.lookups)
       leaf = this.#addEntry(entries, state)
     }
     const outcome = results[leaf] as MemoizedResult<T>
-    if (this.#frontPolicy.on) trie.record(frontRoot, probes.slotsOf(outcome.reads), wholeSlots, state, leaf)
+    if (this.#frontPolicy.on) trie.record(frontRoot, projections.slotsOf(outcome.reads), wholeSlots, state, leaf)
     return unwrapResult(outcome, reads)
   }
 
@@ -232,7 +232,7 @@ export class MemoizedFunction<T> implements ReleasableCache {
 
   #lookUp(state: Int32Array): T {
     const entries = this.#entries ?? this.#createEntries()
-    let leaf = entries.trie.findBy(entries.root, this.#memo.probes, state)
+    let leaf = entries.trie.findBy(entries.root, this.#memo.projections, state)
     if (leaf < 0) {
       leaf = this.#addEntry(entries, state)
       this.#route?.tier.countMiss()
@@ -242,13 +242,13 @@ export class MemoizedFunction<T> implements ReleasableCache {
 
   /** Runs the function, caches its result, and returns the new leaf. */
   #addEntry(entries: FunctionEntries<T>, state: Int32Array): number {
-    const { probes, tracker, checkPurity } = this.#memo
+    const { projections, tracker, checkPurity } = this.#memo
     const result = this.#runTracked(state, checkPurity && this.#policy.isSampled(), this.#coarse)
-    const reads = probes.internReadSet(tracker.reads)
-    for (const slot of probes.slotsOf(reads)) this.slots.add(slot)
+    const reads = projections.internReadSet(tracker.reads)
+    for (const slot of projections.slotsOf(reads)) this.slots.add(slot)
     const leaf = entries.results.push({ result, reads }) - 1
     try {
-      entries.trie.record(entries.root, tracker.reads, probes, state, leaf)
+      entries.trie.record(entries.root, tracker.reads, projections, state, leaf)
     } catch (error) {
       throw isUserError(error) ? this.#impurityError(error.message) : error
     }
@@ -342,10 +342,10 @@ export class MemoizedFunction<T> implements ReleasableCache {
    */
   #requireUnchangedElements(state: Int32Array): void {
     const { readSet } = this.#memo.tracker
-    const { probes } = readSet
+    const { projections } = readSet
     this.#isWatched = true
     const error = this.#watch(state)
-    readSet.probes = probes
+    readSet.projections = projections
     if (this.#memo.tracker.hasChangedConstant) throw blameModel(error, this.#where)
   }
 
@@ -394,6 +394,6 @@ export function accessOf(memo: MemoContext): StateAccess {
 }
 
 function unwrapResult<T>({ result, reads }: MemoizedResult<T>, to: number[]): T {
-  for (const probe of reads) to.push(probe)
+  for (const projection of reads) to.push(projection)
   return result
 }

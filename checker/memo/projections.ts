@@ -1,12 +1,12 @@
 /**
- * Probes: the projections of a state that a read set consists of. A probe reads a whole slot or a part of one, such as the value at a path,
- * the keys at a path, or the result of a query. Smaller parts let more states share a cached result.
+ * A read set lists the projections of a state that a result depends on. A projection is a whole slot or a part of one, such as the value at
+ * a path, the keys at a path, or the result of a query. Smaller parts let more states share a cached result.
  *
  * Invariants:
- * - Probe `i` is the whole slot `i`, for every slot. Probes of parts follow, and IDs never change.
- * - A probe's value is a non-negative integer, which is equal in two states exactly if the projection is equal. As an exception, `peek`
- *   also separates the terms that are `isEncoded`.
- * - Except for `equals`, that value depends only on the value ID of the probe's slot, so it can be cached per family.
+ * - Projection `i` is the whole slot `i`, for every slot. Projections of parts follow, and IDs never change.
+ * - A projection's value is a non-negative integer, which is equal in two states exactly if they agree on that part. As an exception,
+ *   `peek` also separates the terms that are `isEncoded`.
+ * - Except for `equals`, that value depends only on the value ID of the projection's slot, so it can be cached per family.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
@@ -46,34 +46,34 @@ export interface Query {
   readonly argument: number
 }
 
-interface Probe {
+interface Projection {
   readonly slot: number
   readonly part: ReadPart | null
-  /** Maps a value ID of the slot to a key that identifies the projection. */
+  /** Maps a value ID of the slot to a key that identifies the contents of the part. */
   readonly keyOf: (id: number, state: Int32Array) => number | string
-  /** Caches the probe's values. `null` if the keys are small integers that are as cheap to compute as to look up. */
+  /** Caches the projection's values. `null` if the keys are small integers that are as cheap to compute as to look up. */
   readonly table: PartTable | null
 }
 
-/** The cached values of one probe, shared by the slots of a family. */
+/** The cached values of one projection, shared by the slots of a family. */
 interface PartTable {
   /**
-   * The matrix that stores the probe's values, with one row per value ID of the slot. An entry is the probe's value plus 1, or 0 if that is
-   * not computed yet or is too large to store.
+   * The matrix that stores the projection's values, with one row per value ID of the slot. An entry is the projection's value plus 1, or 0
+   * if that is not computed yet or is too large to store.
    */
   readonly sheet: IntMatrix
   readonly column: number
-  /** Maps each key to the probe's value. */
+  /** Maps each key to the projection's value. */
   readonly idOf: Map<number | string, number>
 }
 
 /**
- * The number of columns in a matrix of probe values. The parts of a value are read in sequence, so their entries share a row of one cache
- * line.
+ * The number of columns in a matrix of projection values. The parts of a value are read in sequence, so their entries share a row of one
+ * cache line.
  */
 const partsPerMatrix = 64
 
-export interface ProbeContext {
+export interface ProjectionContext {
   readonly slots: number
   readonly domainOf: (slot: number) => number
   readonly terms: TermTable
@@ -86,25 +86,25 @@ export interface ProbeContext {
   readonly sameBefore: (slot: number, value: number, query: Query) => number
 }
 
-export class Probes {
-  /** The probes of step properties into the same values, which `clear` frees too. */
-  readonly dependents: Probes[] = []
-  readonly #context: ProbeContext
-  readonly #probes: Probe[] = []
-  /** The hot fields of each probe, packed as triples: its slot, the index of its matrix or -1, and its column. */
+export class Projections {
+  /** The projections of step properties into the same values, which `clear` frees too. */
+  readonly dependents: Projections[] = []
+  readonly #context: ProjectionContext
+  readonly #projections: Projection[] = []
+  /** The hot fields of each projection, packed as triples: its slot, the index of its matrix or -1, and its column. */
   readonly #packed: GrowingArray = new GrowingArray(Int32Array)
   readonly #byKey: Map<string, number> = new Map()
   /** Interned read sets, by hash. */
   readonly #readSets: Map<number, readonly number[]> = new Map()
   readonly #seen: Occurrences = new Occurrences()
-  /** The key functions and tables that probes share if they read the same part of slots in the same family. */
-  readonly #shared: Map<string, Pick<Probe, 'keyOf' | 'table'>> = new Map()
-  /** The matrix that receives the columns of new probes, indexed by slot family. */
+  /** The key functions and tables that projections share if they read the same part of slots in the same family. */
+  readonly #shared: Map<string, Pick<Projection, 'keyOf' | 'table'>> = new Map()
+  /** The matrix that receives the columns of new projections, indexed by slot family. */
   readonly #openMatrices: IntMatrix[] = []
   readonly #matrices: IntMatrix[] = []
   #isTree: TermTest | null = null
 
-  constructor(context: ProbeContext) {
+  constructor(context: ProjectionContext) {
     this.#context = context
     for (let slot = 0; slot < context.slots; slot++) this.#add({ slot, part: null, keyOf: (id) => id, table: null })
   }
@@ -117,57 +117,57 @@ export class Probes {
     return this.#context.termOf(slot, id)
   }
 
-  /** Frees the cached values of probes. They are recomputed to the same numbers, so other caches remain valid. */
+  /** Frees the cached values of projections. They are recomputed to the same numbers, so other caches remain valid. */
   clear(): void {
-    for (const probes of this.dependents) probes.clear()
+    for (const projections of this.dependents) projections.clear()
     for (const matrix of this.#matrices) matrix.clear()
     this.#readSets.clear()
   }
 
-  slotOf(probe: number): number {
-    return this.#packed.array[3 * probe] as number
+  slotOf(projection: number): number {
+    return this.#packed.array[3 * projection] as number
   }
 
-  /** Returns the distinct slots of the probes, in order of first occurrence. */
-  slotsOf(probes: readonly number[]): number[] {
+  /** Returns the distinct slots of the projections, in order of first occurrence. */
+  slotsOf(projections: readonly number[]): number[] {
     const slots: number[] = []
     const seen = this.#seen
     seen.clear()
     let last = -1
-    for (const probe of probes) {
-      const slot = this.slotOf(probe)
+    for (const projection of projections) {
+      const slot = this.slotOf(projection)
       if (slot !== last && seen.add(slot) === 1) slots.push(slot)
       last = slot
     }
     return slots
   }
 
-  /** Returns the distinct probes, in order of first occurrence. */
-  distinct(probes: readonly number[]): number[] {
+  /** Returns the distinct projections, in order of first occurrence. */
+  distinct(projections: readonly number[]): number[] {
     const seen = this.#seen
     seen.clear()
-    return probes.filter((probe) => seen.add(probe) === 1)
+    return projections.filter((projection) => seen.add(projection) === 1)
   }
 
   /** Returns a copy of a read set for long-term storage. Most results have the same read set as others, and share the copy. */
-  internReadSet(probes: readonly number[]): readonly number[] {
+  internReadSet(projections: readonly number[]): readonly number[] {
     let hash = 0
-    for (const probe of probes) hash = Math.imul(hash ^ (hash >>> 15) ^ probe, 0x9e3779b1) + 1
+    for (const projection of projections) hash = Math.imul(hash ^ (hash >>> 15) ^ projection, 0x9e3779b1) + 1
     // The shift keeps the key within V8's small integers.
     const known = this.#readSets.get(hash >> 2)
-    if (known?.length === probes.length && known.every((probe, i) => probe === probes[i])) return known
-    const copy = [...probes]
+    if (known?.length === projections.length && known.every((projection, i) => projection === projections[i])) return known
+    const copy = [...projections]
     this.#readSets.set(hash >> 2, copy)
     return copy
   }
 
-  isWhole(probe: number): boolean {
-    return probe < this.#context.slots
+  isWhole(projection: number): boolean {
+    return projection < this.#context.slots
   }
 
-  /** Returns a probe's slot and part. The part is `null` for a whole slot. */
-  partOf(probe: number): { readonly slot: number; readonly part: ReadPart | null } {
-    return this.#probes[probe] as Probe
+  /** Returns a projection's slot and part. The part is `null` for a whole slot. */
+  partOf(projection: number): { readonly slot: number; readonly part: ReadPart | null } {
+    return this.#projections[projection] as Projection
   }
 
   of(slot: number, part: ReadPart): number {
@@ -181,43 +181,43 @@ export class Probes {
       keyOf: this.#createKeyFunction(slot, part),
       table: this.#createTable(slot, part),
     }))
-    const probe = this.#add({ slot, part, keyOf, table })
-    this.#byKey.set(key, probe)
-    return probe
+    const projection = this.#add({ slot, part, keyOf, table })
+    this.#byKey.set(key, projection)
+    return projection
   }
 
-  /** Returns the value of a probe in a state. */
-  value(probe: number, state: Int32Array): number {
+  /** Returns the value of a projection in a state. */
+  value(projection: number, state: Int32Array): number {
     const places = this.#packed.array
-    const id = state[places[3 * probe] as number] as number
-    const sheet = places[3 * probe + 1] as number
-    const known = sheet < 0 ? 0 : (this.#matrices[sheet] as IntMatrix).get(id, places[3 * probe + 2] as number)
+    const id = state[places[3 * projection] as number] as number
+    const sheet = places[3 * projection + 1] as number
+    const known = sheet < 0 ? 0 : (this.#matrices[sheet] as IntMatrix).get(id, places[3 * projection + 2] as number)
     if (known > 0) return known - 1
-    const asked = this.#probes[probe] as Probe
+    const asked = this.#projections[projection] as Projection
     return asked.table === null ? (asked.keyOf(id, state) as number) : this.#find(asked, asked.table, id, state)
   }
 
-  #add(probe: Probe): number {
-    const { slot, table } = probe
+  #add(projection: Projection): number {
+    const { slot, table } = projection
     this.#packed.push(slot)
     this.#packed.push(table === null ? -1 : this.#matrices.lastIndexOf(table.sheet))
     this.#packed.push(table?.column ?? 0)
-    return this.#probes.push(probe) - 1
+    return this.#projections.push(projection) - 1
   }
 
   /**
-   * Computes a probe's value on a cache miss. Collections can be large and most operations do not affect a given query, so a query first
-   * walks back through the operations that produced the value.
+   * Computes a projection's value on a cache miss. Collections can be large and most operations do not affect a given query, so a query
+   * first walks back through the operations that produced the value.
    */
-  #find(probe: Probe, table: PartTable, value: number, state: Int32Array): number {
-    const { slot, part } = probe
-    if (part?.kind !== 'query') return computeProbeValue(probe, table, value, state)
+  #find(projection: Projection, table: PartTable, value: number, state: Int32Array): number {
+    const { slot, part } = projection
+    if (part?.kind !== 'query') return computeProjectionValue(projection, table, value, state)
     const { sheet, column } = table
     const alike: number[] = []
     let found = -1
     for (let id = value; found < 0; ) {
       const before = this.#context.sameBefore(slot, id, part)
-      if (before < 0) found = computeProbeValue(probe, table, id, state)
+      if (before < 0) found = computeProjectionValue(projection, table, id, state)
       else {
         alike.push(id)
         found = sheet.get(before, column) - 1
@@ -241,7 +241,7 @@ export class Probes {
     return this.#openMatrices[family] as IntMatrix
   }
 
-  #createKeyFunction(slot: number, part: ReadPart): Probe['keyOf'] {
+  #createKeyFunction(slot: number, part: ReadPart): Projection['keyOf'] {
     const { answer, terms, termOf, isEncoded } = this.#context
     if (part.kind === 'query') return (id) => canonicalKey(answer(slot, part.name, part.argument, id))
     if (part.kind === 'is') return (id) => Number(id === part.value)
@@ -268,7 +268,7 @@ export class Probes {
     }
   }
 
-  #equality(slot: number, { path, otherSlot, otherPath }: Equality): Probe['keyOf'] {
+  #equality(slot: number, { path, otherSlot, otherPath }: Equality): Projection['keyOf'] {
     const { domainOf } = this.#context
     // Only cells have terms, but the slots of any family share their value IDs.
     if (path.length + otherPath.length === 0 && domainOf(slot) === domainOf(otherSlot))
@@ -289,8 +289,8 @@ export class Probes {
   }
 }
 
-/** Computes and caches the value of a probe for a value ID of its slot. */
-function computeProbeValue({ keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number, state: Int32Array): number {
+/** Computes and caches the value of a projection for a value ID of its slot. */
+function computeProjectionValue({ keyOf }: Projection, { sheet, column, idOf }: PartTable, value: number, state: Int32Array): number {
   const key = keyOf(value, state)
   const id = idOf.get(key) ?? idOf.size
   if (id === idOf.size) idOf.set(key, id)

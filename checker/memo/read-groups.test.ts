@@ -57,7 +57,7 @@ describe('grouping by read set', () => {
     }
     expect(space.table.size).toBe(9 ** 4)
     const groups = machine.successors.groups(space.values)
-    expect(groups.map(({ members }) => members.length)).toEqual(ids(8).map(() => 1))
+    expect(groups.map(({ boundActions }) => boundActions.length)).toEqual(ids(8).map(() => 1))
     expect(groups.filter((_, i) => i % 2 === 1).map(({ tier }) => tier.isDirect)).toEqual(ids(4).map(() => false))
   })
 

@@ -1,14 +1,14 @@
 /**
  * The read set of one run of a model function.
  *
- * Invariant: probes are recorded once, in order of first read. Once a slot is read whole, no parts of it are added.
+ * Invariant: projections are recorded once, in order of first read. Once a slot is read whole, no parts of it are added.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { Occurrences } from '../../core/occurrences.ts'
 import { AccessPath, noSlot } from './access-path.ts'
-import type { Probes, Query } from './projections.ts'
+import type { Projections, Query } from './projections.ts'
 import type { StepPaths } from './step-identity.ts'
 
 type ReadKind = 'peek' | 'keys' | 'whole'
@@ -23,20 +23,20 @@ export interface CoarseSlots {
 const partsMax = 48
 
 export class ReadSet {
-  /** The probe IDs. The ID of a whole slot is its number. */
-  probes: number[] = []
+  /** The projection IDs. The ID of a whole slot is its number. */
+  projections: number[] = []
   /** The running function's set of slots to track as a whole, to which reads may add. */
   coarse: CoarseSlots = new Set()
   /** The access paths into the states before and after a step, or `null` unless the function is a step property. */
   readonly step: StepPaths | null
-  readonly #table: Probes
+  readonly #table: Projections
   #state: Int32Array = new Int32Array(0)
   readonly #seen: Occurrences = new Occurrences()
   readonly #partsPerSlot: Occurrences = new Occurrences()
   readonly #rootPaths: AccessPath[] = []
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
-  constructor(table: Probes, afterOffset: number | null) {
+  constructor(table: Projections, afterOffset: number | null) {
     this.#table = table
     this.step =
       afterOffset === null
@@ -51,7 +51,7 @@ export class ReadSet {
   begin(state: Int32Array, coarse: CoarseSlots): void {
     this.#state = state
     this.coarse = coarse
-    this.probes = []
+    this.projections = []
     this.#seen.clear()
     this.#partsPerSlot.clear()
   }
@@ -64,7 +64,7 @@ export class ReadSet {
   addSlot(slot: number): void {
     if (this.#seen.has(slot)) return
     this.#seen.add(slot)
-    this.probes.push(slot)
+    this.projections.push(slot)
   }
 
   addPath(kind: ReadKind, place: AccessPath): void {
@@ -87,17 +87,17 @@ export class ReadSet {
   }
 
   /**
-   * Returns whether a probe is in the read set.
-   * @param probe negative if it has no ID yet
+   * Returns whether a projection is in the read set.
+   * @param projection negative if it has no ID yet
    */
-  has(probe: number): boolean {
-    return probe >= 0 && this.#seen.has(probe)
+  has(projection: number): boolean {
+    return projection >= 0 && this.#seen.has(projection)
   }
 
-  #addPart(slot: number, probe: number): void {
-    if (this.#seen.has(slot) || this.#seen.has(probe)) return
-    this.#seen.add(probe)
-    this.probes.push(probe)
+  #addPart(slot: number, projection: number): void {
+    if (this.#seen.has(slot) || this.#seen.has(projection)) return
+    this.#seen.add(projection)
+    this.projections.push(projection)
     if (this.#partsPerSlot.add(slot) > partsMax) this.coarse.add(slot)
   }
 
@@ -107,13 +107,13 @@ export class ReadSet {
   }
 
   #areEqual(one: AccessPath, other: AccessPath): boolean {
-    this.#addPart(other.slot, this.#equalityProbe(other, one))
-    const probe = this.#equalityProbe(one, other)
-    this.#addPart(one.slot, probe)
-    return this.#table.value(probe, this.#state) === 1
+    this.#addPart(other.slot, this.#equalityProjection(other, one))
+    const projection = this.#equalityProjection(one, other)
+    this.#addPart(one.slot, projection)
+    return this.#table.value(projection, this.#state) === 1
   }
 
-  #equalityProbe(one: AccessPath, other: AccessPath): number {
+  #equalityProjection(one: AccessPath, other: AccessPath): number {
     one.equalities ??= new Map()
     return getOrMake(one.equalities, other, () =>
       this.#table.of(one.slot, { kind: 'equals', path: one.path, otherSlot: other.slot, otherPath: other.path }),

@@ -3,13 +3,13 @@
  * Properties read few parts, and mostly the same ones, so hundreds of representatives stand for many thousands of values, and verdicts
  * cached by whole slots get far more hits.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 
 import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'
 import type { EngineSettings } from '../settings.ts'
-import type { Probes } from './projections.ts'
+import type { Projections } from './projections.ts'
 import { Trie } from './trie.ts'
 
 /** Returns the verdict caches, one per group of properties. */
@@ -26,7 +26,7 @@ interface RepresentedSlot {
 
 export class Representatives {
   readonly #thresholds: EngineSettings['representatives']
-  readonly #probes: Probes
+  readonly #projections: Projections
   readonly #lookups: VerdictLookups
   readonly #state: Int32Array
   /** The union of the read sets of all verdicts. */
@@ -38,11 +38,11 @@ export class Representatives {
   #trie: Trie = new Trie()
   #slots: readonly RepresentedSlot[] = []
 
-  constructor(probes: Probes, slots: number, { representatives }: EngineSettings, lookups: VerdictLookups) {
+  constructor(projections: Projections, slots: number, { representatives }: EngineSettings, lookups: VerdictLookups) {
     this.#thresholds = representatives
     this.#due = representatives.from
     this.#lookups = lookups
-    this.#probes = probes
+    this.#projections = projections
     this.#state = new Int32Array(slots)
   }
 
@@ -50,7 +50,7 @@ export class Representatives {
     return this.#slots.reduce((sum, { known }) => sum + known.byteLength, this.#trie.bytes)
   }
 
-  /** Returns a state that agrees with this one on every probe that a verdict has read. The result is valid until the next call. */
+  /** Returns a state that agrees with this one on every projection that a verdict has read. The result is valid until the next call. */
   of(state: Int32Array): Int32Array {
     if (this.#slots.length === 0 && ++this.#states >= this.#due) this.#review()
     if (this.#slots.length === 0) return state
@@ -71,10 +71,10 @@ export class Representatives {
     this.#trie.clear()
   }
 
-  /** Records the read set of a new verdict. A new probe may distinguish any values, so it discards the representatives. */
+  /** Records the read set of a new verdict. A new projection may distinguish any values, so it discards the representatives. */
   add(reads: readonly number[]): void {
     const known = this.#read.size
-    for (const probe of reads) this.#read.add(probe)
+    for (const projection of reads) this.#read.add(projection)
     if (this.#read.size > known) this.#slots = []
     this.#reads += reads.length
     this.#verdicts++
@@ -91,7 +91,7 @@ export class Representatives {
     if (foundByParts < this.#thresholds.foundByParts * this.#states || this.#read.size > this.#thresholds.partsPerRead * readsPerState)
       return
     const bySlot = new Map<number, number[]>()
-    for (const probe of this.#read) getOrMake(bySlot, this.#probes.slotOf(probe), () => []).push(probe)
+    for (const projection of this.#read) getOrMake(bySlot, this.#projections.slotOf(projection), () => []).push(projection)
     this.#trie = new Trie()
     this.#slots = [...bySlot]
       .filter(([slot]) => !this.#read.has(slot))
@@ -101,10 +101,10 @@ export class Representatives {
   #find(represented: RepresentedSlot, state: Int32Array): number {
     const { slot, parts, root } = represented
     const value = state[slot] as number
-    let found = this.#trie.findBy(root, this.#probes, state)
+    let found = this.#trie.findBy(root, this.#projections, state)
     if (found < 0) {
       found = value
-      this.#trie.record(root, parts, this.#probes, state, value)
+      this.#trie.record(root, parts, this.#projections, state, value)
     }
     if (value >= represented.known.length) represented.known = extended(represented.known, 2 * (value + 1))
     represented.known[value] = found + 1

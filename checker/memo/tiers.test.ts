@@ -7,7 +7,7 @@ import { defaultSettings, withSettings } from '../settings.ts'
 import { inWebAssembly } from '../testing/settings.ts'
 import { MaskedMap } from '../wasm/masked-map.ts'
 import { PartsMap } from '../wasm/parts-map.ts'
-import { Probes } from './projections.ts'
+import { Projections } from './projections.ts'
 import { Tier, type TierSubject, Tiers } from './tiers.ts'
 
 afterEach(() => {
@@ -143,11 +143,11 @@ describe('the cross-check', () => {
   })
 
   it.each(['bfs', 'dfs'] as const)('stops %s if the cache confuses two values', (strategy) => {
-    const { value } = Probes.prototype
-    vi.spyOn(Probes.prototype, 'value').mockImplementation(function (this: Probes, probe, state) {
+    const { value } = Projections.prototype
+    vi.spyOn(Projections.prototype, 'value').mockImplementation(function (this: Projections, projection, state) {
       return value.call(
         this,
-        probe,
+        projection,
         state.map((id) => (id === 5 ? 4 : id)),
       )
     })

@@ -3,12 +3,12 @@
  * touches are recorded. In `then`, cells are drafts whose changes become patches.
  *
  * Invariants:
- * - Everything that the function learns about the state is determined by the values of the recorded probes.
+ * - Everything that the function learns about the state is determined by the values of the recorded projections.
  * - Writes do not read: an assignment, a patch or an operation is valid for every state that agrees on the read set.
  * - The state vector is never modified, and proxies are valid only during their run.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`. A term is the
- * integer ID of an interned value; see `TermTable`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`. A
+ * term is the integer ID of an interned value; see `TermTable`.
  */
 
 import { isPlainContainer } from '../../core/canonical-key.ts'
@@ -27,7 +27,7 @@ import type { TermTable } from '../values/terms.ts'
 import { AccessPath, noSlot } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
 import { describeMissing, type MissingMember } from './missing-members.ts'
-import type { Probes, Query } from './projections.ts'
+import type { Projections, Query } from './projections.ts'
 import { type CoarseSlots, ReadSet } from './read-set.ts'
 import { Reader, type ReaderReads } from './readers.ts'
 import { emptyEffect, isSameEffect, patchOperation, type RecordedEffect } from './recorded-effect.ts'
@@ -67,7 +67,7 @@ export class Tracker implements SlotAccess {
   readonly readSet: ReadSet
   readonly terms: TermAccess
   readonly #values: TrackedValues
-  readonly #probes: Probes
+  readonly #projections: Projections
   #state: Int32Array = new Int32Array(0)
   #writing = false
   #watching = false
@@ -93,11 +93,16 @@ export class Tracker implements SlotAccess {
   #decodedCells: DecodedCells | null = null
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
-  constructor(values: TrackedValues, probes: Probes, missing: Map<string, MissingMember> = new Map(), afterOffset: number | null = null) {
-    this.readSet = new ReadSet(probes, afterOffset)
+  constructor(
+    values: TrackedValues,
+    projections: Projections,
+    missing: Map<string, MissingMember> = new Map(),
+    afterOffset: number | null = null,
+  ) {
+    this.readSet = new ReadSet(projections, afterOffset)
     this.missing = missing
     this.#values = values
-    this.#probes = probes
+    this.#projections = projections
     this.terms = {
       table: values.terms,
       get: (slot) => {
@@ -160,7 +165,7 @@ export class Tracker implements SlotAccess {
 
   /** Returns the term of a cell's value. Records no read. */
   termOf(slot: number, id: number): number {
-    return this.#probes.termOf(slot, id)
+    return this.#projections.termOf(slot, id)
   }
 
   get isWatching(): boolean {
@@ -172,9 +177,9 @@ export class Tracker implements SlotAccess {
     this.#writing = true
   }
 
-  /** The read set, as probe IDs in order of first read. */
+  /** The read set, as projection IDs in order of first read. */
   get reads(): readonly number[] {
-    return this.readSet.probes
+    return this.readSet.projections
   }
 
   /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */

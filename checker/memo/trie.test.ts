@@ -3,17 +3,17 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
 import { Trie, wholeSlots } from './trie.ts'
 
-const probes = 5
-const ones = new Int32Array(probes).fill(1)
+const projections = 5
+const ones = new Int32Array(projections).fill(1)
 /** Both small and sparse values, to exercise indexed and hashed children. */
 const value = fc.oneof(fc.nat({ max: 3 }), fc.nat({ max: 70 }), fc.nat({ max: 100_000 }))
-const state = fc.array(value, { minLength: probes, maxLength: probes })
+const state = fc.array(value, { minLength: projections, maxLength: projections })
 
-/** Returns the read order of a deterministic function: each probe depends on the values read so far. */
+/** Returns the read order of a deterministic function: each projection depends on the values read so far. */
 function pathOf(values: readonly number[], salt: number): number[] {
   const path: number[] = []
   let mixed = salt
-  for (let at = mixed % probes; !path.includes(at) && path.length < 4; at = mixed % probes) {
+  for (let at = mixed % projections; !path.includes(at) && path.length < 4; at = mixed % projections) {
     path.push(at)
     mixed = (mixed * 31 + (values[at] as number) + 7) % 1009
   }
@@ -31,7 +31,7 @@ describe('a trie', () => {
         for (const [which, values] of calls) {
           const root = roots[which] as number
           const path = pathOf(values, which)
-          const key = JSON.stringify([which, path, path.map((probe) => values[probe])])
+          const key = JSON.stringify([which, path, path.map((projection) => values[projection])])
           const found = trie.findBy(root, wholeSlots, Int32Array.from(values))
           expect(found).toBe(naive.get(key) ?? -1)
           expect(trie.find(root, Int32Array.from(values))).toBe(found)

@@ -1,11 +1,11 @@
 /**
- * Decision trees that map the values of a read set to a leaf, a non-negative integer. An inner node names the next probe and branches on
- * its value.
+ * Decision trees that map the values of a read set to a leaf, a non-negative integer. An inner node names the next projection and branches
+ * on its value.
  *
- * Invariant: a deterministic function that has read the same values so far reads the same probe next, or stops. One probe per node
- * therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and are freed together.
+ * Invariant: a deterministic function that has read the same values so far reads the same projection next, or stops. One projection per
+ * node therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and are freed together.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { UserError } from '../../core/errors.ts'
@@ -14,16 +14,16 @@ import { extended } from '../../core/growing-array.ts'
 /** The estimated bytes of a node and of a leaf, with spare capacity. A leaf includes the result object that it usually stands for. */
 const [nodeBytes, leafBytes] = [32, 160]
 
-/** Evaluates probes in a state. */
-export interface ProbeValues {
-  value(probe: number, state: Int32Array): number
+/** Evaluates projections in a state. */
+export interface ProjectionValues {
+  value(projection: number, state: Int32Array): number
 }
 
-/** Evaluates probes that are slot numbers. */
-export const wholeSlots: ProbeValues = { value: (slot, state) => state[slot] as number }
+/** Evaluates projections that are slot numbers. */
+export const wholeSlots: ProjectionValues = { value: (slot, state) => state[slot] as number }
 
 export class Trie {
-  // A node is four integers: [probe, start, room, number of children]. The sign and parity of `room` select how children are stored:
+  // A node is four integers: [projection, start, room, number of children]. The sign and parity of `room` select how children are stored:
   // - negative: a single inline child. `start` is the child, and `room` is ~value.
   // - even: `room` entries of the pool from `start`, indexed by value.
   // - odd: a hash table of (value, child) pairs in `room - 1` entries of the pool from `start`.
@@ -55,7 +55,7 @@ export class Trie {
     return this.#rootCount++
   }
 
-  /** Returns the leaf for a state, or -1. `values` is indexed by probe. */
+  /** Returns the leaf for a state, or -1. `values` is indexed by projection. */
   find(root: number, values: Int32Array): number {
     const nodes = this.#nodes
     let node = this.#roots[root] as number
@@ -63,22 +63,22 @@ export class Trie {
     return ~node
   }
 
-  /** Like `find`, but evaluates each probe on demand. */
-  findBy(root: number, probes: ProbeValues, state: Int32Array): number {
+  /** Like `find`, but evaluates each projection on demand. */
+  findBy(root: number, projections: ProjectionValues, state: Int32Array): number {
     const nodes = this.#nodes
     let node = this.#roots[root] as number
     while (node > 0) {
-      const value = probes.value(nodes[4 * node] as number, state)
+      const value = projections.value(nodes[4 * node] as number, state)
       node = nodes[4 * node + 2] === ~value ? (nodes[4 * node + 1] as number) : this.#child(node, value)
     }
     return ~node
   }
 
   /**
-   * Stores a leaf under the values of the probes in `path`, which must be in read order. Replaces an existing leaf.
+   * Stores a leaf under the values of the projections in `path`, which must be in read order. Replaces an existing leaf.
    * @throws UserError `impure` if the path contradicts an earlier one
    */
-  record(root: number, path: readonly number[], probes: ProbeValues, state: Int32Array, leaf: number): void {
+  record(root: number, path: readonly number[], projections: ProjectionValues, state: Int32Array, leaf: number): void {
     let node = this.#roots[root] as number
     if (node === 0 || (node < 0 && path.length === 0)) {
       node = path.length === 0 ? ~leaf : this.#createNode(path[0] as number)
@@ -86,10 +86,10 @@ export class Trie {
     }
     cacheUsage.bytes += leafBytes
     for (let i = 0; i < path.length; i++) {
-      const probe = path[i] as number
-      if (node < 0 || this.#nodes[4 * node] !== probe)
+      const projection = path[i] as number
+      if (node < 0 || this.#nodes[4 * node] !== projection)
         throw new UserError('impure', 'given the same values, it read a different part of the state than before')
-      const value = probes.value(probe, state)
+      const value = projections.value(projection, state)
       const isLast = i + 1 === path.length
       let child = this.#child(node, value)
       if (child === 0) {
@@ -101,11 +101,11 @@ export class Trie {
     if (node > 0) throw new UserError('impure', 'given the same values, it read less of the state than before')
   }
 
-  #createNode(probe: number): number {
+  #createNode(projection: number): number {
     cacheUsage.bytes += nodeBytes
     const node = this.#size++
     if (4 * node === this.#nodes.length) this.#nodes = extended(this.#nodes, 8 * node)
-    this.#nodes[4 * node] = probe
+    this.#nodes[4 * node] = projection
     return node
   }
 

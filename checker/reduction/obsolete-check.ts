@@ -82,7 +82,7 @@ export class ObsoleteCheck {
         if (message.isObsolete.call(state, reads)) this.#checkDelivery(message, state, reads)
         this.#checkImages(message, state, reads)
       }
-      const added = this.#machine.memo.probes.slotsOf(reads).filter((slot) => !group.slots.includes(slot))
+      const added = this.#machine.memo.projections.slotsOf(reads).filter((slot) => !group.slots.includes(slot))
       if (added.length > 0) group.root = this.#verified.root()
       group.slots.push(...added)
       this.#verified.record(group.root, group.slots, wholeSlots, state, 0)
@@ -106,7 +106,7 @@ export class ObsoleteCheck {
     const before = state.with(inbox.slot, values.apply(inbox.slot, add, state[inbox.slot] as number))
     for (const [action, { name, receives }] of program.actions.entries()) {
       if (receives !== inbox.network) continue
-      const instance = actions.instanceWith(actions.membersOf(action)[inbox.node] as number, element)
+      const instance = actions.instanceWith(actions.boundActionsOf(action)[inbox.node] as number, element)
       if (!actions.isEnabled(instance, before, reads)) continue
       actions.eachOutcome(instance, before, reads, (chosen, effect) => {
         const change = this.#describeChange(chosen, effect, before, reads)
@@ -171,9 +171,9 @@ class ObsoletePart extends ComparedPart {
   }
 
   evaluate(state: Int32Array, reads: number[]): PartResult {
-    const probes: number[] = []
-    const text = String(this.#message.isObsolete.call(state, probes))
-    reads.push(...this.#machine.memo.probes.slotsOf(probes))
+    const projections: number[] = []
+    const text = String(this.#message.isObsolete.call(state, projections))
+    reads.push(...this.#machine.memo.projections.slotsOf(projections))
     return { text, after: () => text }
   }
 }

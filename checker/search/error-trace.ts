@@ -190,9 +190,9 @@ function listSuccessors(machine: Machine, state: Int32Array): { readonly instanc
       successors.push({ instance, after: machine.applyEffect(instance, effect, state) }),
     )
   }
-  for (const member of actions.groups.flat())
+  for (const boundAction of actions.groups.flat())
     ignoreUserError(() => {
-      for (const instance of actions.instancesOf([member], state, [])) ignoreUserError(() => addSuccessorsOf(instance))
+      for (const instance of actions.instancesOf([boundAction], state, [])) ignoreUserError(() => addSuccessorsOf(instance))
     })
   if (machine.values.fresh) machine.adapt()
   return successors

@@ -42,7 +42,7 @@ export function* simulate(search: Search, options: WalkSearchOptions): Generator
 }
 
 /** The choices of one walk on a machine. */
-export interface WalkGuide {
+export interface WalkController {
   /** A path without steps, which the walk extends. */
   readonly path: SimulatedPath
   readonly maxDepth: number
@@ -132,15 +132,15 @@ export class Simulator {
   }
 
   /** Takes a walk on the current scratch machine, and counts its states and steps. */
-  *sample(createGuide: (walker: PathWalker) => WalkGuide): Generator<Progress, void, void> {
+  *sample(createController: (walker: PathWalker) => WalkController): Generator<Progress, void, void> {
     const { counts, samplesLassos } = this
     const { lassoSampleStates } = this.#search.space.machine.settings
     this.#walker ??= new PathWalker(this.#search)
     const walker = this.#walker
-    const guide = createGuide(walker)
-    yield* this.#follow(walker, guide, { counts, space: this.#search.space }, samplesLassos)
+    const controller = createController(walker)
+    yield* this.#follow(walker, controller, { counts, space: this.#search.space }, samplesLassos)
     if (this.limit !== null) return
-    guide.finish?.()
+    controller.finish?.()
     const sampled = walker.search.space.table.size
     const isFull = samplesLassos ? sampled >= lassoSampleStates : this.#meter.isFull(walker.machine, counts.generated)
     if (samplesLassos && !this.hasEnough) {
@@ -154,12 +154,12 @@ export class Simulator {
   }
 
   /** Repeats a walk on a new machine, to record its findings. The walk must have been counted already. */
-  *confirm(createGuide: (walker: PathWalker) => WalkGuide): Generator<Progress, void, void> {
+  *confirm(createController: (walker: PathWalker) => WalkController): Generator<Progress, void, void> {
     const sampledInitial = this.#sampledInitial
     this.#sampledInitial = new Set()
     const walker = new PathWalker(this.#search)
     const discarded = { counts: { walks: 0, generated: 0, depth: 0, terminal: 0 }, space: walker.search.space }
-    yield* this.#follow(walker, createGuide(walker), discarded, this.#hasLiveness)
+    yield* this.#follow(walker, createController(walker), discarded, this.#hasLiveness)
     if (this.#hasLiveness && this.limit === null && !this.hasEnough) yield* this.#findLassos(walker)
     this.#sampledInitial = sampledInitial
   }
@@ -198,18 +198,23 @@ export class Simulator {
     this.limit = this.#search.limits.exceeded() ?? this.limit
   }
 
-  *#follow(walker: PathWalker, guide: WalkGuide, counters: Counters, keepsStates: boolean): Generator<Progress, void, void> {
+  *#follow(walker: PathWalker, controller: WalkController, counters: Counters, keepsStates: boolean): Generator<Progress, void, void> {
     try {
-      yield* this.#walk(walker, guide, counters, keepsStates)
+      yield* this.#walk(walker, controller, counters, keepsStates)
     } catch (error) {
-      if (isUserError(error)) attachWalkTrace(error, this.#search, this.#provenance, walker.record(guide.path))
+      if (isUserError(error)) attachWalkTrace(error, this.#search, this.#provenance, walker.record(controller.path))
       throw error
     }
   }
 
-  *#walk(walker: PathWalker, guide: WalkGuide, { counts, space: totals }: Counters, keepsStates: boolean): Generator<Progress, void, void> {
+  *#walk(
+    walker: PathWalker,
+    controller: WalkController,
+    { counts, space: totals }: Counters,
+    keepsStates: boolean,
+  ): Generator<Progress, void, void> {
     const { space, done } = walker.search
-    const { path } = guide
+    const { path } = controller
     let state = walker.firstState(path)
     if (space.boundary?.admits(state) === false) {
       totals.prunedCount++
@@ -219,12 +224,12 @@ export class Simulator {
     for (;;) {
       counts.generated++
       counts.depth = Math.max(counts.depth, path.steps.length + 1)
-      if (this.#arrive(walker, path, state, failures, keepsStates) || path.steps.length >= guide.maxDepth) return
+      if (this.#arrive(walker, path, state, failures, keepsStates) || path.steps.length >= controller.maxDepth) return
       if (this.#isPauseDue(counts)) yield* this.#pause()
       if (this.limit !== null) return
       const before = state
       const { prunedCount } = totals
-      const step = guide.findStep(before, (candidate) => {
+      const step = controller.findStep(before, (candidate) => {
         const found = this.#tryStep(walker, path, before, candidate, totals)
         failures = found ?? failures
         return found !== null

@@ -5,7 +5,7 @@
  * A walker owns a machine, and with it all interned values, action instances and caches, so discarding the walker frees them. Its choices
  * depend only on the state and the random numbers, never on IDs or on what is cached.
  *
- * A member is an action with one element of its `each`. A front end, such as that for TLA+, compiles another language into a model.
+ * A bound action is an action with one element of its `each`. A front end, such as that for TLA+, compiles another language into a model.
  */
 import { runUnhaltable, throwIfHalted } from '../../core/halt.ts'
 import type { Random } from '../../core/random.ts'
@@ -34,8 +34,8 @@ export interface SimulatedStep {
 /** Returns whether a walk takes a transition. */
 export type StepFilter = (step: SimulatedStep) => boolean
 
-/** A step before any `choose`: an action instance, or a successor that the front end's evaluator has emitted for a member. */
-export type StepOption = number | { readonly member: number; readonly index: number; readonly writes: SlotWrites }
+/** A step before any `choose`: an action instance, or a successor that the front end's evaluator has emitted for a bound action. */
+export type StepOption = number | { readonly boundAction: number; readonly index: number; readonly writes: SlotWrites }
 
 /** Attempts the instances that a `choose` leads to, and returns the first result that is not `null`. */
 export type ChoiceOrder = (instances: readonly number[], attempt: (instance: number) => SimulatedStep | null) => SimulatedStep | null
@@ -49,7 +49,7 @@ export class PathWalker {
   /** A copy of the original search that evaluates the model on this walker's machine. It shares the limits and the findings. */
   readonly search: Search
   readonly machine: Machine
-  readonly #members: readonly number[]
+  readonly #boundActions: readonly number[]
   /** The index of `seedSlot`, or -1. */
   readonly #seedIndex: number
   readonly #emitted: EmittedSuccessors = new EmittedSuccessors()
@@ -66,7 +66,7 @@ export class PathWalker {
       checker,
       done: done && machine.predicate('done', () => done(machine.view) === true),
     }
-    this.#members = machine.actions.groups.flat()
+    this.#boundActions = machine.actions.groups.flat()
     this.#seedIndex = machine.program.shape.slots.findIndex(({ name }) => name === seedSlot)
   }
 
@@ -87,17 +87,19 @@ export class PathWalker {
    */
   findStep(state: Int32Array, random: Random, accept: StepFilter): SimulatedStep | null {
     const order: ChoiceOrder = (instances, attempt) => findInRandomOrder(instances, random, attempt)
-    return findInRandomOrder(this.#members, random, (member) =>
-      findInRandomOrder(this.listOptions(member, state), random, (option) =>
+    return findInRandomOrder(this.#boundActions, random, (boundAction) =>
+      findInRandomOrder(this.listOptions(boundAction, state), random, (option) =>
         this.isEnabled(option, state) ? this.tryOption(option, state, order, accept) : null,
       ),
     )
   }
 
-  /** Returns the options of a member, which may be disabled. It prefers the front end's evaluator, whose options have no arguments. */
-  listOptions(member: number, state: Int32Array): readonly StepOption[] {
-    const emitted = this.#emit(member, state)
-    return emitted?.map((writes, index) => ({ member, index, writes })) ?? this.machine.actions.instancesOf([member], state, null)
+  /**
+   * Returns the options of a bound action, which may be disabled. It prefers the front end's evaluator, whose options have no arguments.
+   */
+  listOptions(boundAction: number, state: Int32Array): readonly StepOption[] {
+    const emitted = this.#emit(boundAction, state)
+    return emitted?.map((writes, index) => ({ boundAction, index, writes })) ?? this.machine.actions.instancesOf([boundAction], state, null)
   }
 
   isEnabled(option: StepOption, state: Int32Array): boolean {
@@ -115,9 +117,9 @@ export class PathWalker {
       const action = actions.instances[option]?.action as number
       step = { findInstance: () => option, action, after: machine.applyEffect(option, outcome, state) }
     } else {
-      const { member, index, writes } = option
-      const findInstance = (): number => actions.resolveStep(actions.emittedStep(member, index), state)
-      step = { findInstance, action: actions.actionOf(member), after: machine.applyEffect(-1, { writes, operations: [] }, state) }
+      const { boundAction, index, writes } = option
+      const findInstance = (): number => actions.resolveStep(actions.emittedStep(boundAction, index), state)
+      step = { findInstance, action: actions.actionOf(boundAction), after: machine.applyEffect(-1, { writes, operations: [] }, state) }
     }
     return accept(step) ? step : null
   }
@@ -139,9 +141,9 @@ export class PathWalker {
     return failure < 0 ? [] : (steps.failures[failure] as readonly StepFailure[])
   }
 
-  /** Returns a member's successors from the front end's evaluator, or `null` if the model's own functions must compute them. */
-  #emit(member: number, state: Int32Array): readonly SlotWrites[] | null {
-    const evaluate = this.machine.actions.directMember(member)
+  /** Returns a bound action's successors from the front end's evaluator, or `null` if the model's own functions must compute them. */
+  #emit(boundAction: number, state: Int32Array): readonly SlotWrites[] | null {
+    const evaluate = this.machine.actions.directAction(boundAction)
     if (evaluate === null) return null
     try {
       this.machine.memo.runs++

@@ -1,9 +1,9 @@
 /**
- * A WebAssembly cache whose keys consist of one bit field per probe.
+ * A WebAssembly cache whose keys consist of one bit field per projection.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
-import type { Probes } from '../memo/projections.ts'
+import type { Projections } from '../memo/projections.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { HashTable } from './hash-table.ts'
 import type { WasmMemory } from './memory.ts'
@@ -16,9 +16,9 @@ const keyBits = 31
 /** The header of a map without fields. A header holds the addresses that delimit the fields of the key's low and high halves. */
 const noFields: Int32Array = new Int32Array(3)
 
-/** A bit field of the key, for one probed part of a slot. */
+/** A bit field of the key, for one projection. */
 interface Field {
-  readonly probe: number
+  readonly projection: number
   readonly slot: number
   /** Assigns a dense number to each value of the part. */
   readonly numbers: Map<number, number>
@@ -44,7 +44,7 @@ export class PartsMap {
   isDisabled = false
   readonly #memory: WasmMemory
   readonly #layout: StateLayout
-  readonly #probes: Probes
+  readonly #projections: Projections
   readonly #table: HashTable
   readonly #fields: Field[] = []
   readonly #read: Set<number> = new Set()
@@ -52,20 +52,20 @@ export class PartsMap {
   #lastReads: readonly number[] = []
   readonly #key: Int32Array = new Int32Array(keyWords)
 
-  constructor(memory: WasmMemory, layout: StateLayout, probes: Probes) {
+  constructor(memory: WasmMemory, layout: StateLayout, projections: Projections) {
     this.#memory = memory
     this.#layout = layout
-    this.#probes = probes
+    this.#projections = projections
     this.address = memory.allocate(1)
     this.#table = new HashTable(memory, this.address, keyWords, noFields)
   }
 
-  /** Returns whether all these probes are already part of the key. */
+  /** Returns whether all these projections are already part of the key. */
   covers(reads: readonly number[]): boolean {
-    return reads.every((probe) => this.#read.has(probe))
+    return reads.every((projection) => this.#read.has(projection))
   }
 
-  /** Caches a nonzero result for a state. `reads` lists the probes that the function read. */
+  /** Caches a nonzero result for a state. `reads` lists the projections that the function read. */
   set(values: Int32Array, reads: readonly number[], result: number): void {
     if (this.isDisabled) return
     const fields = this.#fields
@@ -88,14 +88,14 @@ export class PartsMap {
     this.#table.set(key, result)
   }
 
-  /** Adds a field for each new probe, and returns whether there were any. */
+  /** Adds a field for each new projection, and returns whether there were any. */
   #addFields(reads: readonly number[]): boolean {
     const oldCount = this.#fields.length
-    for (const probe of reads) {
-      if (this.#read.has(probe)) continue
-      const { slot } = this.#probes.partOf(probe)
-      this.#read.add(probe)
-      this.#fields.push({ probe, slot, numbers: new Map(), number: 0, bits: 1, word: 0, shift: 0, table: 0 })
+    for (const projection of reads) {
+      if (this.#read.has(projection)) continue
+      const { slot } = this.#projections.partOf(projection)
+      this.#read.add(projection)
+      this.#fields.push({ projection, slot, numbers: new Map(), number: 0, bits: 1, word: 0, shift: 0, table: 0 })
     }
     this.#lastReads = reads
     return this.#fields.length > oldCount
@@ -108,7 +108,7 @@ export class PartsMap {
     const table = field.table >>> 2
     field.number = table > 0 && value < (words[table] as number) ? (words[table + 1 + value] as number) - 1 : -1
     if (field.number >= 0) return field.number
-    const part = this.#probes.value(field.probe, values)
+    const part = this.#projections.value(field.projection, values)
     field.number = field.numbers.get(part) ?? field.numbers.size
     field.numbers.set(part, field.number)
     return field.number

@@ -86,7 +86,7 @@ export class WasmTransitionCache implements HostCallbacks {
     for (const [number, part] of this.#groups.entries()) this.#writeDescriptor(part, number)
     const operations = memory.allocate(1)
     this.#operations = new HashTable(memory, operations, 2, new Int32Array(0))
-    const newMap = (): PartsMap => new PartsMap(memory, layout, machine.memo.probes)
+    const newMap = (): PartsMap => new PartsMap(memory, layout, machine.memo.projections)
     this.#verdicts = new WasmVerdictCache(check.checker, memory, newMap, machine.settings.verdictMissesMin)
     this.#boundaryCache = boundary && newMap()
     const actionWords = Math.ceil(enabled.length / 32)

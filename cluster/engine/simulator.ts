@@ -246,7 +246,7 @@ export class Incarnation implements VirtualClock, RandomSource {
   }
 }
 
-interface Machine {
+interface NodeMachine {
   incarnation: Incarnation
   isPaused: boolean
   /** The time at which the latest pause ends. */
@@ -291,7 +291,7 @@ export class ClusterSimulator {
   readonly timersMs: number[] = []
   readonly recovery: RecoveryWatch
   readonly #settings: SimulatorSettings
-  readonly #machines: readonly Machine[]
+  readonly #machines: readonly NodeMachine[]
   readonly #links: LinkFaults
   /** The scheduled events and their times, indexed by event number. An event is removed when it runs. */
   readonly #times: number[] = []
@@ -415,7 +415,7 @@ export class ClusterSimulator {
 
   /** Ends the life of a program that has exited, and restarts it after `downtimeMs` unless that is `null`. */
   endProcess(node: Incarnation, text: string, downtimeMs: number | null): void {
-    const machine = this.#machines[node.id] as Machine
+    const machine = this.#machines[node.id] as NodeMachine
     this.beginStep(node.id, text, { isLandmark: true })
     node.hasExited = true
     node.stop()
@@ -433,7 +433,7 @@ export class ClusterSimulator {
   hasWork(node: Incarnation): boolean {
     const isWork = (event: ScheduledEvent | null): boolean => event?.owner === node && event.run !== null && event.hasRef?.() !== false
     if (node.handles.some((isActive) => isActive())) return true
-    const { held } = this.#machines[node.id] as Machine
+    const { held } = this.#machines[node.id] as NodeMachine
     return [held, this.#released, this.#events].some((events: readonly (ScheduledEvent | null)[]) => events.findLastIndex(isWork) >= 0)
   }
 
@@ -520,11 +520,11 @@ export class ClusterSimulator {
 
   /** Returns a node's latest life, which has ended if the node is down. */
   incarnationOf(node: number): Incarnation {
-    return (this.#machines[node] as Machine).incarnation
+    return (this.#machines[node] as NodeMachine).incarnation
   }
 
   skewOf(node: number): number {
-    return node === environment ? 0 : (this.#machines[node] as Machine).skewMs
+    return node === environment ? 0 : (this.#machines[node] as NodeMachine).skewMs
   }
 
   observeTimer(delayMs: number): void {
@@ -572,7 +572,7 @@ export class ClusterSimulator {
     this.#released.unshift({ node: node.id, source: sources.local, owner: node, run })
   }
 
-  #restart(machine: Machine): void {
+  #restart(machine: NodeMachine): void {
     const { id, restarts } = machine.incarnation
     machine.incarnation = new Incarnation(this, id, restarts + 1)
     this.#boot(machine.incarnation)
@@ -616,7 +616,7 @@ export class ClusterSimulator {
 
   #beginFault(fault: PlannedFault): void {
     const { kind, node } = fault
-    const machine = this.#machines[node] as Machine
+    const machine = this.#machines[node] as NodeMachine
     const isOfNode = kind === 'crash' || kind === 'stop' || kind === 'pause' || kind === 'skew'
     if (isOfNode && this.isSpared(node, kind)) return
     if (isOfNode && (!machine.incarnation.isAlive || machine.isPaused || (kind === 'skew' && machine.skewMs !== 0))) return
@@ -647,7 +647,7 @@ export class ClusterSimulator {
     this.log.push(...interrupted)
   }
 
-  #endFault(fault: PlannedFault, machine: Machine): void {
+  #endFault(fault: PlannedFault, machine: NodeMachine): void {
     const { kind, node } = fault
     if (kind === 'crash') {
       this.#restart(machine)

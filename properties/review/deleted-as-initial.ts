@@ -23,7 +23,7 @@ export function withDeletedAsInitial(spec: Spec, initial: Value): Spec {
     operations: { ...spec.operations, delete: () => ({ state: initial }) },
     access: (operation) => spec.access?.(asPut(operation)) ?? {},
     prune: (operations, start) => pruneOf(spec)?.(operations.map(asPut), start) ?? null,
-    // The monitor for appends assumes that a deleted key is empty.
+    // The procedure for appends assumes that a deleted key is empty.
     monitors: [],
   }
 }

@@ -191,6 +191,6 @@ function withCheckedResults(spec: Spec, names: readonly string[], appendResult: 
     }
   }
   const operations = Object.entries(spec.operations).map(([f, apply]) => [f, names.includes(f) ? checked(f, apply) : apply] as const)
-  // These updates now read as well as write, which `access` and the monitors do not describe.
+  // These updates now read as well as write, which `access` and the procedures do not describe.
   return { ...spec, operations: Object.fromEntries(operations), access: null, monitors: [] }
 }

@@ -1,7 +1,7 @@
 /** Specifications for unique IDs and monotonic numbers. */
 import { equal, type Value } from '../../core/value.ts'
-import { growingMonitor } from '../linearizability/procedures/growing.ts'
-import { uniqueMonitor } from '../linearizability/procedures/unique.ts'
+import { growingProcedure } from '../linearizability/procedures/growing.ts'
+import { uniqueProcedure } from '../linearizability/procedures/unique.ts'
 import { list, noArgument, number } from '../signature.ts'
 import { defineSpec, type Spec } from '../spec.ts'
 
@@ -20,7 +20,7 @@ export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
   signatures: { generate: { returns: { expected: 'an ID', fits: (output) => output !== null && typeof output !== 'boolean' } } },
   states: list,
   results: ['generate'],
-  monitors: [uniqueMonitor],
+  monitors: [uniqueProcedure],
 })
 
 /**
@@ -38,7 +38,7 @@ export const growing: Spec<number | null> = defineSpec<number | null>({
   signatures: { next: { returns: number }, read: { takes: noArgument, returns: number } },
   states: { expected: 'a number, or null', fits: (state) => state === null || number.fits(state) },
   results: ['next', 'read'],
-  monitors: [growingMonitor],
+  monitors: [growingProcedure],
 })
 
 function checkGrowth(last: number | null, output: Value | undefined, mayBeSame: boolean): { state?: number } | string {

@@ -5,13 +5,13 @@ import { verifyOperations } from '../verify.ts'
 import { parseHistoryLine } from './recorded.ts'
 
 /**
- * Returns the verdict for a history such as `0 write 1, 0 ok, 0 read, 0 ok 1`, or describes the mismatch if search and monitor disagree.
+ * Returns the verdict for a history such as `0 write 1, 0 ok, 0 read, 0 ok 1`, or describes the mismatch if search and procedure disagree.
  */
 export function verdictOf<S extends Value>(spec: Spec<S>, text: string, initial?: Value): string {
   const from = initial === undefined ? {} : { initial }
   const { verdict } = verifyOperations(parseHistoryLine(text), spec, { ...from, algorithm: 'general' })
   const automatic = verifyOperations(parseHistoryLine(text), spec, from).verdict
-  return automatic === verdict ? verdict : `${verdict} in general, ${automatic} by a monitor`
+  return automatic === verdict ? verdict : `${verdict} in general, ${automatic} by a procedure`
 }
 
 /** Expands a sequential history such as `write 1; read = 1; cas [1,2] fails; read ?; write 3 crashes` to the one-line notation. */

@@ -372,7 +372,7 @@ export const workloads: readonly Workload[] = [
       'a release by one who never held it': [forged('release', 'u1', null)],
     },
   }),
-  // The references and monitors cannot look ahead for a `use`, so all checkers get the lock that may expire.
+  // The references and procedures cannot look ahead for a `use`, so all checkers get the lock that may expire.
   workloadFor(
     resolveLockExpiry(fencedLock as unknown as Spec, () => true),
     {

@@ -13,7 +13,7 @@ import {
   type ProgramAction,
   requireBoolean,
   requireList,
-  type UnlabelledMember,
+  type UnlabelledAction,
 } from '../actions.ts'
 import { fail } from '../calls/call.ts'
 import { labelChoices, listDistinct } from '../choices.ts'
@@ -25,7 +25,7 @@ import { findHeap, type PlainHeap } from './plain-heap.ts'
 
 type ActionFunction = Action['then']
 
-export type AdaptedAction = Action & Pick<ProgramAction, 'bindMember'>
+export type AdaptedAction = Action & Pick<ProgramAction, 'bindUnlabelled'>
 
 /**
  * Stands for an object that `over` has listed: an element of a slot, or a position among the distinct elements of a list. Each effect gets
@@ -88,7 +88,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
       fail('impure', 'changes an element of `each`, which all states share; change a copy, or list objects of the state with `over`')
   }
 
-  const bindMember = (label: unknown): UnlabelledMember => {
+  const bindUnlabelled = (label: unknown): UnlabelledAction => {
     const own = each?.find(label)
     const call = (f: ActionFunction, s: StateObject): unknown => (each === null ? f(s) : f(s, own))
     const callWith = (f: ActionFunction, s: StateObject, element: unknown): unknown => (each === null ? f(s, element) : f(s, own, element))
@@ -137,7 +137,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
       const isTouched = heap.commit()
       if (isReference(result) && !heap.holds(result)) checkEffectResult(result, s, { isTouched, holds: () => false })
     },
-    bindMember: needsLabels ? undefined : bindMember,
+    bindUnlabelled: needsLabels ? undefined : bindUnlabelled,
     by: typeof by === 'function' ? withArguments(by) : by,
     narrate: narrate && ((before, after, ...labels) => withArguments((_, ...args) => narrate(before, after, ...args))(before, ...labels)),
   }

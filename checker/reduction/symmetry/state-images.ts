@@ -4,7 +4,7 @@
  * The image of a value or state is the result of applying a permutation to it.
  */
 import type { Machine } from '../../engine/machine.ts'
-import type { DirectMember } from '../../language/direct-evaluator.ts'
+import type { DirectAction } from '../../language/direct-evaluator.ts'
 import type { ValuePermutation } from '../../language/value-symmetry.ts'
 import { requireSmallOrbit, type Transpositions } from './transpositions.ts'
 
@@ -44,10 +44,10 @@ export function permuteByValues(machine: Machine, generators: readonly ValuePerm
 }
 
 /** Returns the states that a function of a front end emits, each in a new array. */
-export function collectSuccessors(member: DirectMember, state: Int32Array): Int32Array[] {
+export function collectSuccessors(boundAction: DirectAction, state: Int32Array): Int32Array[] {
   const successors: Int32Array[] = []
   let next: Int32Array | null = null
-  member({
+  boundAction({
     write: (slot, id) => {
       next ??= state.slice()
       next[slot] = id

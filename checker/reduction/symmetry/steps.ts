@@ -1,7 +1,7 @@
 /**
  * Verifies that the steps of a model are symmetric.
  *
- * A member is an action with one element of its `each`. A transposition swaps two processes.
+ * A bound action is an action with one element of its `each`. A transposition swaps two processes.
  */
 import { throwIfHalted } from '../../../core/halt.ts'
 import type { Source } from '../../engine/action-table.ts'
@@ -11,8 +11,8 @@ import { ComparedPart, type ImageComparison, type PartResult } from './compariso
 import { collectSuccessors } from './state-images.ts'
 import type { Transposition, Transpositions } from './transpositions.ts'
 
-interface Member {
-  readonly member: number
+interface BoundAction {
+  readonly id: number
   readonly process: number | null
   readonly source: Source | null
 }
@@ -37,11 +37,11 @@ type TakenElement = { readonly slot: number; readonly element: number }
 export class ActionSymmetry {
   readonly #machine: Machine
   readonly #transpositions: Transpositions
-  readonly #members: readonly Member[]
+  readonly #boundActions: readonly BoundAction[]
   /** The parts, keyed by process and taken element. */
   readonly #parts: Map<string, StepsPart> = new Map()
   #fixed: readonly StepsPart[] = []
-  #sourceMembers: readonly { readonly member: Member; readonly source: Source; readonly byValue: StepsPart[][] }[] = []
+  #sourceBoundActions: readonly { readonly boundAction: BoundAction; readonly source: Source; readonly byValue: StepsPart[][] }[] = []
 
   /**
    * @param index the action's index in the compiled model
@@ -52,15 +52,15 @@ export class ActionSymmetry {
     this.#transpositions = transpositions
     const { actions, program, successors } = machine
     const action = program.actions[index] as (typeof program.actions)[number]
-    this.#members = actions
-      .membersOf(index)
-      .map((member, i) => ({ member, process: action.process(action.each[i]), source: actions.sourceOf(member, state) }))
-    this.#fixed = [...new Set(this.#members.flatMap(({ process, source }) => (source === null ? [this.partOf(process, null)] : [])))]
-    this.#sourceMembers = this.#members.flatMap((member) =>
-      member.source === null ? [] : [{ member, source: member.source, byValue: [] }],
+    this.#boundActions = actions
+      .boundActionsOf(index)
+      .map((id, i) => ({ id, process: action.process(action.each[i]), source: actions.sourceOf(id, state) }))
+    this.#fixed = [...new Set(this.#boundActions.flatMap(({ process, source }) => (source === null ? [this.partOf(process, null)] : [])))]
+    this.#sourceBoundActions = this.#boundActions.flatMap((boundAction) =>
+      boundAction.source === null ? [] : [{ boundAction, source: boundAction.source, byValue: [] }],
     )
     // Action properties depend on everything that a step changes, so they require comparing the whole action.
-    if (successors.entries.actionProperties.hasProperties || !this.#areMembersClosed()) this.#compareAsWhole()
+    if (successors.entries.actionProperties.hasProperties || !this.#areBoundActionsClosed()) this.#compareAsWhole()
   }
 
   /** The parts that exist in every state: one per process, or one for the whole action. */
@@ -78,11 +78,11 @@ export class ActionSymmetry {
 
   /** Returns whether the parts for the collection elements present in `state` are all symmetric. */
   areElementStepsSymmetric(comparison: ImageComparison, state: Int32Array): boolean {
-    for (const { member, source, byValue } of this.#sourceMembers) {
+    for (const { boundAction, source, byValue } of this.#sourceBoundActions) {
       const value = state[source.slot] as number
       byValue[value] ??= this.#machine.values
         .membersOf(source.slot, source.query, value)
-        .map((element) => this.partOf(member.process, { slot: source.slot, element }))
+        .map((element) => this.partOf(boundAction.process, { slot: source.slot, element }))
       for (const part of byValue[value]) if (comparison.findAsymmetry(part, state) !== null) return false
     }
     return true
@@ -109,37 +109,37 @@ export class ActionSymmetry {
 
   evaluate({ process, taken, isWhole }: StepsPart, state: Int32Array, reads: number[]): PartResult {
     const { actions, memo } = this.#machine
-    const members = isWhole
-      ? this.#members
-      : this.#members.filter((one) => one.process === process && (one.source?.slot ?? null) === (taken?.slot ?? null))
-    const probes: number[] = []
+    const boundActions = isWhole
+      ? this.#boundActions
+      : this.#boundActions.filter((one) => one.process === process && (one.source?.slot ?? null) === (taken?.slot ?? null))
+    const projections: number[] = []
     const instances =
       taken === null
         ? actions.instancesOf(
-            members.map(({ member }) => member),
+            boundActions.map(({ id }) => id),
             state,
-            probes,
+            projections,
           )
-        : members
-            .flatMap(({ member, source }) => actions.instancesFrom(member, source as Source, state[taken.slot] as number))
+        : boundActions
+            .flatMap(({ id, source }) => actions.instancesFrom(id, source as Source, state[taken.slot] as number))
             .filter((instance) => actions.elementOf(instance) === taken.element)
     const changes: Change[] = []
     for (const instance of instances) {
-      if (!actions.isEnabled(instance, state, probes)) continue
-      actions.eachOutcome(instance, state, probes, (chosen, done) =>
+      if (!actions.isEnabled(instance, state, projections)) continue
+      actions.eachOutcome(instance, state, projections, (chosen, done) =>
         changes.push(describeChange(this.#machine, chosen, done, state, reads, isWhole ? null : this.#transpositions.symmetry)),
       )
     }
-    for (const slot of memo.probes.slotsOf(probes)) reads.push(slot)
+    for (const slot of memo.projections.slotsOf(projections)) reads.push(slot)
     return { text: this.#serialize(changes, null), after: (transposition) => this.#serialize(changes, transposition) }
   }
 
-  /** Returns whether every transposition maps each member to another member, with the corresponding process and source. */
-  #areMembersClosed(): boolean {
+  /** Returns whether every transposition maps each bound action to another, with the corresponding process and source. */
+  #areBoundActionsClosed(): boolean {
     const keyOf = (process: number | null, slot: number | null, query = ''): string => `${process} ${slot} ${query}`
-    const all = new Set(this.#members.map(({ process, source }) => keyOf(process, source?.slot ?? null, source?.query)))
+    const all = new Set(this.#boundActions.map(({ process, source }) => keyOf(process, source?.slot ?? null, source?.query)))
     return this.#transpositions.neighbours.every((transposition) =>
-      this.#members.every(({ process, source }) =>
+      this.#boundActions.every(({ process, source }) =>
         all.has(keyOf(processAfter(process, transposition), source && (transposition.slots[source.slot] as number), source?.query)),
       ),
     )
@@ -147,7 +147,7 @@ export class ActionSymmetry {
 
   #compareAsWhole(): void {
     this.#fixed = [new StepsPart(this, null, null, true)]
-    this.#sourceMembers = []
+    this.#sourceBoundActions = []
   }
 
   /** Serializes a set of changes canonically, after applying `transposition` if there is one. */
@@ -193,7 +193,7 @@ export function listSteps(
   if (targets !== null) return targets.map((target) => ({ target, violated: '' }))
   const { actions } = machine
   const changes: Change[] = []
-  for (const instance of actions.instancesOf(actions.membersOf(action), state, null))
+  for (const instance of actions.instancesOf(actions.boundActionsOf(action), state, null))
     if (actions.isEnabled(instance, state, null))
       actions.eachOutcome(instance, state, null, (chosen, done) => changes.push(describeChange(machine, chosen, done, state, [], null)))
   return changes.map(({ writes, violated }) => {
@@ -209,8 +209,8 @@ function listTargets({ actions, successors, evaluator }: Machine, action: number
   const targets: Int32Array[] = []
   evaluator?.select(state)
   try {
-    for (const member of actions.membersOf(action)) {
-      const evaluate = actions.directMember(member)
+    for (const boundAction of actions.boundActionsOf(action)) {
+      const evaluate = actions.directAction(boundAction)
       if (evaluate === null) return null
       for (const target of collectSuccessors(evaluate, state)) targets.push(target)
     }
@@ -248,7 +248,7 @@ function describeChange(
   const changes = [...after]
   const whole =
     partial === null && actionProperties.hasProperties && changes.length > 0 ? actionProperties.check(state, changes, reads) : []
-  // The probes can be dropped, because every changed slot is already in `reads`.
+  // The projections can be dropped, because every changed slot is already in `reads`.
   const failed = steps.failures[steps.check(changes, state, whole, [])] ?? []
   return { writes: after, operations: unapplied, violated: [...new Set(failed.map(({ property }) => property))].sort().join() }
 }

@@ -134,7 +134,7 @@ export class SymmetricPredicate extends ComparedPart {
 
   constructor({ memo, program, slots }: Machine, images: PermutationImages | null, subject: SymmetrySubject, test: () => boolean) {
     super(null)
-    this.#classes = images && new ValueClasses(memo.probes, images, slots)
+    this.#classes = images && new ValueClasses(memo.projections, images, slots)
     this.subject = subject
     this.name = 'name' in subject ? `${subject.kind} ${subject.name}` : subject.kind
     // Never stop memoizing, because the read set is only tracked while memoization is on.
@@ -163,9 +163,9 @@ export class SymmetricPredicate extends ComparedPart {
   }
 
   evaluate(state: Int32Array, reads: number[]): PartResult {
-    const probes = this.#classes && []
-    const text = String(this.#memoized.call(state, probes))
-    this.#classes?.addReads(probes ?? [])
+    const projections = this.#classes && []
+    const text = String(this.#memoized.call(state, projections))
+    this.#classes?.addReads(projections ?? [])
     // Report every slot read in any state so far, which is a safe superset.
     for (const slot of this.#memoized.slots) reads.push(slot)
     return { text, after: () => text }

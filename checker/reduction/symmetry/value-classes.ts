@@ -2,40 +2,41 @@
  * Groups the values of each slot that a state predicate cannot tell apart, under any permutation. A predicate reads few parts of a value, so
  * verifying its symmetry in one state verifies it in the many states whose values are in the same classes.
  *
- * Invariant: if two values of a slot are in one class, their images under each permutation agree on every probe that was passed to `addReads`.
+ * Invariant: if two values of a slot are in one class, their images under each permutation agree on every projection that was passed to
+ * `addReads`.
  *
- * A probe is a read of a slot or of a part of one, and a read set lists the probes that a result depends on; see `Probes`. The image of a
- * value or state is the result of applying a permutation to it.
+ * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
+ * The image of a value or state is the result of applying a permutation to it.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
-import type { Probes } from '../../memo/projections.ts'
-import { type ProbeValues, Trie } from '../../memo/trie.ts'
+import type { Projections } from '../../memo/projections.ts'
+import { type ProjectionValues, Trie } from '../../memo/trie.ts'
 import type { PermutationImages } from './images.ts'
 import { ValueIdMap } from './transpositions.ts'
 
-export class ValueClasses implements ProbeValues {
+export class ValueClasses implements ProjectionValues {
   readonly #verified: Trie = new Trie()
   readonly #root: number = this.#verified.root()
-  readonly #probes: Probes
+  readonly #projections: Projections
   readonly #images: PermutationImages
-  readonly #probesBySlot: readonly Set<number>[]
+  readonly #projectionsBySlot: readonly Set<number>[]
   readonly #scratch: Int32Array
   readonly #classesBySignature: Map<string, number> = new Map()
   #classesBySlot: ValueIdMap[] = []
 
-  constructor(probes: Probes, images: PermutationImages, slots: number) {
-    this.#probes = probes
+  constructor(projections: Projections, images: PermutationImages, slots: number) {
+    this.#projections = projections
     this.#images = images
-    this.#probesBySlot = Array.from({ length: slots }, () => new Set())
+    this.#projectionsBySlot = Array.from({ length: slots }, () => new Set())
     this.#scratch = new Int32Array(slots)
   }
 
-  /** Records the read set of an evaluation. A new probe may separate any two values, so it discards the classes. */
+  /** Records the read set of an evaluation. A new projection may separate any two values, so it discards the classes. */
   addReads(reads: readonly number[]): void {
-    for (const probe of reads) {
-      const known = this.#probesBySlot[this.#probes.slotOf(probe)] as Set<number>
-      if (known.has(probe)) continue
-      known.add(probe)
+    for (const projection of reads) {
+      const known = this.#projectionsBySlot[this.#projections.slotOf(projection)] as Set<number>
+      if (known.has(projection)) continue
+      known.add(projection)
       this.#classesBySlot = []
       this.#classesBySignature.clear()
       this.#verified.clear()
@@ -52,7 +53,7 @@ export class ValueClasses implements ProbeValues {
 
   /**
    * Records that the symmetry has been verified for a state's classes of values in these slots.
-   * @param slots the slots of all probes so far, and their images
+   * @param slots the slots of all projections so far, and their images
    */
   markVerified(slots: readonly number[], state: Int32Array): void {
     this.#verified.record(this.#root, slots, this, state, 0)
@@ -69,7 +70,8 @@ export class ValueClasses implements ProbeValues {
     const signature: number[] = []
     for (const [imageSlot, image] of this.#images.of(slot, value)) {
       this.#scratch[imageSlot] = image
-      for (const probe of this.#probesBySlot[imageSlot] as Set<number>) signature.push(this.#probes.value(probe, this.#scratch))
+      for (const projection of this.#projectionsBySlot[imageSlot] as Set<number>)
+        signature.push(this.#projections.value(projection, this.#scratch))
     }
     const found = getOrMake(this.#classesBySignature, signature.join(), () => this.#classesBySignature.size)
     this.#classesBySlot[slot] ??= new ValueIdMap()

@@ -11,15 +11,15 @@
  *
  * The result is only a suspicion, which the lasso search has to confirm. The rules above make false ones rare, because they are costly.
  *
- * A member is an action with one element of its `each`. A fairness unit is a set of steps to which one fairness condition applies. For
- * claims and positions, see `claims.ts`.
+ * A bound action is an action with one element of its `each`. A fairness unit is a set of steps to which one fairness condition applies.
+ * For claims and positions, see `claims.ts`.
  */
 import { groupsOf } from '../../../core/groups.ts'
 import { RandomStream } from '../../../core/random-stream.ts'
 import { fairUnit } from '../../language/fairness.ts'
 import type { Program } from '../../language/program.ts'
+import { type BoundAction, listBoundActions } from './bound-actions.ts'
 import type { ClaimHistory } from './claims.ts'
-import { listMembers, type Member } from './members.ts'
 import type { Fractions } from './policy.ts'
 
 /**
@@ -30,7 +30,7 @@ import type { Fractions } from './policy.ts'
  */
 export type StepOutcome = 'taken' | 'idle' | 'outside' | 'suspect'
 
-/** A walk that a fair phase can continue. An option is a member's step before any `choose`. */
+/** A walk that a fair phase can continue. An option is a bound action's step before any `choose`. */
 export interface FairWalk<Option> {
   readonly claims: ClaimHistory
   /** The position of the current state. */
@@ -41,17 +41,17 @@ export interface FairWalk<Option> {
   identifyState(): number | string
   /** Discards the steps after a position. */
   rewind(position: number): void
-  listEnabled(member: number): readonly Option[]
+  listEnabled(boundAction: number): readonly Option[]
   /** Attempts an option from the last result of `listEnabled`. `choices` decides the calls of `choose`. */
-  attempt(member: number, option: Option, choices: Fractions): StepOutcome
+  attempt(boundAction: number, option: Option, choices: Fractions): StepOutcome
 }
 
 /** Why a fair phase ended; see `LiveWalk.end`. */
 export type FairEnd = 'suspect' | 'stuck' | 'cut'
 
 interface Unit {
-  readonly members: readonly number[]
-  /** `each` stands for one strongly fair unit per option, and `none` for a member that is not fair. */
+  readonly boundActions: readonly number[]
+  /** `each` stands for one strongly fair unit per option, and `none` for a bound action that is not fair. */
   readonly strength: 'weak' | 'strong' | 'each' | 'none'
   /** The last round in which the unit took a step, and the last in which one of its steps left the boundary. Rounds are never renumbered. */
   takenIn: number
@@ -60,8 +60,8 @@ interface Unit {
 
 interface Turn {
   readonly unit: Unit
-  /** The members to try, until one takes a step. */
-  readonly members: readonly number[]
+  /** The bound actions to try, until one takes a step. */
+  readonly boundActions: readonly number[]
   /** Whether the turn takes a single step, instead of one for each option. */
   readonly isSingle: boolean
   /** The seed of the turn's choices, which are the same in each round. */
@@ -76,7 +76,7 @@ const chances = {
   patient: 1 / 8,
   /** It leaves the judgement of its loop to the lasso search, if the model has properties or fairness conditions that it cannot follow. */
   guessing: 1 / 8,
-  /** Each unit takes as few steps as its fairness allows, which can starve some of its members and options. */
+  /** Each unit takes as few steps as its fairness allows, which can starve some of its bound actions and options. */
   minimal: 1 / 4,
   /** Messages are delivered at once. */
   eager: 1 / 4,
@@ -101,7 +101,7 @@ const choiceAttempts = 6
 export class FairPhase<Option> {
   readonly #walk: FairWalk<Option>
   readonly #random: Fractions
-  readonly #members: readonly Member[]
+  readonly #boundActions: readonly BoundAction[]
   readonly #units: readonly Unit[]
   /** Whether the model has fairness conditions that do not name their actions, so that any action may be fair. */
   readonly #hasConditions: boolean
@@ -118,7 +118,7 @@ export class FairPhase<Option> {
   constructor(program: Program, walk: FairWalk<Option>, random: Fractions) {
     this.#walk = walk
     this.#random = random
-    this.#members = listMembers(program)
+    this.#boundActions = listBoundActions(program)
     this.#units = listUnits(program)
     this.#hasConditions = program.fairSteps.length + program.premises.size > 0
   }
@@ -164,10 +164,10 @@ export class FairPhase<Option> {
     for (const unit of this.#units) {
       if (unit.strength === 'none' && random() >= unfairShare) continue
       const isSingle = unit.strength === 'none' ? !this.#hasConditions : isMinimal && unit.strength !== 'each'
-      for (const members of isSingle ? [this.#shuffle(unit.members)] : unit.members.map((member) => [member])) {
-        const { action } = this.#members[members[0] as number] as Member
+      for (const boundActions of isSingle ? [this.#shuffle(unit.boundActions)] : unit.boundActions.map((boundAction) => [boundAction])) {
+        const { action } = this.#boundActions[boundActions[0] as number] as BoundAction
         repeats[action] ??= 1 + Math.floor(random() * repeatsMax)
-        for (let count = repeats[action]; count > 0; count--) turns.push({ unit, members, isSingle, seed: random() * 2 ** 32 })
+        for (let count = repeats[action]; count > 0; count--) turns.push({ unit, boundActions, isSingle, seed: random() * 2 ** 32 })
       }
     }
     this.#schedule = this.#shuffle(turns)
@@ -217,25 +217,25 @@ export class FairPhase<Option> {
 
   /** Returns whether the turn has taken a step. */
   #takeTurn(turn: Turn): boolean {
-    return turn.members.some((member) => this.#takeOptions(turn, member))
+    return turn.boundActions.some((boundAction) => this.#takeOptions(turn, boundAction))
   }
 
-  /** Takes the steps of a member in a turn, and returns whether there were any. */
-  #takeOptions(turn: Turn, member: number): boolean {
+  /** Takes the steps of a bound action in a turn, and returns whether there were any. */
+  #takeOptions(turn: Turn, boundAction: number): boolean {
     if (this.#end !== null) return false
     const walk = this.#walk
     const { position } = walk
-    let options = walk.listEnabled(member)
-    const { isDelivery, redelivers } = this.#members[member] as Member
+    let options = walk.listEnabled(boundAction)
+    const { isDelivery, redelivers } = this.#boundActions[boundAction] as BoundAction
     const consumes = isDelivery && !redelivers
     // Unless a turn may starve a message, it takes the oldest first.
     let next = consumes && !turn.isSingle ? 0 : turn.seed % Math.max(1, options.length)
     for (let left = Math.max(options.length, consumes ? burstLength : 0); left > 0 && options.length > 0; left--) {
       const { length } = options
-      const outcome = this.#attempt(turn, member, options[next % length] as Option)
+      const outcome = this.#attempt(turn, boundAction, options[next % length] as Option)
       if (outcome === 'taken' && !this.#urgent.includes(turn)) for (const urgent of this.#urgent) this.#takeTurn(urgent)
       if (this.#end !== null || (outcome === 'taken' && turn.isSingle)) break
-      if (outcome === 'taken') options = walk.listEnabled(member)
+      if (outcome === 'taken') options = walk.listEnabled(boundAction)
       else left = Math.min(left, length)
       // If the step has removed its option, the next one has moved up.
       if (outcome !== 'taken' || (!consumes && options.length >= length)) next++
@@ -243,7 +243,7 @@ export class FairPhase<Option> {
     return walk.position > position
   }
 
-  #attempt({ unit, seed }: Turn, member: number, option: Option): StepOutcome {
+  #attempt({ unit, seed }: Turn, boundAction: number, option: Option): StepOutcome {
     const walk = this.#walk
     const choices = new RandomStream(seed)
     for (let count = 1; ; count++) {
@@ -251,7 +251,7 @@ export class FairPhase<Option> {
         this.#end = 'cut'
         return 'idle'
       }
-      const outcome = walk.attempt(member, option, () => choices.next())
+      const outcome = walk.attempt(boundAction, option, () => choices.next())
       if (outcome === 'suspect') this.#end = outcome
       else if (outcome === 'taken') unit.takenIn = this.#round
       else if (outcome === 'outside') this.#recordExit(unit)
@@ -266,8 +266,8 @@ export class FairPhase<Option> {
     if (unit.strength === 'none' && !this.#hasConditions) this.#schedule = this.#schedule.filter((turn) => turn.unit !== unit)
   }
 
-  #isDelivery({ members }: Turn): boolean {
-    return members.every((member) => (this.#members[member] as Member).isDelivery)
+  #isDelivery({ boundActions }: Turn): boolean {
+    return boundActions.every((boundAction) => (this.#boundActions[boundAction] as BoundAction).isDelivery)
   }
 
   #shuffle<T>(items: readonly T[]): T[] {
@@ -281,7 +281,7 @@ export class FairPhase<Option> {
   }
 }
 
-/** Groups the members of a compiled model by their fairness units. A member that is not fair is a group of its own. */
+/** Groups the bound actions of a compiled model by their fairness units. A bound action that is not fair is a group of its own. */
 function listUnits({ actions }: Program): Unit[] {
   const declared = actions.flatMap((action) =>
     action.each.map((element) => {
@@ -289,10 +289,10 @@ function listUnits({ actions }: Program): Unit[] {
       return unit && { key: unit.key, strength: action.fair === 'each' ? action.fair : unit.strength }
     }),
   )
-  const groups = groupsOf(declared.keys(), (member) => declared[member]?.key ?? member)
-  return [...groups.values()].map((members) => ({
-    members,
-    strength: declared[members[0] as number]?.strength ?? 'none',
+  const groups = groupsOf(declared.keys(), (boundAction) => declared[boundAction]?.key ?? boundAction)
+  return [...groups.values()].map((boundActions) => ({
+    boundActions,
+    strength: declared[boundActions[0] as number]?.strength ?? 'none',
     takenIn: 0,
     blockedIn: 0,
   }))

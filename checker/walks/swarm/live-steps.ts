@@ -1,7 +1,7 @@
 /**
  * Takes the steps of a compiled model on ordinary objects, and records them by position, so that they can be repeated on another state.
  *
- * A member is an action with one element of its `each`.
+ * A bound action is an action with one element of its `each`.
  */
 import type { Json } from '../../../core/json.ts'
 import type { ActionCall } from '../../engine/action-table.ts'
@@ -10,12 +10,12 @@ import { requireFewChoices, withChooser } from '../../language/choices.ts'
 import { isObject } from '../../language/plain/object-contents.ts'
 import type { StateObject } from '../../language/state.ts'
 import { labelCandidates } from '../../ordinary/ordinary-slots.ts'
+import { type BoundAction, listBoundActions } from './bound-actions.ts'
 import { Inbox } from './inbox.ts'
 import type { LiveModel, LiveState, StoredState } from './live-model.ts'
-import { listMembers, type Member } from './members.ts'
 
 export interface LiveStep {
-  readonly member: number
+  readonly boundAction: number
   /** The index of the step's argument in the result of `over`, or 0 if the action has none. */
   readonly position: number
   /** The index of the value that each call of `choose` returned, in call order. */
@@ -23,7 +23,7 @@ export interface LiveStep {
 }
 
 /** The functions of an action, with one element of its `each` filled in. */
-interface BoundMember {
+interface BoundFunctions {
   /** The JSON value that names the element of `each` in a step. The list is empty if the action has no `each`. */
   readonly args: readonly Json[]
   readonly over: ((s: StateObject) => unknown) | null
@@ -39,26 +39,26 @@ const noArgument: readonly unknown[] = [undefined]
 const emptyChoice: unique symbol = Symbol('empty choice')
 
 export class LiveSteps {
-  readonly members: readonly Member[]
+  readonly boundActions: readonly BoundAction[]
   readonly #model: LiveModel
-  readonly #bound: readonly BoundMember[]
+  readonly #functions: readonly BoundFunctions[]
 
   constructor(model: LiveModel) {
     this.#model = model
-    this.members = listMembers(model.program)
-    this.#bound = model.program.actions.flatMap((action) => bindMembers(action, model.declaration.actions[action.name] as Action))
+    this.boundActions = listBoundActions(model.program)
+    this.#functions = model.program.actions.flatMap((action) => bindFunctions(action, model.declaration.actions[action.name] as Action))
   }
 
-  /** Returns the result of a member's `over`, or one placeholder if it has none. */
-  listArguments({ root }: LiveState, member: number): readonly unknown[] {
-    const { over } = this.#bound[member] as BoundMember
+  /** Returns the result of a bound action's `over`, or one placeholder if it has none. */
+  listArguments({ root }: LiveState, boundAction: number): readonly unknown[] {
+    const { over } = this.#functions[boundAction] as BoundFunctions
     if (over === null) return noArgument
     const listed = over(root)
     return listed instanceof Inbox ? listed.envelopes : toArray(listed as Iterable<unknown>)
   }
 
-  isEnabled({ root }: LiveState, member: number, argument: unknown): boolean {
-    const { when } = this.#bound[member] as BoundMember
+  isEnabled({ root }: LiveState, boundAction: number, argument: unknown): boolean {
+    const { when } = this.#functions[boundAction] as BoundFunctions
     const result = when === null || when(root, argument)
     if (typeof result !== 'boolean') throw new TypeError('a guard must return a boolean')
     return result
@@ -68,10 +68,10 @@ export class LiveSteps {
    * Runs an effect. Returns false if it chooses from an empty list, in which case there is no such step and the state is unusable.
    * @param choose returns the index of the result of a `choose` with these candidates
    */
-  run(state: LiveState, member: number, argument: unknown, choose: (candidates: readonly unknown[]) => number): boolean {
-    const { then } = this.#bound[member] as BoundMember
+  run(state: LiveState, boundAction: number, argument: unknown, choose: (candidates: readonly unknown[]) => number): boolean {
+    const { then } = this.#functions[boundAction] as BoundFunctions
     // A message that stays in flight must not be changed by its handler.
-    const given = (this.members[member] as Member).redelivers ? state.messages.copy(argument) : argument
+    const given = (this.boundActions[boundAction] as BoundAction).redelivers ? state.messages.copy(argument) : argument
     let isEmpty = false
     let choices = 0
     const chooser = (from: Iterable<unknown>): unknown => {
@@ -91,9 +91,9 @@ export class LiveSteps {
   }
 
   /** Takes a step again, in a state that equals the one in which it was recorded. */
-  repeat(state: LiveState, { member, position, choices }: LiveStep): void {
+  repeat(state: LiveState, { boundAction, position, choices }: LiveStep): void {
     let next = 0
-    this.run(state, member, this.listArguments(state, member)[position], () => choices[next++] as number)
+    this.run(state, boundAction, this.listArguments(state, boundAction)[position], () => choices[next++] as number)
   }
 
   /** Returns the state after some steps. */
@@ -106,18 +106,18 @@ export class LiveSteps {
   /** Returns steps in the form in which the engine names them. */
   label(initial: StoredState, steps: readonly LiveStep[]): ActionCall[] {
     const state = this.#model.createState(initial)
-    return steps.map(({ member, position, choices }) => {
-      const { args: each, over, listsMessages } = this.#bound[member] as BoundMember
-      const listed = this.listArguments(state, member)
+    return steps.map(({ boundAction, position, choices }) => {
+      const { args: each, over, listsMessages } = this.#functions[boundAction] as BoundFunctions
+      const listed = this.listArguments(state, boundAction)
       const args = [...each]
       if (over !== null) args.push(listsMessages ? state.messages.encode(listed[position]) : this.#labelElement(listed, position))
       let next = 0
-      this.run(state, member, listed[position], (candidates) => {
+      this.run(state, boundAction, listed[position], (candidates) => {
         const index = choices[next++] as number
         args.push(this.#labelElement(candidates, index))
         return index
       })
-      return { action: (this.members[member] as Member).action, args }
+      return { action: (this.boundActions[boundAction] as BoundAction).action, args }
     })
   }
 
@@ -130,13 +130,13 @@ export class LiveSteps {
   }
 }
 
-function bindMembers({ each: labels }: ProgramAction, { each, over, when, then }: Action): BoundMember[] {
+function bindFunctions({ each: labels }: ProgramAction, { each, over, when, then }: Action): BoundFunctions[] {
   const listsMessages = over !== null && generatedInfoOf(over) !== undefined
   // The engine passes no argument for a missing `over`.
-  const bind = (f: Action['then'], element: unknown): BoundMember['then'] =>
+  const bind = (f: Action['then'], element: unknown): BoundFunctions['then'] =>
     over === null ? (s) => f(s, element) : (s, argument) => f(s, element, argument)
   if (each === null) return [{ args: [], over, when, then, listsMessages }]
-  // With plain fields, an object that `each` lists twice has one member.
+  // With plain fields, an object that `each` lists twice has one bound action.
   const elements = each.length === labels.length ? each : each.filter((one, i) => !isObject(one) || each.indexOf(one) === i)
   return labels.map((label, i) => {
     const element = elements[i]

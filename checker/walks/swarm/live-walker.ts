@@ -5,7 +5,7 @@
  * takes two hashes of the state, so only the actions that are often idle are watched. Once a walk has drawn as many steps as its length, it
  * no longer draws those that it knows to be idle. Doing so earlier would change the random numbers, and lose the bugs of stored seeds.
  *
- * A member is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
+ * A bound action is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
  */
 import { groupsOf, pushTo } from '../../../core/groups.ts'
 import { poll } from '../../../core/halt.ts'
@@ -13,6 +13,7 @@ import type { ActionCall } from '../../engine/action-table.ts'
 import type { Envelope } from '../../language/network/network.ts'
 import { isObject } from '../../language/plain/object-contents.ts'
 import type { Program } from '../../language/program.ts'
+import type { BoundAction } from './bound-actions.ts'
 import type { ClaimHistory } from './claims.ts'
 import { ConstantWatch } from './constant-watch.ts'
 import { FairPhase, type FairWalk, type StepOutcome } from './fair-phase.ts'
@@ -20,7 +21,6 @@ import { rethrowIfFatal } from './fatal-errors.ts'
 import { LiveModel, type LiveState, type StoredState } from './live-model.ts'
 import { LiveProperties } from './live-properties.ts'
 import { type LiveStep, LiveSteps } from './live-steps.ts'
-import type { Member } from './members.ts'
 import type { Fractions } from './policy.ts'
 import { SizeGuard } from './size-guard.ts'
 import { StepPicker, type StepSource } from './step-picker.ts'
@@ -41,14 +41,14 @@ export interface LiveWalk {
   end: 'suspect' | 'stuck' | 'terminal' | 'cut' | 'outside'
   /** The number of steps up to the last state that witnessed a `sometimes` property for the first time, or -1 if none did. */
   witnessedAt: number
-  /** The members of the steps that left the boundary, and were undone. */
+  /** The bound actions of the steps that left the boundary, and were undone. */
   readonly exits: number[]
-  /** The members of the idle steps that were detected. */
+  /** The bound actions of the idle steps that were detected. */
   readonly idle: number[]
   readonly size: SizeGuard
   /** The number of effects that the walk ran, including those that it repeated, and `setupEffects` for each new state object. */
   effects: number
-  /** The number of times that it listed the arguments of a member, plus the number of those arguments. */
+  /** The number of times that it listed the arguments of a bound action, plus the number of those arguments. */
   listings: number
 }
 
@@ -70,7 +70,7 @@ const idleChoiceShare = 1 / 4
 const noOptions: readonly unknown[] = []
 
 export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
-  readonly members: readonly Member[]
+  readonly boundActions: readonly BoundAction[]
   readonly claims: ClaimHistory
   readonly #program: Program
   readonly #model: LiveModel
@@ -80,12 +80,15 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   readonly #random: Fractions
   readonly #picker: StepPicker<unknown>
   readonly #fairPhase: FairPhase<number>
-  /** Whether the idle steps of each member are detected. The policy itself makes repeated deliveries rare. */
+  /** Whether the idle steps of each bound action are detected. The policy itself makes repeated deliveries rare. */
   readonly #isWatched: readonly boolean[]
   readonly #dropsIdle: boolean
-  /** For each member, all members that handle the same messages. The first of them lists the messages for all, so each is weighed once. */
+  /**
+   * For each bound action, all bound actions that handle the same messages. The first of them lists the messages for all, so each is
+   * weighed once.
+   */
   readonly #alternatives: readonly (readonly number[])[]
-  /** The last result of each member's `over`. */
+  /** The last result of each bound action's `over`. */
   readonly #listed: (readonly unknown[])[] = []
   /** The result of each guard without an argument in the current state: 1, -1, or 0 if unknown. Idle steps ask for it again and again. */
   readonly #guards: Int8Array
@@ -102,9 +105,9 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   #length = 0
   /** The outcome of the last call of `tryOption`. */
   #outcome: StepOutcome = 'taken'
-  /** The members whose steps from the current state had to be undone. */
+  /** The bound actions whose steps from the current state had to be undone. */
   readonly #undone: number[] = []
-  /** The positions of the arguments that are idle in the current state, by member. */
+  /** The positions of the arguments that are idle in the current state, by bound action. */
   readonly #idlePositions: Map<number, number[]> = new Map()
 
   /** @param isOftenIdle selects the actions whose idle steps are dropped. Without it, those of all actions are detected, but kept. */
@@ -113,19 +116,19 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     this.#model = new LiveModel(program)
     this.#steps = new LiveSteps(this.#model)
     this.#random = random
-    this.members = this.#steps.members
-    this.#guards = new Int8Array(this.members.length)
+    this.boundActions = this.#steps.boundActions
+    this.#guards = new Int8Array(this.boundActions.length)
     const sources = program.actions.flatMap(({ name, each, receives }) =>
       each.map((_, i) => `${i} ${receives === undefined ? `action ${name}` : receives}`),
     )
-    const groups = groupsOf([...sources.keys()], (member) => sources[member])
+    const groups = groupsOf([...sources.keys()], (boundAction) => sources[boundAction])
     this.#alternatives = sources.map((source) => groups.get(source) as number[])
     this.#properties = new LiveProperties(this.#model)
     this.#constants = new ConstantWatch(program)
     this.#picker = new StepPicker(this, random)
     this.claims = this.#properties.claims
     this.#fairPhase = new FairPhase(program, this, random)
-    this.#isWatched = this.members.map(({ action, isDelivery }) => !isDelivery && isOftenIdle?.(action) !== false)
+    this.#isWatched = this.boundActions.map(({ action, isDelivery }) => !isDelivery && isOftenIdle?.(action) !== false)
     this.#dropsIdle = isOftenIdle !== undefined
   }
 
@@ -162,32 +165,33 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     return this.#steps.label(initial, steps.slice(0, length))
   }
 
-  listOptions(member: number): readonly unknown[] {
-    if (this.#alternatives[member]?.[0] !== member || (this.#undone.length > 0 && this.#undone.includes(member))) return noOptions
-    const listed = this.#listArguments(member)
-    if ((this.members[member] as Member).isDelivery) return listed
-    const idle = this.#idlePositions.get(member)
+  listOptions(boundAction: number): readonly unknown[] {
+    if (this.#alternatives[boundAction]?.[0] !== boundAction || (this.#undone.length > 0 && this.#undone.includes(boundAction)))
+      return noOptions
+    const listed = this.#listArguments(boundAction)
+    if ((this.boundActions[boundAction] as BoundAction).isDelivery) return listed
+    const idle = this.#idlePositions.get(boundAction)
     if (idle !== undefined && this.#skipsIdle)
-      return listed.filter((argument) => !idle.includes(listed.indexOf(argument)) && this.#isEnabled(member, argument))
-    if (listed.length === 1) return this.#isEnabled(member, listed[0]) ? listed : noOptions
-    return listed.filter((argument) => this.#isEnabled(member, argument))
+      return listed.filter((argument) => !idle.includes(listed.indexOf(argument)) && this.#isEnabled(boundAction, argument))
+    if (listed.length === 1) return this.#isEnabled(boundAction, listed[0]) ? listed : noOptions
+    return listed.filter((argument) => this.#isEnabled(boundAction, argument))
   }
 
   tryOption(listedBy: number, argument: unknown): boolean {
-    const member = (this.members[listedBy] as Member).isDelivery ? this.#findHandler(listedBy, argument) : listedBy
-    if (member === undefined) return false
+    const boundAction = (this.boundActions[listedBy] as BoundAction).isDelivery ? this.#findHandler(listedBy, argument) : listedBy
+    if (boundAction === undefined) return false
     const position = (this.#listed[listedBy] as readonly unknown[]).indexOf(argument)
-    const step: LiveStep = { member, position, choices: [] }
-    if (this.#idlePositions.get(member)?.includes(position)) {
+    const step: LiveStep = { boundAction, position, choices: [] }
+    if (this.#idlePositions.get(boundAction)?.includes(position)) {
       // The effect may replace objects with equal ones, which the policy then weighs anew.
       this.#steps.repeat(this.#state, step)
-      this.#walk.idle.push(member)
+      this.#walk.idle.push(boundAction)
       this.#undone.length = 0
       this.#outcome = 'idle'
       return true
     }
     const undos = this.#undos
-    const isWatched = this.#isWatched[member] === true && this.#walk.idle.length < idleStepsPerStep * this.#length
+    const isWatched = this.#isWatched[boundAction] === true && this.#walk.idle.length < idleStepsPerStep * this.#length
     this.#outcome = this.#take(step, argument, this.#random, isWatched)
     if (this.#undos > undos) this.#undone.push(listedBy)
     else if (this.#outcome === 'idle') this.#recordIdle(step)
@@ -215,27 +219,27 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     this.#restore()
   }
 
-  /** Returns the positions of a member's enabled arguments. Unlike the arguments, they stay valid when a step is undone. */
-  listEnabled(member: number): readonly number[] {
-    const listed = this.#listArguments(member)
+  /** Returns the positions of a bound action's enabled arguments. Unlike the arguments, they stay valid when a step is undone. */
+  listEnabled(boundAction: number): readonly number[] {
+    const listed = this.#listArguments(boundAction)
     const positions: number[] = []
-    for (let i = 0; i < listed.length; i++) if (this.#isEnabled(member, listed[i])) positions.push(i)
+    for (let i = 0; i < listed.length; i++) if (this.#isEnabled(boundAction, listed[i])) positions.push(i)
     return positions
   }
 
-  attempt(member: number, position: number, choices: Fractions): StepOutcome {
-    return this.#take({ member, position, choices: [] }, this.#listArguments(member)[position], choices, true)
+  attempt(boundAction: number, position: number, choices: Fractions): StepOutcome {
+    return this.#take({ boundAction, position, choices: [] }, this.#listArguments(boundAction)[position], choices, true)
   }
 
-  #isEnabled(member: number, argument: unknown): boolean {
-    if (argument !== undefined) return this.#steps.isEnabled(this.#state, member, argument)
-    this.#guards[member] ||= this.#steps.isEnabled(this.#state, member, argument) ? 1 : -1
-    return this.#guards[member] === 1
+  #isEnabled(boundAction: number, argument: unknown): boolean {
+    if (argument !== undefined) return this.#steps.isEnabled(this.#state, boundAction, argument)
+    this.#guards[boundAction] ||= this.#steps.isEnabled(this.#state, boundAction, argument) ? 1 : -1
+    return this.#guards[boundAction] === 1
   }
 
-  #listArguments(member: number): readonly unknown[] {
-    const listed = this.#steps.listArguments(this.#state, member)
-    this.#listed[member] = listed
+  #listArguments(boundAction: number): readonly unknown[] {
+    const listed = this.#steps.listArguments(this.#state, boundAction)
+    this.#listed[boundAction] = listed
     this.#walk.listings += 1 + listed.length
     return listed
   }
@@ -291,7 +295,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
       if (steps.length >= this.#length || this.isExhausted) return 'cut'
       const undos = this.#undos
       if (!this.#picker.takeStep()) return exits.length > earlierExits || this.#idlePositions.size > 0 ? 'cut' : this.#classifyStop()
-      if (this.#undos > undos) policy.recordExit(this.members[this.#undone.at(-1) as number] as Member)
+      if (this.#undos > undos) policy.recordExit(this.boundActions[this.#undone.at(-1) as number] as BoundAction)
     }
     return 'suspect'
   }
@@ -301,7 +305,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     poll(stepCost)
     const walk = this.#walk
     const { initial, steps } = walk
-    const { member, choices } = step
+    const { boundAction, choices } = step
     const { root } = this.#state
     const choose = ({ length }: readonly unknown[]): number => {
       const index = Math.floor(random() * length)
@@ -311,17 +315,17 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     const before = isWatched ? this.identifyState() : null
     this.#hash = null
     walk.effects++
-    if (!this.#steps.run(this.#state, member, argument, choose)) {
+    if (!this.#steps.run(this.#state, boundAction, argument, choose)) {
       // An effect usually chooses before it changes anything.
       if (!this.#isFair || this.identifyState() !== before) this.#undo()
       return 'idle'
     }
     // The step is appended first, so that the engine repeats an error in the state or the boundary.
     steps.push(step)
-    if (this.#constants.countStep((this.members[member] as Member).action))
+    if (this.#constants.countStep((this.boundActions[boundAction] as BoundAction).action))
       this.#constants.addShared(root, this.#steps.replay(initial, steps).root)
     const isIdle = isWatched && this.identifyState() === before
-    if (isIdle) walk.idle.push(member)
+    if (isIdle) walk.idle.push(boundAction)
     if (isIdle && this.#dropsIdle) {
       steps.pop()
       return 'idle'
@@ -329,7 +333,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     this.#guards.fill(0)
     if (this.#program.boundary?.(root) === false) {
       steps.pop()
-      walk.exits.push(member)
+      walk.exits.push(boundAction)
       this.#undo()
       return 'outside'
     }
@@ -341,12 +345,12 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
     return this.#arrive()
   }
 
-  #recordIdle({ member, position, choices }: LiveStep): void {
+  #recordIdle({ boundAction, position, choices }: LiveStep): void {
     this.#undone.length = 0
     if (choices.length > 0 && !(this.#skipsIdle && this.#random() < idleChoiceShare)) return
-    pushTo(this.#idlePositions, member, position)
+    pushTo(this.#idlePositions, boundAction, position)
     const isIdle = (other: number): boolean => this.listEnabled(other).every((at) => this.#idlePositions.get(other)?.includes(at))
-    if (this.members.every((_, other) => isIdle(other))) this.#length = this.position
+    if (this.boundActions.every((_, other) => isIdle(other))) this.#length = this.position
   }
 
   /** Checks a new state of the walk. */
@@ -363,7 +367,7 @@ export class LiveWalker implements StepSource<unknown>, FairWalk<number> {
   /** Returns the end of a walk that has no further step to try, and has seen none that is idle or leaves the boundary. */
   #classifyStop(): LiveWalk['end'] {
     if (!this.#properties.mayStopIn(this.#state.root, this.position)) return 'stuck'
-    // A member whose effect chose from an empty list may have other steps.
+    // A bound action whose effect chose from an empty list may have other steps.
     return this.#undone.length > 0 ? 'cut' : 'terminal'
   }
 

@@ -5,9 +5,9 @@ import { claimsOf } from '../../liveness/decide.ts'
 import { isSameState } from '../../search/error-trace.ts'
 import { findInRandomOrder, type PathWalker, type SimulatedPath, type SimulatedStep, type StepOption } from '../walker.ts'
 import { type Claim, Claims } from './claims.ts'
+import type { PolicyController } from './controllers.ts'
 import { FairPhase, type FairWalk, type StepOutcome } from './fair-phase.ts'
 import { rethrowIfFatal } from './fatal-errors.ts'
-import type { PolicyGuide } from './guides.ts'
 import type { Fractions } from './policy.ts'
 
 export interface BranchResult {
@@ -21,7 +21,7 @@ export interface BranchResult {
 
 export class MachineBranch implements FairWalk<StepOption> {
   readonly claims: Claims<Int32Array>
-  readonly #guide: PolicyGuide
+  readonly #controller: PolicyController
   readonly #walker: PathWalker
   readonly #phase: FairPhase<StepOption>
   #first: Int32Array = new Int32Array()
@@ -29,11 +29,11 @@ export class MachineBranch implements FairWalk<StepOption> {
   /** The position at which the fair phase began. */
   #start = 0
 
-  constructor(guide: PolicyGuide, random: Fractions) {
-    this.#guide = guide
-    this.#walker = guide.walker
-    this.claims = new Claims(listClaims(guide.walker))
-    this.#phase = new FairPhase(guide.walker.machine.program, this, random)
+  constructor(controller: PolicyController, random: Fractions) {
+    this.#controller = controller
+    this.#walker = controller.walker
+    this.claims = new Claims(listClaims(controller.walker))
+    this.#phase = new FairPhase(controller.walker.machine.program, this, random)
   }
 
   get position(): number {
@@ -41,14 +41,14 @@ export class MachineBranch implements FairWalk<StepOption> {
   }
 
   get isExhausted(): boolean {
-    return this.#guide.size.oversized !== null
+    return this.#controller.size.oversized !== null
   }
 
   get #state(): Int32Array {
     return this.#steps.at(-1)?.after ?? this.#first
   }
 
-  /** Takes a fair phase from the guide's last walk; see `FairPhase.run`. */
+  /** Takes a fair phase from the controller's last walk; see `FairPhase.run`. */
   run(path: SimulatedPath, maxDepth: number, stepsMax: number): BranchResult {
     const steps = [...path.steps]
     this.#first = this.#walker.firstState(path)
@@ -78,14 +78,14 @@ export class MachineBranch implements FairWalk<StepOption> {
     this.#start = position
   }
 
-  listEnabled(member: number): readonly StepOption[] {
-    this.#guide.calls++
+  listEnabled(boundAction: number): readonly StepOption[] {
+    this.#controller.calls++
     const state = this.#state
-    return this.#walker.listOptions(member, state).filter((option) => this.#walker.isEnabled(option, state))
+    return this.#walker.listOptions(boundAction, state).filter((option) => this.#walker.isEnabled(option, state))
   }
 
   attempt(_: number, option: StepOption, choices: Fractions): StepOutcome {
-    this.#guide.calls++
+    this.#controller.calls++
     const walker = this.#walker
     const { space, checker } = walker.search
     const before = this.#state
@@ -104,7 +104,7 @@ export class MachineBranch implements FairWalk<StepOption> {
     if (step === null) return hasExit ? 'outside' : 'idle'
     const { after } = step
     if (walker.checkStep(before, after)?.length || checker.check(after).some(({ kind }) => kind === 'always')) return 'suspect'
-    this.#guide.countState(after)
+    this.#controller.countState(after)
     this.claims.record(after, this.position)
     return 'taken'
   }

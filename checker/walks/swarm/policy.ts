@@ -8,9 +8,9 @@
  * A policy sees nothing but actions, processes, senders and the identity of arguments. It uses only arithmetic that IEEE 754 defines
  * exactly, so a seed gives the same walk on every machine.
  *
- * A member is an action with one element of its `each`.
+ * A bound action is an action with one element of its `each`.
  */
-import type { Member } from './members.ts'
+import type { BoundAction } from './bound-actions.ts'
 
 /** Returns a uniformly random number in [0, 1). */
 export type Fractions = () => number
@@ -28,13 +28,13 @@ const omittedRate = 2 ** -18
 const disruptions = ['none', 'none', 'none', 'isolation', 'partition', 'partition', 'links', 'pause'] as const
 
 export class Policy {
-  readonly #members: readonly Member[]
+  readonly #boundActions: readonly BoundAction[]
   readonly #random: Fractions
   /** One more than the highest process that receives messages. */
   readonly #nodes: number
-  /** The distinct processes of the members. */
+  /** The distinct processes of the bound actions. */
   readonly #processes: readonly number[]
-  /** The rate of each action, which is the weight of each of its members. */
+  /** The rate of each action, which is the weight of each of its bound actions. */
   readonly #rates: number[] = []
   /** The decay of each action: the factor by which a step lowers its rate, so that a walk takes it only a few times. */
   readonly #decays: number[] = []
@@ -51,11 +51,11 @@ export class Policy {
   #phaseRate = 0
   #redeliveryWeight = 0
 
-  constructor(members: readonly Member[], random: Fractions) {
-    this.#members = members
+  constructor(boundActions: readonly BoundAction[], random: Fractions) {
+    this.#boundActions = boundActions
     this.#random = random
-    this.#nodes = members.reduce((count, { isDelivery, process }) => Math.max(count, isDelivery ? (process as number) + 1 : 0), 0)
-    this.#processes = [...new Set(members.flatMap(({ process }) => process ?? []))]
+    this.#nodes = boundActions.reduce((count, { isDelivery, process }) => Math.max(count, isDelivery ? (process as number) + 1 : 0), 0)
+    this.#processes = [...new Set(boundActions.flatMap(({ process }) => process ?? []))]
     this.#links = new Float64Array(this.#nodes ** 2)
   }
 
@@ -66,7 +66,7 @@ export class Policy {
     const [fastShare, omittedShare, decayingShare] = [0.5 * random() * random(), 0.2 * random(), 0.5 * random()]
     // A common factor makes it likely that all actions are rare and still interleave, which independent rates would seldom be.
     const [commonRate, octaves] = [this.#drawLogUniform(5), 2 + 8 * random()]
-    const actions = (this.#members.at(-1)?.action ?? -1) + 1
+    const actions = (this.#boundActions.at(-1)?.action ?? -1) + 1
     for (let action = 0; action < actions; action++) {
       const guess = random()
       this.#rates[action] = guess < fastShare ? 1 : 1 - guess < omittedShare ? omittedRate : commonRate * this.#drawLogUniform(octaves)
@@ -81,8 +81,8 @@ export class Policy {
     this.#startPhase()
   }
 
-  /** Returns the weight that a member shares among its enabled arguments. */
-  weighMember({ action, process }: Member): number {
+  /** Returns the weight that a bound action shares among its enabled arguments. */
+  weighBoundAction({ action, process }: BoundAction): number {
     return (this.#rates[action] as number) * (process === this.#paused ? heldWeight : 1)
   }
 
@@ -103,7 +103,7 @@ export class Policy {
   }
 
   /** Records a step, and may begin a new phase. */
-  recordStep({ action, isDelivery, redelivers }: Member, key: unknown): void {
+  recordStep({ action, isDelivery, redelivers }: BoundAction, key: unknown): void {
     if (!isDelivery) this.#lowerRate(action, this.#decays[action] as number)
     // Old messages accumulate, and would otherwise crowd out the new ones.
     else if (redelivers) this.#arguments.set(key, this.#redeliveryWeight)
@@ -111,7 +111,7 @@ export class Policy {
   }
 
   /** Records that a step has left the boundary. Its action is likely to do so again. */
-  recordExit({ action }: Member): void {
+  recordExit({ action }: BoundAction): void {
     this.#lowerRate(action, 1 / 32)
   }
 

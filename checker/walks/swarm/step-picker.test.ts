@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { RandomStream } from '../../../core/random-stream.ts'
-import type { Member } from './members.ts'
+import type { BoundAction } from './bound-actions.ts'
 import { StepPicker } from './step-picker.ts'
 
 interface Option {
@@ -11,7 +11,7 @@ interface Option {
   readonly isRejected?: boolean
 }
 
-/** A member with the rate of its action, or without one if it delivers messages. */
+/** A bound action with the rate of its action, or without one if it delivers messages. */
 interface Source {
   readonly rate?: number
   readonly options: readonly Option[]
@@ -19,16 +19,18 @@ interface Source {
 
 /** Picks steps from one state under fixed weights, and counts them by name. The link from node 1 has the weight 1/4. */
 function pickSteps(sources: readonly Source[], count: number): { taken: Record<string, number>; listed: number[] } {
-  const members = sources.map(({ rate }, action): Member => ({ action, process: 1, isDelivery: rate === undefined, redelivers: false }))
+  const boundActions = sources.map(
+    ({ rate }, action): BoundAction => ({ action, process: 1, isDelivery: rate === undefined, redelivers: false }),
+  )
   const taken: Record<string, number> = {}
   const listed = sources.map(() => 0)
   const random = new RandomStream(1)
   const picker = new StepPicker<Option>(
     {
-      members,
-      listOptions: (member) => {
-        listed[member] = (listed[member] as number) + 1
-        return (sources[member] as Source).options
+      boundActions,
+      listOptions: (boundAction) => {
+        listed[boundAction] = (listed[boundAction] as number) + 1
+        return (sources[boundAction] as Source).options
       },
       tryOption: (_, { name, isRejected = false }) => {
         if (!isRejected) taken[name] = (taken[name] ?? 0) + 1
@@ -40,7 +42,7 @@ function pickSteps(sources: readonly Source[], count: number): { taken: Record<s
     () => random.next(),
   )
   Object.assign(picker.policy, {
-    weighMember: ({ action }: Member) => sources[action]?.rate,
+    weighBoundAction: ({ action }: BoundAction) => sources[action]?.rate,
     weighArgument: ({ weight = 1 }: Option) => weight,
     weighLink: (from: number) => (from === 1 ? 1 / 4 : 1),
     recordStep: () => {},

@@ -1,44 +1,44 @@
 /**
  * Picks each step of a walk with a probability proportional to its weight under a policy.
  *
- * Most members are rare, so their guards are evaluated only when one is drawn. A member enters the draw with its whole weight. Its enabled
- * arguments then divide that weight, and if their shares do not reach the drawn point, the draw is repeated with them in its place. This
- * is rejection sampling, so the distribution is the same as if every guard had been evaluated first.
+ * Most bound actions are rare, so their guards are evaluated only when one is drawn. A bound action enters the draw with its whole weight.
+ * Its enabled arguments then divide that weight, and if their shares do not reach the drawn point, the draw is repeated with them in its
+ * place. This is rejection sampling, so the distribution is the same as if every guard had been evaluated first.
  *
- * A member is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
+ * A bound action is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
  */
-import type { Member } from './members.ts'
+import type { BoundAction } from './bound-actions.ts'
 import { type Fractions, Policy } from './policy.ts'
 
-/** The steps from the current state of a walk. An option is a member's step before any `choose`. */
+/** The steps from the current state of a walk. An option is a bound action's step before any `choose`. */
 export interface StepSource<Option> {
-  readonly members: readonly Member[]
-  /** Returns the enabled options of a member. For a delivery, it may include messages that the guard rejects. */
-  listOptions(member: number): readonly Option[]
+  readonly boundActions: readonly BoundAction[]
+  /** Returns the enabled options of a bound action. For a delivery, it may include messages that the guard rejects. */
+  listOptions(boundAction: number): readonly Option[]
   /** Takes a step, or returns false if it turns out to be disabled. */
-  tryOption(member: number, option: Option): boolean
+  tryOption(boundAction: number, option: Option): boolean
   /** Returns a key that is the same for an argument in every state of a walk, or `undefined` if there is none. */
   identify(option: Option): unknown
   /** Returns the sender of a delivery's option. */
   senderOf(option: Option): number
 }
 
-/** Stands for all options of a member, until they are listed. */
+/** Stands for all options of a bound action, until they are listed. */
 const unlisted: unique symbol = Symbol('unlisted')
 
 export class StepPicker<Option> {
   readonly policy: Policy
   readonly #source: StepSource<Option>
   readonly #random: Fractions
-  /** The weight of each candidate for the current step. As in `#members` and `#options`, only the first `#count` entries are valid. */
+  /** The weight of each candidate for the current step. As in `#boundActions` and `#options`, only the first `#count` entries are valid. */
   readonly #weights: number[] = []
-  readonly #members: number[] = []
+  readonly #boundActions: number[] = []
   readonly #options: (Option | typeof unlisted)[] = []
   #count = 0
   #total = 0
 
   constructor(source: StepSource<Option>, random: Fractions) {
-    this.policy = new Policy(source.members, random)
+    this.policy = new Policy(source.boundActions, random)
     this.#source = source
     this.#random = random
   }
@@ -52,20 +52,20 @@ export class StepPicker<Option> {
       let point = this.#random() * this.#total
       let at = 0
       while (at < this.#count - 1 && point >= (weights[at] as number)) point -= weights[at++] as number
-      const member = this.#members[at] as number
+      const boundAction = this.#boundActions[at] as number
       if (this.#options[at] === unlisted) {
         const weight = weights[at] as number
         this.#remove(at)
         at = this.#count
-        const options = source.listOptions(member)
+        const options = source.listOptions(boundAction)
         for (const option of options)
-          this.#add((weight / options.length) * this.policy.weighArgument(source.identify(option)), member, option)
+          this.#add((weight / options.length) * this.policy.weighArgument(source.identify(option)), boundAction, option)
         while (at < this.#count && point >= (weights[at] as number)) point -= weights[at++] as number
         if (at === this.#count) continue
       }
       const option = this.#options[at] as Option
-      if (source.tryOption(member, option)) {
-        this.policy.recordStep(source.members[member] as Member, source.identify(option))
+      if (source.tryOption(boundAction, option)) {
+        this.policy.recordStep(source.boundActions[boundAction] as BoundAction, source.identify(option))
         return true
       }
       this.#remove(at)
@@ -80,25 +80,25 @@ export class StepPicker<Option> {
   #listCandidates(): void {
     const { policy } = this
     const source = this.#source
-    const { members } = source
+    const { boundActions } = source
     this.#count = 0
     this.#total = 0
-    for (let index = 0; index < members.length; index++) {
-      const member = members[index] as Member
-      if (!member.isDelivery) this.#add(policy.weighMember(member), index, unlisted)
+    for (let index = 0; index < boundActions.length; index++) {
+      const boundAction = boundActions[index] as BoundAction
+      if (!boundAction.isDelivery) this.#add(policy.weighBoundAction(boundAction), index, unlisted)
       else
         for (const option of source.listOptions(index)) {
-          const link = policy.weighLink(source.senderOf(option), member.process as number)
+          const link = policy.weighLink(source.senderOf(option), boundAction.process as number)
           this.#add(link * policy.weighArgument(source.identify(option)), index, option)
         }
     }
   }
 
-  #add(weight: number, member: number, option: Option | typeof unlisted): void {
+  #add(weight: number, boundAction: number, option: Option | typeof unlisted): void {
     const at = this.#count++
     this.#total += weight
     this.#weights[at] = weight
-    this.#members[at] = member
+    this.#boundActions[at] = boundAction
     this.#options[at] = option
   }
 
@@ -106,7 +106,7 @@ export class StepPicker<Option> {
     const last = --this.#count
     this.#total -= this.#weights[at] as number
     this.#weights[at] = this.#weights[last] as number
-    this.#members[at] = this.#members[last] as number
+    this.#boundActions[at] = this.#boundActions[last] as number
     this.#options[at] = this.#options[last] as Option
   }
 }

@@ -21,12 +21,12 @@ import type { Search } from '../../search/search.ts'
 import { Simulator } from '../simulate.ts'
 import { PathWalker } from '../walker.ts'
 import type { WalkExploration, WalkSearchOptions } from '../walks.ts'
+import type { BoundAction } from './bound-actions.ts'
+import { findCall, PolicyController, ScriptController } from './controllers.ts'
 import { rethrowIfFatal } from './fatal-errors.ts'
-import { findCall, PolicyGuide, ScriptGuide } from './guides.ts'
 import type { StoredState } from './live-model.ts'
 import { type LiveWalk, LiveWalker } from './live-walker.ts'
 import { type BranchResult, MachineBranch } from './machine-branch.ts'
-import type { Member } from './members.ts'
 import type { Fractions } from './policy.ts'
 import type { SizeGuard } from './size-guard.ts'
 
@@ -64,7 +64,7 @@ const costs = {
   /** A measured value on ordinary objects, and on a machine, which has also had to intern it. */
   value: 0.05,
   storedValue: 0.5,
-  /** An evaluation of a member on a machine. */
+  /** An evaluation of a bound action on a machine. */
   call: 10,
   /** A step that a new machine repeats, with its part of the lasso search. */
   confirmation: 1000,
@@ -100,8 +100,8 @@ export class Swarm {
   readonly #random: Fractions = () => this.#stream.next()
   /** The walker on ordinary objects. It is `undefined` before `#tryOrdinaryObjects` has run, and `null` if the walks run on the engine. */
   #live: LiveWalker | null | undefined
-  /** The guide and the fair phase for the simulator's current machine. `branch` is `null` if there is no liveness property. */
-  #onMachine: { readonly guide: PolicyGuide; readonly branch: MachineBranch | null } | null = null
+  /** The controller and the fair phase for the simulator's current machine. `branch` is `null` if there is no liveness property. */
+  #onMachine: { readonly controller: PolicyController; readonly branch: MachineBranch | null } | null = null
 
   constructor(search: Search, options: WalkSearchOptions) {
     this.#search = search
@@ -142,23 +142,23 @@ export class Swarm {
     const { maxDepth } = this.#options
     let script = null as BranchResult['script']
     yield* this.simulator.sample((walker) => {
-      if (this.#onMachine?.guide.walker !== walker) {
-        const guide = new PolicyGuide(walker, this.#random)
-        this.#onMachine = { guide, branch: this.#hasLiveness ? new MachineBranch(guide, this.#random) : null }
+      if (this.#onMachine?.controller.walker !== walker) {
+        const controller = new PolicyController(walker, this.#random)
+        this.#onMachine = { controller, branch: this.#hasLiveness ? new MachineBranch(controller, this.#random) : null }
       }
-      const { guide, branch } = this.#onMachine
-      const walk = guide.start(initial, length)
+      const { controller, branch } = this.#onMachine
+      const walk = controller.start(initial, length)
       const finish = (): void => {
         // A walk without calls has ended in its initial state, which may be outside the boundary.
-        if (branch !== null && guide.calls > 0 && guide.size.oversized === null && !this.simulator.hasEnough) {
+        if (branch !== null && controller.calls > 0 && controller.size.oversized === null && !this.simulator.hasEnough) {
           const phase = branch.run(walk.path, maxDepth, this.#statesLeft)
           this.simulator.add({ walks: 0, generated: phase.added.length, depth: phase.length + 1, terminal: 0 })
           for (const { action } of phase.added) this.#countStep(action)
           script = phase.script
         }
         // Even a walk without steps must count, or an amount of work might never be reached.
-        this.work += costs.call * (1 + guide.calls)
-        this.#countSize(guide.size, costs.storedValue)
+        this.work += costs.call * (1 + controller.calls)
+        this.#countSize(controller.size, costs.storedValue)
       }
       return { ...walk, finish }
     })
@@ -181,7 +181,7 @@ export class Swarm {
   /** Counts a walk on ordinary objects, and lets the engine confirm what it seems to have found. */
   *#review(live: LiveWalker, initial: number, walk: LiveWalk): Generator<Progress, void, void> {
     const isSuspect = walk.end === 'suspect' || walk.end === 'stuck'
-    this.#count(walk, live.members)
+    this.#count(walk, live.boundActions)
     // Confirming a witness is free, because each thread confirms its own first one.
     if (isSuspect) this.work += costs.confirmation * (1 + walk.steps.length)
     else if (walk.witnessedAt < 0) return
@@ -190,7 +190,7 @@ export class Swarm {
   }
 
   #confirm(initial: number, script: readonly ActionCall[], maxDepth: number): Generator<Progress, void, void> {
-    return this.simulator.confirm((walker) => new ScriptGuide(walker, initial, script, maxDepth))
+    return this.simulator.confirm((walker) => new ScriptController(walker, initial, script, maxDepth))
   }
 
   #recordInitial(index: number): StoredState {
@@ -198,7 +198,7 @@ export class Swarm {
     return space.machine.record(initial.at(index))
   }
 
-  #count({ steps, shared, exits, idle, end, size, effects, listings }: LiveWalk, members: readonly Member[]): void {
+  #count({ steps, shared, exits, idle, end, size, effects, listings }: LiveWalk, boundActions: readonly BoundAction[]): void {
     const { space } = this.#search
     const depth = end === 'outside' ? 0 : steps.length + 1
     this.simulator.add({ walks: 0, generated: steps.length - shared, depth, terminal: Number(end === 'terminal') })
@@ -206,9 +206,9 @@ export class Swarm {
     this.work += Math.ceil(this.#effectCost * effects + costs.listing * listings)
     this.#countSize(size, costs.value)
     space.prunedCount += exits.length
-    for (const member of exits) increment(space.enabled, (members[member] as Member).action)
-    for (const member of idle) this.#countStep((members[member] as Member).action)
-    for (const { member } of steps.slice(shared)) this.#countStep((members[member] as Member).action)
+    for (const boundAction of exits) increment(space.enabled, (boundActions[boundAction] as BoundAction).action)
+    for (const boundAction of idle) this.#countStep((boundActions[boundAction] as BoundAction).action)
+    for (const { boundAction } of steps.slice(shared)) this.#countStep((boundActions[boundAction] as BoundAction).action)
   }
 
   #countStep(action: number): void {
@@ -234,8 +234,8 @@ export class Swarm {
     for (let number = 0; number < trialWalks; number++) {
       const { initial, length } = this.#startWalk(number)
       const walk = live.walk(this.#recordInitial(initial), Math.min(length, usualLength))
-      for (const member of walk.idle) increment(idle, (live.members[member] as Member).action)
-      for (const { member } of walk.steps) increment(taken, (live.members[member] as Member).action)
+      for (const boundAction of walk.idle) increment(idle, (live.boundActions[boundAction] as BoundAction).action)
+      for (const { boundAction } of walk.steps) increment(taken, (live.boundActions[boundAction] as BoundAction).action)
       const isSuspect = walk.end === 'suspect'
       // The engine could take minutes to encode an oversized state.
       if (!isSuspect && (hasCompared || walk.size.oversized !== null)) continue

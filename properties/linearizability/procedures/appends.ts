@@ -16,11 +16,11 @@ import { classifyTextOperations, type TextHistory, type TextValue } from './appe
 import { withObservers } from './unknown-observers.ts'
 import { describeInvocation, describeOutcome, lastToReturn } from './wording.ts'
 
-export const appendsMonitor: DecisionProcedure = { name: 'appends in the order of the reads', judge: checkAppends }
+export const appendsProcedure: DecisionProcedure = { name: 'appends in the order of the reads', judge: checkAppends }
 
-/** Like `appendsMonitor`, for a store in which a missing key and `""` are one value. */
-export const appendsWithEmptyAsMissingMonitor: DecisionProcedure = {
-  name: appendsMonitor.name,
+/** Like `appendsProcedure`, for a store in which a missing key and `""` are one value. */
+export const appendsWithEmptyAsMissingProcedure: DecisionProcedure = {
+  name: appendsProcedure.name,
   judge(operations, initial, budget) {
     if (initial === null) return { verdict: 'inapplicable', reason: 'the initial value is not a string' }
     const originals = new Map<Operation, Operation>()

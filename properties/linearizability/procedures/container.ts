@@ -8,7 +8,7 @@ import { joinWithAnd } from '../../../core/text/quantities.ts'
 import { isList, shortKey, showValue, type Value } from '../../../core/value.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../../spec.ts'
 import { buildContainerTable, type CallRole, type ContainerTable } from './container-table.ts'
-import { type MonitorTransition, minimalSubset, reduceCore } from './core.ts'
+import { minimalSubset, type ProcedureTransition, reduceCore } from './core.ts'
 import { withObservers } from './unknown-observers.ts'
 import { describeInvocation, describeOutcome, lastToReturn } from './wording.ts'
 
@@ -22,7 +22,7 @@ export interface ContainerAlgorithm {
   /** The name of the algorithm, with its citation. */
   readonly name: string
   readonly roles: Readonly<Record<string, CallRole>>
-  readonly step: MonitorTransition
+  readonly step: ProcedureTransition
   /** Returns the reason why the procedure does not apply to these values, or `null` if it does. */
   readonly refuses?: (values: readonly Value[]) => string | null
   readonly solve: (table: ContainerTable) => Solution
@@ -43,7 +43,7 @@ export interface ContainerFailure {
   readonly sentence: string
 }
 
-export function containerMonitor(container: ContainerAlgorithm): DecisionProcedure {
+export function containerProcedure(container: ContainerAlgorithm): DecisionProcedure {
   return { name: container.name, judge: (operations, initial) => checkContainer(container, operations, initial) }
 }
 

@@ -14,7 +14,7 @@ import type { Operation } from '../../spec.ts'
  * A sequential specification. Returns the possible next states, or none if the operation is illegal. An `undefined` output matches any
  * result.
  */
-export type MonitorTransition = (state: readonly Value[], operation: Operation) => readonly (readonly Value[])[]
+export type ProcedureTransition = (state: readonly Value[], operation: Operation) => readonly (readonly Value[])[]
 
 /** The number of configurations after which a search gives up, in which case the operation under test stays in the core. */
 const maxConfigurations = 1000
@@ -46,7 +46,7 @@ export function minimalSubset<T>(units: readonly T[], violated: (units: readonly
  * Reduces a core to the operations whose timing or result matters, plus the helpers that they need to make sense, such as the insertion of
  * a value that is removed twice.
  */
-export function reduceCore(operations: readonly Operation[], step: MonitorTransition): Operation[] {
+export function reduceCore(operations: readonly Operation[], step: ProcedureTransition): Operation[] {
   if (operations.length > maxRelaxedCoreSize) return [...operations]
   let needed = [...operations]
   const helpers: Operation[] = []
@@ -63,7 +63,7 @@ export function reduceCore(operations: readonly Operation[], step: MonitorTransi
  * Adds the fewest helpers to `needed` such that the result is violated, but relaxing any needed operation makes it linearizable. Returns
  * `null` if no subset of the helpers achieves that.
  */
-export function withHelpers(needed: readonly Operation[], helpers: readonly Operation[], step: MonitorTransition): Operation[] | null {
+export function withHelpers(needed: readonly Operation[], helpers: readonly Operation[], step: ProcedureTransition): Operation[] | null {
   for (const chosen of subsets(helpers)) {
     const core = [...needed, ...chosen]
     const matters = (operation: Operation): boolean => isLinearizable(withRelaxed(core, operation), step) === true
@@ -73,7 +73,7 @@ export function withHelpers(needed: readonly Operation[], helpers: readonly Oper
 }
 
 /** Repeatedly deletes an operation that is not necessary itself and does not make another one necessary. */
-function dropRedundant(operations: readonly Operation[], step: MonitorTransition): Operation[] {
+function dropRedundant(operations: readonly Operation[], step: ProcedureTransition): Operation[] {
   let core = sortById(operations)
   if (core.length > maxPrunedCoreSize) return core
   for (;;) {
@@ -97,14 +97,14 @@ function withRelaxed(operations: readonly Operation[], target: Operation): Opera
   return operations.map((operation) => (operation === target ? asIndeterminate(operation) : operation))
 }
 
-function isRefutedBySearch(operations: readonly Operation[], step: MonitorTransition): boolean {
+function isRefutedBySearch(operations: readonly Operation[], step: ProcedureTransition): boolean {
   return isLinearizable(operations, step) === false
 }
 
 /**
  * Whether the operations are linearizable, by depth-first search. Indeterminate ones are optional. Returns `null` if the search gives up.
  */
-function isLinearizable(operations: readonly Operation[], step: MonitorTransition): boolean | null {
+function isLinearizable(operations: readonly Operation[], step: ProcedureTransition): boolean | null {
   const seen = new Set<string>()
   const done = operations.map(() => false)
   let left = operations.filter((operation) => operation.completion !== 'info').length

@@ -13,7 +13,7 @@ import { advanceNode, type BeamNode, Reserve, searchBeam } from './beam.ts'
 import { describeInvocation, describeOutcome } from './wording.ts'
 
 /** Creates the procedure for a counter whose `effect` reads and adds to the number `total`. */
-export function counterMonitor(effect: Addition['effect']): DecisionProcedure {
+export function counterProcedure(effect: Addition['effect']): DecisionProcedure {
   return {
     name: 'additions between increasing reads',
     judge: (operations, initial, budget) => checkCounter(operations, initial, effect, budget),

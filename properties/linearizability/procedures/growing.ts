@@ -9,7 +9,7 @@ import type { DecisionProcedure, MonitorDecision, Operation } from '../../spec.t
 import { withObservers } from './unknown-observers.ts'
 import { describeOutcome } from './wording.ts'
 
-export const growingMonitor: DecisionProcedure = {
+export const growingProcedure: DecisionProcedure = {
   name: 'numbers in their own order',
   judge(operations, initial: Value) {
     const completed = operations.filter(({ completion }) => completion === 'ok')

@@ -2,22 +2,22 @@ import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import type { Spec } from '../../spec.ts'
 import { minPriorityQueue, priorityQueue } from '../../specs/index.ts'
-import { compareWithBruteForce, itConforms, monitorResults } from '../../testing/conformance.ts'
+import { compareWithBruteForce, itConforms, procedureResults } from '../../testing/conformance.ts'
 import type { Clients } from '../../testing/histories.ts'
 import { parseHistoryLine } from '../../testing/recorded.ts'
-import { priorityQueueMonitor } from './priority-queue.ts'
+import { priorityQueueProcedure } from './priority-queue.ts'
 
-const greatest = priorityQueueMonitor('max')
+const greatest = priorityQueueProcedure('max')
 const calls: Clients['calls'] = [(n) => ['insert', (n * 37) % 1009], ['poll', null], ['peek', null]]
 
-const { sentenceOf, reasonOf } = monitorResults(greatest)
+const { sentenceOf, reasonOf } = procedureResults(greatest)
 
-describe('the priority queue monitor', () => {
+describe('the priority queue procedure', () => {
   itConforms(greatest, { spec: priorityQueue as unknown as Spec, calls })
 
   it('agrees with brute force for a min-priority queue', { tags: 'slow' }, () => {
     const least = { spec: minPriorityQueue as unknown as Spec, calls }
-    const shares = compareWithBruteForce(priorityQueueMonitor('min'), least, { processes: 3, ticks: 20, changes: 1 }, effort(1200))
+    const shares = compareWithBruteForce(priorityQueueProcedure('min'), least, { processes: 3, ticks: 20, changes: 1 }, effort(1200))
     expect(Math.min(shares.holds, shares.violated)).toBeGreaterThan(effort(50))
   })
 
@@ -46,7 +46,7 @@ describe('the priority queue monitor', () => {
       { ...poll, id: 2, output: large, call: 4, return: 5 },
     ]
     expect(greatest.judge(operations, [])).toHaveProperty('verdict', 'holds')
-    expect(priorityQueueMonitor('min').judge(operations, [])).toHaveProperty('verdict', 'violated')
+    expect(priorityQueueProcedure('min').judge(operations, [])).toHaveProperty('verdict', 'violated')
   })
 
   it('does not apply to non-numeric values', () => {

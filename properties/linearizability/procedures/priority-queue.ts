@@ -10,7 +10,7 @@
  */
 import { equal, showValue, type Value } from '../../../core/value.ts'
 import type { DecisionProcedure, Operation } from '../../spec.ts'
-import { type ContainerFailure, containerMonitor, describePresences, type Solution, type ValueLifetime } from './container.ts'
+import { type ContainerFailure, containerProcedure, describePresences, type Solution, type ValueLifetime } from './container.ts'
 import { type ContainerTable, operationsOnValues } from './container-table.ts'
 import { findMinimalCover } from './cover.ts'
 import { at, FreePositions, indexGroups, sortedIndexes } from './positions.ts'
@@ -19,10 +19,10 @@ import { describeOutcome } from './wording.ts'
 export type Extreme = 'max' | 'min'
 
 /** Creates a procedure for `insert`, `poll` and `peek`. The last two return the greatest (or least) value, or null if the queue is empty. */
-export function priorityQueueMonitor(extreme: Extreme = 'max'): DecisionProcedure {
+export function priorityQueueProcedure(extreme: Extreme = 'max'): DecisionProcedure {
   const higher = extreme === 'max' ? (a: number | bigint, b: number | bigint) => a > b : (a: number | bigint, b: number | bigint) => a < b
   const sorted = (values: readonly Value[]): Value[] => [...values].sort((a, b) => (higher(a as number, b as number) ? -1 : 1))
-  return containerMonitor({
+  return containerProcedure({
     noun: 'priority queue',
     name: `priority queue (${extreme}) by sweeping from the ${extreme === 'max' ? 'greatest' : 'least'} value (Lee & Mathur 2025)`,
     roles: { insert: 'insert', poll: 'remove', peek: 'observe' },

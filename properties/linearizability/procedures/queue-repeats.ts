@@ -10,7 +10,7 @@ import type { DecisionProcedure, MonitorDecision, Operation } from '../../spec.t
 import { advanceNode, type BeamNode, Reserve, searchBeam } from './beam.ts'
 import { describeInvocation, describeOutcome } from './wording.ts'
 
-export const repeatingQueueMonitor: DecisionProcedure = { name: 'enqueues paired with dequeues', judge: checkQueue }
+export const repeatingQueueProcedure: DecisionProcedure = { name: 'enqueues paired with dequeues', judge: checkQueue }
 
 /** The index of the value that each operation enqueued or dequeued, or one of the two constants below. */
 type Items = ReadonlyMap<Operation, number>

@@ -10,17 +10,17 @@ import { sortBy } from '../../../core/collections.ts'
 import { joinWithAnd } from '../../../core/text/quantities.ts'
 import { shortKey, showValue, type Value } from '../../../core/value.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../../spec.ts'
-import { queueMonitor } from './queue.ts'
+import { queueProcedure } from './queue.ts'
 import { describeOutcome, lastToReturn } from './wording.ts'
 
 /** The procedure for queues of distinct values, with or without indeterminate dequeues. */
-export const queueWithTimeoutsMonitor: DecisionProcedure = { name: queueMonitor.name, judge: checkQueue }
+export const queueWithTimeoutsProcedure: DecisionProcedure = { name: queueProcedure.name, judge: checkQueue }
 
 function checkQueue(operations: readonly Operation[], initial: Value): MonitorDecision {
   const crashed = operations.filter(({ f, completion }) => f === 'dequeue' && completion === 'info')
   const lost = crashed.length === 0 ? [] : findLostItems(operations)
   // A null item cannot be told from an empty queue.
-  if (lost.length === 0 || lost.some(({ input }) => input === null)) return queueMonitor.judge(operations, initial)
+  if (lost.length === 0 || lost.some(({ input }) => input === null)) return queueProcedure.judge(operations, initial)
   const matched = new Map<Operation, Operation>()
   const originals = new Map<Operation, Operation>()
   for (const [i, dequeue] of crashed.slice(0, lost.length).entries()) {
@@ -29,7 +29,7 @@ function checkQueue(operations: readonly Operation[], initial: Value): MonitorDe
     originals.set(completed, dequeue)
   }
   const unmatched = new Set(crashed.slice(lost.length))
-  const decision = queueMonitor.judge(
+  const decision = queueProcedure.judge(
     operations.filter((operation) => !unmatched.has(operation)).map((operation) => matched.get(operation) ?? operation),
     initial,
   )
@@ -39,7 +39,7 @@ function checkQueue(operations: readonly Operation[], initial: Value): MonitorDe
   const count = 1 + lost.findLastIndex((enqueue, i) => inCore.has(enqueue) || inCore.has(matched.get(crashed[i] as Operation) as Operation))
   if (count === 0) return decision
   // A violation that does not depend on the lost items has a smaller core.
-  const direct = queueMonitor.judge(operations, initial)
+  const direct = queueProcedure.judge(operations, initial)
   if (direct.verdict === 'violated') return direct
   const known = decision.core.filter((operation) => !originals.has(operation))
   const failing = lastToReturn(known.filter(({ f }) => f === 'dequeue'))

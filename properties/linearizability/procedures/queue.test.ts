@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import type { Spec } from '../../spec.ts'
 import { queue } from '../../specs/index.ts'
-import { itConforms, monitorResults } from '../../testing/conformance.ts'
+import { itConforms, procedureResults } from '../../testing/conformance.ts'
 import type { Clients } from '../../testing/histories.ts'
-import { queueMonitor } from './queue.ts'
+import { queueProcedure } from './queue.ts'
 
 const object: Clients = { spec: queue as unknown as Spec, calls: [(n) => ['enqueue', n], ['dequeue', null]] }
 
-const { sentenceOf, orderOf, reasonOf } = monitorResults(queueMonitor)
+const { sentenceOf, orderOf, reasonOf } = procedureResults(queueProcedure)
 
-describe('the queue monitor', () => {
-  itConforms(queueMonitor, object)
+describe('the queue procedure', () => {
+  itConforms(queueProcedure, object)
 
   it('names the two values that were dequeued out of order', () => {
     expect(sentenceOf('0 enqueue 1, 0 ok, 0 enqueue 2, 0 ok, 1 dequeue, 1 ok 2, 2 dequeue, 2 ok 1')).toBe(
@@ -66,6 +66,6 @@ describe('the queue monitor', () => {
     expect(reasonOf('0 dequeue, 0 ok ?')).toContain('is unknown')
     expect(reasonOf('0 size, 0 ok 1')).toBe('size is not one of enqueue, dequeue')
     expect(reasonOf('0 enqueue 1, 0 fail')).toContain('was observed to fail')
-    expect(queueMonitor.judge([], [1])).toHaveProperty('verdict', 'inapplicable')
+    expect(queueProcedure.judge([], [1])).toHaveProperty('verdict', 'inapplicable')
   })
 })

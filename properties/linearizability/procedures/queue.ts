@@ -13,15 +13,15 @@
  */
 import { equal, showValue } from '../../../core/value.ts'
 import type { DecisionProcedure, Operation } from '../../spec.ts'
-import { type ContainerFailure, containerMonitor, describePresences, type Solution, type ValueLifetime } from './container.ts'
+import { type ContainerFailure, containerProcedure, describePresences, type Solution, type ValueLifetime } from './container.ts'
 import { type ContainerTable, operationsOnValues } from './container-table.ts'
-import type { MonitorTransition } from './core.ts'
+import type { ProcedureTransition } from './core.ts'
 import { findMinimalCover } from './cover.ts'
 import { at, FreePositions, sortedIndexes } from './positions.ts'
 import { describeInvocation, describeOutcome } from './wording.ts'
 
 /** The procedure for `enqueue` and `dequeue`, which returns null if the queue is empty. */
-export const queueMonitor: DecisionProcedure = containerMonitor({
+export const queueProcedure: DecisionProcedure = containerProcedure({
   noun: 'queue',
   name: 'queue by decrease and conquer (Lee & Mathur 2025)',
   roles: { enqueue: 'insert', dequeue: 'remove' },
@@ -30,7 +30,7 @@ export const queueMonitor: DecisionProcedure = containerMonitor({
   explain,
 })
 
-const queueStep: MonitorTransition = (state, operation) => {
+const queueStep: ProcedureTransition = (state, operation) => {
   if (operation.f === 'enqueue') return [[...state, operation.input]]
   const [first = null, ...rest] = state
   return operation.output === undefined || equal(operation.output, first) ? [rest] : []

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import type { Spec } from '../../spec.ts'
 import { register } from '../../specs/index.ts'
-import { itConforms, monitorResults } from '../../testing/conformance.ts'
+import { itConforms, procedureResults } from '../../testing/conformance.ts'
 import type { Clients } from '../../testing/histories.ts'
 import { registerZones } from './register.ts'
 
 const object: Clients = { spec: register as unknown as Spec, calls: [(n) => ['write', n], ['read', null]] }
 
-const { sentenceOf, orderOf, reasonOf } = monitorResults(registerZones, null)
+const { sentenceOf, orderOf, reasonOf } = procedureResults(registerZones, null)
 
-describe('the register monitor', () => {
+describe('the register procedure', () => {
   itConforms(registerZones, object)
 
   it('rejects a stale read after a completed write', () => {

@@ -10,7 +10,7 @@
 import { Interner } from '../../../core/interner.ts'
 import { equal, keyOf, shortKey, showValue, type Value } from '../../../core/value.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../../spec.ts'
-import { type MonitorTransition, minimalSubset, reduceCore } from './core.ts'
+import { minimalSubset, type ProcedureTransition, reduceCore } from './core.ts'
 import { at, compressPositions, FreePositions, indexGroups, sortedIndexes } from './positions.ts'
 import { withObservers } from './unknown-observers.ts'
 import { describeInvocation, lastToReturn } from './wording.ts'
@@ -173,7 +173,7 @@ function buildViolation(conflict: readonly Operation[], initial: Value): Monitor
 }
 
 /** The register's specification. The state is `[value]`, or empty before the first write. */
-function step(state: readonly Value[], operation: Operation, initial: Value): ReturnType<MonitorTransition> {
+function step(state: readonly Value[], operation: Operation, initial: Value): ReturnType<ProcedureTransition> {
   if (operation.f === 'write') return [[operation.input]]
   return operation.output === undefined || equal(operation.output, state.length > 0 ? state[0] : initial) ? [state] : []
 }

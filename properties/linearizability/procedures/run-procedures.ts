@@ -8,20 +8,20 @@ import { findMinimalCore, prefixUntil } from '../minimize.ts'
 import { searchOneTurn } from '../search.ts'
 
 /** Returns the decision of the first applicable procedure, or `null` if none applies. */
-export function checkWithMonitors(
+export function checkWithProcedures(
   operations: readonly Operation[],
   spec: Spec,
   initial: Value,
   evidence: 'small' | 'any',
   budget: Budget,
 ): Holds | Violated | null {
-  for (const monitor of spec.monitors) {
-    const decision = monitor.judge(operations, initial, budget)
-    if (decision.verdict === 'holds') return { verdict: 'holds', algorithm: monitor.name, witness: decision.order }
+  for (const procedure of spec.monitors) {
+    const decision = procedure.judge(operations, initial, budget)
+    if (decision.verdict === 'holds') return { verdict: 'holds', algorithm: procedure.name, witness: decision.order }
     if (decision.verdict === 'violated')
       return evidence === 'any'
-        ? { ...decision, algorithm: monitor.name }
-        : findShortestViolation(monitor, operations, spec, initial, decision, budget.part(0.5, 1))
+        ? { ...decision, algorithm: procedure.name }
+        : findShortestViolation(procedure, operations, spec, initial, decision, budget.part(0.5, 1))
   }
   return null
 }

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import type { Value } from '../../../core/value.ts'
 import type { Spec } from '../../spec.ts'
 import { set } from '../../specs/index.ts'
-import { itConforms, monitorResults } from '../../testing/conformance.ts'
+import { itConforms, procedureResults } from '../../testing/conformance.ts'
 import type { Clients } from '../../testing/histories.ts'
-import { setMonitor } from './set.ts'
+import { setProcedure } from './set.ts'
 
 const object: Clients = {
   answer: (state, [f, input]) => (state as readonly Value[]).includes(input) !== (f === 'insert'),
@@ -12,10 +12,10 @@ const object: Clients = {
   calls: [(n) => ['insert', n % 3], (n) => ['remove', n % 3], (n) => ['contains', n % 3]],
 }
 
-const { sentenceOf, orderOf, reasonOf } = monitorResults(setMonitor)
+const { sentenceOf, orderOf, reasonOf } = procedureResults(setProcedure)
 
-describe('the set monitor', () => {
-  itConforms(setMonitor, object)
+describe('the set procedure', () => {
+  itConforms(setProcedure, object)
 
   it('rejects two successful inserts with no possible remove between them', () => {
     expect(sentenceOf('0 insert 1, 0 ok true, 1 insert 1, 1 ok true')).toBe(

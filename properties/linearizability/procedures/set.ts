@@ -15,13 +15,13 @@ import { Interner } from '../../../core/interner.ts'
 import { joinWithAnd } from '../../../core/text/quantities.ts'
 import { equal, isList, shortKey, showValue, type Value } from '../../../core/value.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../../spec.ts'
-import { asIndeterminate, type MonitorTransition, minimalSubset, reduceCore, withHelpers } from './core.ts'
+import { asIndeterminate, minimalSubset, type ProcedureTransition, reduceCore, withHelpers } from './core.ts'
 import { at, compressPositions } from './positions.ts'
 import { withObservers } from './unknown-observers.ts'
 import { describeInvocation, describeOutcome, lastToReturn } from './wording.ts'
 
 /** The procedure for `insert`, `remove` and `contains`, which return whether they inserted, removed or found the element. */
-export const setMonitor: DecisionProcedure = { name: 'set by element, changes made as late as possible', judge: checkSet }
+export const setProcedure: DecisionProcedure = { name: 'set by element, changes made as late as possible', judge: checkSet }
 
 /** An operation's effect on its element: it sets the bit to `bit` if `changes` is true, and otherwise observes that value. */
 interface ElementAction {
@@ -202,7 +202,7 @@ function isViolatedFrom(
 }
 
 /** The set's specification. The state lists the elements that are present. */
-const step: MonitorTransition = (state, { f, input, output }) => {
+const step: ProcedureTransition = (state, { f, input, output }) => {
   const isIn = state.some((element) => equal(element, input))
   if (f === 'contains') return output === isIn || output === undefined ? [state] : []
   const succeeds = isIn === (f === 'remove')

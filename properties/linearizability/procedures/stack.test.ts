@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import type { Spec } from '../../spec.ts'
 import { stack } from '../../specs/index.ts'
-import { itConforms, monitorResults } from '../../testing/conformance.ts'
+import { itConforms, procedureResults } from '../../testing/conformance.ts'
 import type { Clients } from '../../testing/histories.ts'
-import { stackMonitor } from './stack.ts'
+import { stackProcedure } from './stack.ts'
 
 const object: Clients = { spec: stack as unknown as Spec, calls: [(n) => ['push', n], ['pop', null], ['peek', null]] }
 
-const { sentenceOf, orderOf } = monitorResults(stackMonitor)
+const { sentenceOf, orderOf } = procedureResults(stackProcedure)
 
-describe('the stack monitor', () => {
-  itConforms(stackMonitor, object)
+describe('the stack procedure', () => {
+  itConforms(stackProcedure, object)
 
   it('names the value that was above a popped value', () => {
     expect(sentenceOf('0 push 1, 0 ok, 0 push 2, 0 ok, 1 pop, 1 ok 1, 2 pop, 2 ok 2')).toBe(

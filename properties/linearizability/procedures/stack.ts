@@ -13,9 +13,9 @@
 import { joinWithAnd } from '../../../core/text/quantities.ts'
 import { equal, showValue } from '../../../core/value.ts'
 import type { DecisionProcedure, Operation } from '../../spec.ts'
-import { type ContainerFailure, containerMonitor, describePresences, type Solution, type ValueLifetime } from './container.ts'
+import { type ContainerFailure, containerProcedure, describePresences, type Solution, type ValueLifetime } from './container.ts'
 import { type ContainerTable, operationsOnValues } from './container-table.ts'
-import type { MonitorTransition } from './core.ts'
+import type { ProcedureTransition } from './core.ts'
 import { findMinimalCover } from './cover.ts'
 import { PositionCounts, StabbingTree } from './interval-trees.ts'
 import { at, FreePositions } from './positions.ts'
@@ -24,7 +24,7 @@ import { linearizeStack, type StackPeeling } from './stack-order.ts'
 import { describeInvocation, describeOutcome } from './wording.ts'
 
 /** The procedure for `push`, `pop` and `peek`. The last two return null if the stack is empty. */
-export const stackMonitor: DecisionProcedure = containerMonitor({
+export const stackProcedure: DecisionProcedure = containerProcedure({
   noun: 'stack',
   name: 'stack by decrease and conquer (Lee & Mathur 2025)',
   roles: { push: 'insert', pop: 'remove', peek: 'observe' },
@@ -33,7 +33,7 @@ export const stackMonitor: DecisionProcedure = containerMonitor({
   explain,
 })
 
-const stackStep: MonitorTransition = (state, operation) => {
+const stackStep: ProcedureTransition = (state, operation) => {
   if (operation.f === 'push') return [[...state, operation.input]]
   if (operation.output !== undefined && !equal(operation.output, state.at(-1) ?? null)) return []
   return [operation.f === 'pop' ? state.slice(0, -1) : state]

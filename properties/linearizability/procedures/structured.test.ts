@@ -47,7 +47,9 @@ function countVerdicts(object: Clients, shape: HistoryShape, runs: number): Reco
   fc.assert(
     fc.property(histories(object, shape), fc.noBias(fc.nat(999)), (generated, choice) => {
       const operations = shape.changes > 0 && choice % 2 === 0 ? copyResult(generated, choice / 2) : generated
-      const decision = spec.monitors.map((monitor) => monitor.judge(operations, initial)).find(({ verdict }) => verdict !== 'inapplicable')
+      const decision = spec.monitors
+        .map((procedure) => procedure.judge(operations, initial))
+        .find(({ verdict }) => verdict !== 'inapplicable')
       counts[decision?.verdict ?? 'inapplicable']++
       if (decision?.verdict === 'holds') expect(witnessError(decision.order, operations, spec, initial)).toBeNull()
       if (decision?.verdict !== 'violated') return
@@ -61,7 +63,7 @@ function countVerdicts(object: Clients, shape: HistoryShape, runs: number): Reco
   return counts
 }
 
-describe.each(Object.entries(workloads))('the monitors for %s', (_, object) => {
+describe.each(Object.entries(workloads))('the procedures for %s', (_, object) => {
   it('agree with brute force on short histories with timeouts and changed results', { tags: 'slow' }, () => {
     const runs = effort(600)
     const counts = countVerdicts(object, { processes: 3, ticks: 28, changes: 2, crashes: 7 }, runs)

@@ -4,7 +4,7 @@ import { isList, keyOf, type Value } from '../../../core/value.ts'
 import type { DecisionProcedure, Operation } from '../../spec.ts'
 import { describeOutcome } from './wording.ts'
 
-export const uniqueMonitor: DecisionProcedure = {
+export const uniqueProcedure: DecisionProcedure = {
   name: 'ids compared in pairs',
   judge(operations, initial: Value) {
     const order = sortBy(

@@ -38,7 +38,7 @@ function simulate(
   return operations.sort((a, b) => a.call - b.call).map((operation, id) => ({ ...operation, id }))
 }
 
-describe('the monitor for versioned puts', () => {
+describe('the procedure for versioned puts', () => {
   it('agrees with brute force on small histories with timeouts and forged results', { tags: 'slow' }, () => {
     const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
     const counts = { holds: 0, violated: 0, inapplicable: 0 }

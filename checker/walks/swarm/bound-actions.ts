@@ -1,7 +1,7 @@
 import type { Program } from '../../language/program.ts'
 
 /** An action with one element of its `each`. */
-export interface Member {
+export interface BoundAction {
   readonly action: number
   /** The acting process, or `null` for the environment. */
   readonly process: number | null
@@ -11,8 +11,8 @@ export interface Member {
   readonly redelivers: boolean
 }
 
-/** Lists the members of a compiled model's actions in the model's order, as a policy sees them. */
-export function listMembers({ actions, shape }: Program): Member[] {
+/** Lists the bound actions of a compiled model in the model's order, as a policy sees them. */
+export function listBoundActions({ actions, shape }: Program): BoundAction[] {
   return actions.flatMap(({ each, process, receives }, action) => {
     const redelivers = shape.slots.some(
       ({ family, slot }) => family === `${receives}.inbox` && slot.kind === 'accumulator' && slot.type.name === 'inbox',

@@ -1,25 +1,25 @@
 /**
  * The two ways in which a swarm walk runs on a machine: by a policy, or along the steps of a walk on ordinary objects.
  *
- * A member is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
+ * A bound action is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
  */
 import { sameJson } from '../../../core/json.ts'
 import type { Random } from '../../../core/random.ts'
 import type { ActionCall } from '../../engine/action-table.ts'
 import type { Envelope } from '../../language/network/network.ts'
 import { isSameState } from '../../search/error-trace.ts'
-import type { WalkGuide } from '../simulate.ts'
+import type { WalkController } from '../simulate.ts'
 import { type ChoiceOrder, findInRandomOrder, type PathWalker, type SimulatedStep, type StepFilter, type StepOption } from '../walker.ts'
-import { listMembers, type Member } from './members.ts'
+import { type BoundAction, listBoundActions } from './bound-actions.ts'
 import type { Fractions } from './policy.ts'
 import { SizeGuard } from './size-guard.ts'
 import { StepPicker, type StepSource } from './step-picker.ts'
 
 /** Chooses the steps of a machine by a new policy for each walk. It serves TLA+, and models that behave differently on ordinary objects. */
-export class PolicyGuide implements StepSource<StepOption> {
-  readonly members: readonly Member[]
+export class PolicyController implements StepSource<StepOption> {
+  readonly boundActions: readonly BoundAction[]
   readonly walker: PathWalker
-  /** The number of evaluations of members in the current walk, whether or not they were cached. */
+  /** The number of evaluations of bound actions in the current walk, whether or not they were cached. */
   calls = 0
   /** The guard of the current walk. */
   size!: SizeGuard
@@ -34,17 +34,17 @@ export class PolicyGuide implements StepSource<StepOption> {
   constructor(walker: PathWalker, random: Fractions) {
     const pick: Random = (count) => Math.floor(random() * count)
     this.walker = walker
-    this.members = listMembers(walker.machine.program)
+    this.boundActions = listBoundActions(walker.machine.program)
     this.#picker = new StepPicker(this, random)
     this.#order = (instances, attempt) => findInRandomOrder(instances, pick, attempt)
   }
 
   /** Draws the policy of a new walk. */
-  start(initial: number, maxDepth: number): WalkGuide {
+  start(initial: number, maxDepth: number): WalkController {
     this.#picker.policy.draw()
     this.calls = 0
     this.size = new SizeGuard(this.walker.machine.program)
-    const findStep: WalkGuide['findStep'] = (state, accept) => {
+    const findStep: WalkController['findStep'] = (state, accept) => {
       this.countState(state)
       if (this.size.oversized !== null) return 'stop'
       this.#state = state
@@ -61,16 +61,18 @@ export class PolicyGuide implements StepSource<StepOption> {
     if (this.size.isDue()) this.size.measure(Array.from(state, (id, slot) => this.walker.machine.values.valueOf(slot, id)))
   }
 
-  listOptions(member: number): readonly StepOption[] {
+  listOptions(boundAction: number): readonly StepOption[] {
     this.calls++
-    const options = this.walker.listOptions(member, this.#state)
-    return (this.members[member] as Member).isDelivery ? options : options.filter((option) => this.walker.isEnabled(option, this.#state))
+    const options = this.walker.listOptions(boundAction, this.#state)
+    return (this.boundActions[boundAction] as BoundAction).isDelivery
+      ? options
+      : options.filter((option) => this.walker.isEnabled(option, this.#state))
   }
 
-  tryOption(member: number, option: StepOption): boolean {
+  tryOption(boundAction: number, option: StepOption): boolean {
     this.calls++
-    if ((this.members[member] as Member).isDelivery && !this.walker.isEnabled(option, this.#state)) return false
-    this.#taken = this.walker.tryOption(option, this.#state, this.#order, (step) => this.#admit(member, step))
+    if ((this.boundActions[boundAction] as BoundAction).isDelivery && !this.walker.isEnabled(option, this.#state)) return false
+    this.#taken = this.walker.tryOption(option, this.#state, this.#order, (step) => this.#admit(boundAction, step))
     return this.#taken !== null
   }
 
@@ -78,13 +80,13 @@ export class PolicyGuide implements StepSource<StepOption> {
    * Returns whether the walk may take a step. It rejects steps that change nothing, which are nearly all in a specification whose messages
    * stay in a set.
    */
-  #admit(member: number, step: SimulatedStep): boolean {
+  #admit(boundAction: number, step: SimulatedStep): boolean {
     if (isSameState(step.after, this.#state)) {
       this.#canStutter = true
       return false
     }
     const isInside = this.#accept(step)
-    if (!isInside) this.#picker.policy.recordExit(this.members[member] as Member)
+    if (!isInside) this.#picker.policy.recordExit(this.boundActions[boundAction] as BoundAction)
     return isInside
   }
 
@@ -102,8 +104,8 @@ export class PolicyGuide implements StepSource<StepOption> {
  * Takes given steps for as long as they are enabled. Unless that reaches `maxDepth`, it then evaluates every step from the last state, in
  * case one throws or none exists.
  */
-export class ScriptGuide implements WalkGuide {
-  readonly path: WalkGuide['path']
+export class ScriptController implements WalkController {
+  readonly path: WalkController['path']
   readonly maxDepth: number
   readonly #walker: PathWalker
   readonly #script: readonly ActionCall[]
@@ -137,7 +139,7 @@ export function findCall(walker: PathWalker, state: Int32Array, { action, args }
     const instance = instances.find(isOnTheWay)
     return instance === undefined ? null : attempt(instance)
   }
-  return order(actions.instancesOf(actions.membersOf(action), state, null), (instance) =>
+  return order(actions.instancesOf(actions.boundActionsOf(action), state, null), (instance) =>
     walker.isEnabled(instance, state) ? walker.tryOption(instance, state, order, accept) : null,
   )
 }
