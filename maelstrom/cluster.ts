@@ -1,8 +1,4 @@
-/**
- * A simulated cluster of nodes, clients, services and a network. It executes the steps of a schedule and logs them.
- *
- * A chain is a sequence of causally related messages, to which the strategy `pct` gives one priority; see explorer.ts.
- */
+/** A simulated cluster of nodes, clients, services and a network. It executes the steps of a schedule and logs them. */
 import type { Value } from '../properties/index.ts'
 import { ClientPool } from './clients.ts'
 import type { MessageTypes } from './faults.ts'

@@ -1,8 +1,4 @@
-/**
- * The simulated network: a pool of messages in flight. A message is delivered only when a schedule step takes it.
- *
- * A chain is a sequence of causally related messages, to which the strategy `pct` gives one priority; see explorer.ts.
- */
+/** The simulated network: a pool of messages in flight. A message is delivered only when a schedule step takes it. */
 import type { Message } from './message.ts'
 
 /** A message that was sent and has been neither delivered nor dropped. */

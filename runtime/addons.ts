@@ -5,8 +5,6 @@
  * - A callback is an argument of a function that the addon exports. Those functions are patched.
  * - A promise is created just before or just after the resource. Both neighbours are prepared for a delay, and the one that settles within
  *   the resource's callback is the result. This also covers methods, and functions that were saved before they could be patched.
- *
- * A *gate* is a function that decides when a finished result reaches the code under test; see `ResultGate` in computations.ts.
  */
 import { AsyncResource, createHook, executionAsyncResource } from 'node:async_hooks'
 import Module from 'node:module'

@@ -1,8 +1,4 @@
-/**
- * Notices the work of zlib streams. One resource serves a stream for its whole life, so async hooks cannot tell when it is busy.
- *
- * A *gate* is a function that decides when a finished result reaches the code under test; see `ResultGate` in computations.ts.
- */
+/** Notices the work of zlib streams. One resource serves a stream for its whole life, so async hooks cannot tell when it is busy. */
 import type { Transform } from 'node:stream'
 import zlib from 'node:zlib'
 import { gateCallback, type ResultGate } from './computations.ts'

@@ -1,8 +1,6 @@
 /**
  * Notices the real timers and I/O that code under test starts. Observers hear of each when it starts and when it ends, so what they learn
  * does not depend on how soon it completes.
- *
- * A *gate* is a function that decides when a finished result reaches the code under test; see `ResultGate` in computations.ts.
  */
 import { AsyncLocalStorage, createHook, executionAsyncResource } from 'node:async_hooks'
 import { webcrypto } from 'node:crypto'

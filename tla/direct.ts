@@ -1,8 +1,4 @@
-/**
- * Evaluates the subactions and predicates of a specification on the engine's vectors of value IDs, with generated code if possible.
- *
- * A subaction consists of the disjuncts of Next that share a name and arguments.
- */
+/** Evaluates the subactions and predicates of a specification on the engine's vectors of value IDs, with generated code if possible. */
 
 import type { PredicateResult } from '../checker/index.ts'
 import type { DirectAction, DirectEvaluator, DirectPredicate, ValueIds } from '../checker/internal.ts'

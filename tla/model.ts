@@ -1,8 +1,4 @@
-/**
- * Adapts a TLA+ specification and its TLC configuration to the `Model` interface.
- *
- * A subaction consists of the disjuncts of Next that share a name and arguments.
- */
+/** Adapts a TLA+ specification and its TLC configuration to the `Model` interface. */
 
 import type { TraceStep } from '../checker/index.ts'
 import { defineModel, type Json, type Model, type Property } from '../checker/index.ts'

@@ -1,8 +1,4 @@
-/**
- * Interns the labels that distinguish the successors of a subaction, so that each is printed once and the engine finds it by identity.
- *
- * A subaction consists of the disjuncts of Next that share a name and arguments.
- */
+/** Interns the labels that distinguish the successors of a subaction, so that each is printed once and the engine finds it by identity. */
 import { type TlaValue, textOf } from './values/value.ts'
 
 /** The choices that lead to a successor, in TLA+ syntax. Successors with identical choices get a suffix such as `#2`. */

@@ -1,8 +1,4 @@
-/**
- * Compiles a module and its configuration into initial states, actions and properties.
- *
- * A subaction consists of the disjuncts of Next that share a name and arguments. A claim is one conjunct of a temporal formula.
- */
+/** Compiles a module and its configuration into initial states, actions and properties. */
 import type { StateEquivalence, StatePredicate, StepPredicate, Symmetry, TemporalFormula } from '../checker/internal.ts'
 import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'

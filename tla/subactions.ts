@@ -1,4 +1,8 @@
-/** Compiles the disjuncts of Next into subactions, which become the actions of the model. */
+/**
+ * Compiles the disjuncts of Next into subactions, which become the actions of the model.
+ *
+ * A subaction consists of the disjuncts that share a name and arguments.
+ */
 import { choose } from '../checker/index.ts'
 import { emptyLabel, indexOfLabel, type OutcomeLabel, type OutcomeLabels } from './outcome-labels.ts'
 import type { TlcRuntime } from './runtime/runtime.ts'

@@ -1,8 +1,4 @@
-/**
- * Describes the SYMMETRY of a specification to the engine: its effect on states, and the formulas that need verification.
- *
- * A CHOOSE has a tie if several elements satisfy its condition.
- */
+/** Describes the SYMMETRY of a specification to the engine: its effect on states, and the formulas that need verification. */
 import type { Json, Renaming } from '../checker/index.ts'
 import type { Symmetry, SymmetrySubject, ValuePermutation, ValueSymmetry } from '../checker/internal.ts'
 import { memoize } from '../core/collections.ts'

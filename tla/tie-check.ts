@@ -4,8 +4,6 @@
  * Evaluating a formula in a permuted state amounts to evaluating it in the state itself with another order of model values, which only
  * CHOOSE can see. Any order picks one element from each set of qualifying elements. So if every way of picking gives the same result, the
  * formula commutes with all permutations. A formula that meets no tie needs just one evaluation.
- *
- * A CHOOSE has a tie if several elements satisfy its condition.
  */
 import type { ValueIds } from '../checker/internal.ts'
 import { getOrMake } from '../core/get-or-make.ts'

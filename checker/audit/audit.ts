@@ -1,8 +1,6 @@
 /**
  * The audit: after a search, replays its traces and a sample of other paths on ordinary objects that are never copied, and reports where the
  * model then behaves differently. The sample is seeded and its size is counted, so it is the same on every machine.
- *
- * A bound action is an action with one element of its `each`.
  */
 
 import type { Caveats } from '../../core/caveats.ts'

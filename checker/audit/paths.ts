@@ -1,9 +1,4 @@
-/**
- * The paths that the audit replays, with the results that the engine computes along them.
- *
- * A bound action is an action with one element of its `each`. An action instance is an action with values for its arguments; see
- * `ActionTable`.
- */
+/** The paths that the audit replays, with the results that the engine computes along them. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { throwIfHalted } from '../../core/halt.ts'
 import { type Json, sameJson } from '../../core/json.ts'

@@ -1,8 +1,4 @@
-/**
- * Replays a path on an ordinary state, and compares its values, enabled steps, choices and properties with those of the check.
- *
- * A bound action is an action with one element of its `each`.
- */
+/** Replays a path on an ordinary state, and compares its values, enabled steps, choices and properties with those of the check. */
 import { throwIfHalted } from '../../core/halt.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import { tags } from '../../core/value-tags.ts'

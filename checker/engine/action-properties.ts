@@ -1,8 +1,4 @@
-/**
- * Checks the step properties that read the whole state.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
- */
+/** Checks the step properties that read the whole state. */
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/calls/blame.ts'

@@ -1,8 +1,4 @@
-/**
- * Applies a model's `boundary` during a search.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
- */
+/** Applies a model's `boundary` during a search. */
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Machine } from './machine.ts'
 import { StatePropertyChecker } from './state-properties.ts'

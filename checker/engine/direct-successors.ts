@@ -1,9 +1,4 @@
-/**
- * Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state.
- *
- * A bound action is an action with one element of its `each`. An action instance is an action with values for its arguments; see
- * `ActionTable`. A front end, such as that for TLA+, compiles another language into a model.
- */
+/** Builds successor lists without read sets or cache entries. Each list is temporary and valid for one state. */
 import { throwIfHalted } from '../../core/halt.ts'
 import type { DirectAction, SuccessorSink } from '../language/direct-evaluator.ts'
 import type { RecordedEffect, SlotChanges } from '../memo/recorded-effect.ts'

@@ -1,9 +1,4 @@
-/**
- * Builds the entries of successor lists. Such a list holds the steps that some actions can take from a state, with one entry per step.
- *
- * An action instance is an action with values for its arguments; see `ActionTable`. A projection is a read of a slot or of a part of one,
- * and a read set lists the projections that a result depends on; see `Projections`.
- */
+/** Builds the entries of successor lists. Such a list holds the steps that some actions can take from a state, with one entry per step. */
 import { PairMap } from '../../core/pair-map.ts'
 import type { RecordedEffect } from '../memo/recorded-effect.ts'
 import { ActionPropertyChecker } from './action-properties.ts'

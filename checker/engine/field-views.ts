@@ -8,9 +8,6 @@
  *
  * In a step, `shareUnchangedObjects` defines identity. Among trees (see `createTreeTest`), equal values at the same path are one object, and
  * unequal values never are. Any other case, such as an object that may have moved, needs real objects.
- *
- * A term is the integer ID of an interned value; see `TermTable`. A read set lists the parts of slots that a result depends on; see
- * `Projections`.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { arrayHole, escapeKey, tags } from '../../core/value-tags.ts'

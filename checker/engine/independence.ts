@@ -3,9 +3,6 @@
  * orders give the same state. The test uses the steps' observed reads and effects, and is conservative: it may report independent steps as
  * dependent.
  *
- * An action instance is an action with values for its arguments; see `ActionTable`. A state's sleep set lists the steps that the search may
- * skip there, because other paths reach their targets.
- *
  * Source: Godefroid, Partial-Order Methods for the Verification of Concurrent Systems, 1996, ch. 3 and 5.
  */
 import type { Json } from '../../core/json.ts'

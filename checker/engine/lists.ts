@@ -1,8 +1,4 @@
-/**
- * The storage of successor lists. Such a list holds the steps that some actions can take from a state, with one entry per step.
- *
- * An action instance is an action with values for its arguments; see `ActionTable`.
- */
+/** The storage of successor lists. Such a list holds the steps that some actions can take from a state, with one entry per step. */
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { extended } from '../../core/growing-array.ts'
 import { Interner } from '../../core/interner.ts'

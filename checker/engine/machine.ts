@@ -1,8 +1,6 @@
 /**
  * A compiled model, prepared for exploration. Values are interned as small integers, a state is a vector of value IDs with one entry per
  * slot, and the results of model functions are cached by their read sets.
- *
- * A front end, such as that for TLA+, compiles another language into a model.
  */
 
 import type { Json } from '../../core/json.ts'

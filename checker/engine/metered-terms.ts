@@ -1,8 +1,4 @@
-/**
- * Lets a search limit the size of the values that it stores.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** Lets a search limit the size of the values that it stores. */
 import { TermTable } from '../values/terms.ts'
 
 /** A term table that reports the length of each string, list and record before it interns it. */

@@ -4,9 +4,6 @@
  *
  * If anything fails, the engine calls the model's labelled functions instead, which report the error or name the new class or constant. It
  * also repeats a sample of the steps with those, because they check purity and inspect every property.
- *
- * A bound action is an action with one element of its `each`. A term is the integer ID of an interned value; see `TermTable`. A label is
- * the JSON value that identifies an argument in a step.
  */
 import { modelCallCost, poll, throwIfHalted } from '../../core/halt.ts'
 import { hashPair } from '../../core/pair-table.ts'

@@ -1,8 +1,4 @@
-/**
- * The tables that give the values of slots their IDs.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** The tables that give the values of slots their IDs. */
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { Json, Reveal } from '../../core/json.ts'

@@ -3,8 +3,6 @@
  *
  * Successors come from cached transition lists, whose writes are applied directly to the packed state. The loop over transitions therefore
  * touches only typed arrays, and model code runs only on a cache miss.
- *
- * An action instance is an action with values for its arguments; see `ActionTable`.
  */
 import { extended } from '../../core/growing-array.ts'
 import { nameModelFunction } from '../language/calls/blame.ts'

@@ -7,8 +7,6 @@
  * Another class, integrity or order of keys adds a tag to the names, so such a value is not split.
  *
  * Checkpoints store slots, so the choice of the fields that are split must not change.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
  */
 import { type Json, sameJson } from '../../core/json.ts'
 import { containsTag, unescapeKey } from '../../core/value-tags.ts'

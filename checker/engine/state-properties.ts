@@ -1,9 +1,4 @@
-/**
- * Checks the properties of single states. A finding is a violated `always` property or a satisfied `sometimes` property.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`. A
- * `Tier` chooses between using a cache and evaluating the model directly.
- */
+/** Checks the properties of single states. A finding is a violated `always` property or a satisfied `sometimes` property. */
 import { sameJson } from '../../core/json.ts'
 import { nameModelFunction } from '../language/calls/blame.ts'
 import type { Program } from '../language/program.ts'

@@ -1,8 +1,4 @@
-/**
- * Checks the step properties that watch one cell or family.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
- */
+/** Checks the step properties that watch one cell or family. */
 import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'

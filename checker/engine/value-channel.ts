@@ -4,8 +4,6 @@
  *
  * A reference is a number that both ends agree on: twice the position among the terms that one side has defined, plus that side. Both sides
  * may therefore define terms at the same time, and each can refer to those of the other.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
  */
 import { GrowingArray } from '../../core/growing-array.ts'
 import type { Json } from '../../core/json.ts'

@@ -1,8 +1,6 @@
 /**
  * Lets a front end keep the values of slots in its own representation. The engine then interns the decoded values, and converts them to
  * plain data only for traces, checkpoints and other processes.
- *
- * A front end, such as that for TLA+, compiles another language into a model.
  */
 import type { Json } from '../../core/json.ts'
 

@@ -12,8 +12,6 @@
  * Every fair loop stays within a component that is accepted or queued. A remainder no longer enables the starved unit, so a state is
  * searched at most once more per strongly fair unit.
  *
- * A fairness unit is a set of steps to which one fairness condition applies.
- *
  * Sources: Tarjan, Depth-first search and linear graph algorithms, SIAM J. Comput. 1(2), 1972; Emerson & Lei, Modalities for model
  * checking, Science of Computer Programming 8(3), 1987.
  */

@@ -1,8 +1,4 @@
-/**
- * Builds the loop of a lasso inside a fair strongly connected component of the state graph.
- *
- * A fairness unit is a set of steps to which one fairness condition applies.
- */
+/** Builds the loop of a lasso inside a fair strongly connected component of the state graph. */
 import { poll } from '../../core/halt.ts'
 import { invariant } from '../../core/invariant.ts'
 import { type StateGraph, unitsOf } from './graph.ts'

@@ -7,8 +7,6 @@
  *
  * If stuttering forever at a node is fair and satisfies the case, the node has no edges and enables no unit. Other stuttering steps need no
  * edges, since they do not affect the truth of a formula.
- *
- * A fairness unit is a set of steps to which one fairness condition applies.
  */
 import { LimitReached } from '../../core/budget.ts'
 import { getOrMake } from '../../core/get-or-make.ts'

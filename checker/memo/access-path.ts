@@ -1,8 +1,6 @@
 /**
  * Paths into the values of slots. Each path is interned as one object that caches its projection IDs, so recording a read needs no lookup
  * by key.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 
 /** The slot number of data outside the state. Reads of such data are not recorded. */

@@ -1,8 +1,4 @@
-/**
- * Interners that map plain data to dense integer IDs. They accept the proxies that model functions return.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** Interners that map plain data to dense integer IDs. They accept the proxies that model functions return. */
 import { Interner } from '../../core/interner.ts'
 import { canonicalKey, frozen, type Json, type Reveal, revealed } from '../../core/json.ts'
 import type { SlotCodec } from '../language/codecs.ts'

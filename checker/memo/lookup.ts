@@ -7,8 +7,6 @@
  * more.
  *
  * A hit at one level fills the levels above it. Levels 1 and 2, or level 3, are switched off if they almost always miss.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 
 import { isUserError } from '../../core/errors.ts'

@@ -10,9 +10,6 @@
  *
  * To detect impure functions, the first inputs and a sample of later ones are run twice. If the caller needs no read set, the function's
  * `Tier` may choose to run it directly instead.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`. A
- * `Tier` chooses between using a cache and evaluating the model directly.
  */
 
 import { isUserError, UserError } from '../../core/errors.ts'

@@ -1,8 +1,4 @@
-/**
- * The changes to a cell, compiled into a tree that is applied directly to terms.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** The changes to a cell, compiled into a tree that is applied directly to terms. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { noTerm, type TermKey, type TermTable } from '../values/terms.ts'
 import type { DraftChange } from './drafts.ts'

@@ -4,8 +4,6 @@
  * - An effect gets new copies of the cells that it reads. Each is compared with its term afterwards, and only changed nodes are hashed.
  * - Other functions share one copy of a cell for as long as they run on the same state. The copy is checked for writes after each call.
  * - This class reports no errors. It gives up instead, and the engine repeats the call with the tracker, which names the line.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
  */
 
 import { isPlainContainer } from '../../core/canonical-key.ts'

@@ -2,8 +2,6 @@
  * The read set of one run of a model function.
  *
  * Invariant: projections are recorded once, in order of first read. Once a slot is read whole, no parts of it are added.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { Occurrences } from '../../core/occurrences.ts'

@@ -2,8 +2,6 @@
  * Maps each value of a slot to its representative: the first value that agrees with it on every part that properties have read so far.
  * Properties read few parts, and mostly the same ones, so hundreds of representatives stand for many thousands of values, and verdicts
  * cached by whole slots get far more hits.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 
 import { getOrMake } from '../../core/get-or-make.ts'

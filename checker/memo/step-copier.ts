@@ -1,8 +1,4 @@
-/**
- * Decodes the cells after a step. They share the objects that the step left in place or moved, as `copyAcrossStep` defines on values.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** Decodes the cells after a step. They share the objects that the step left in place or moved, as `copyAcrossStep` defines on values. */
 
 import { noTerm, setMember, type TermTable } from '../values/terms.ts'
 import type { TermCopier } from './term-copier.ts'

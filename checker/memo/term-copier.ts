@@ -1,8 +1,4 @@
-/**
- * Decodes terms into new, mutable objects. Model functions run fastest on these: V8's array methods take a slow path on frozen arrays.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** Decodes terms into new, mutable objects. Model functions run fastest on these: V8's array methods take a slow path on frozen arrays. */
 import { tryCompile } from '../../core/compile.ts'
 import { setMember, type TermTable } from '../values/terms.ts'
 

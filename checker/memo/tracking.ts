@@ -6,9 +6,6 @@
  * - Everything that the function learns about the state is determined by the values of the recorded projections.
  * - Writes do not read: an assignment, a patch or an operation is valid for every state that agrees on the read set.
  * - The state vector is never modified, and proxies are valid only during their run.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`. A
- * term is the integer ID of an interned value; see `TermTable`.
  */
 
 import { isPlainContainer } from '../../core/canonical-key.ts'

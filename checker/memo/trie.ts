@@ -4,8 +4,6 @@
  *
  * Invariant: a deterministic function that has read the same values so far reads the same projection next, or stops. One projection per
  * node therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and are freed together.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
  */
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { UserError } from '../../core/errors.ts'

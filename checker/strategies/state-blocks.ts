@@ -1,8 +1,4 @@
-/**
- * Writes a search's states and parents to a journal in blocks, and reads them back. Each block keeps the layout it was written with.
- *
- * The journal is the storage that holds the checkpoints of a search.
- */
+/** Writes a search's states and parents to a journal in blocks, and reads them back. Each block keeps the layout it was written with. */
 
 import { firstWhere } from '../../core/bisect.ts'
 import { invariant } from '../../core/invariant.ts'

@@ -4,8 +4,6 @@
  * A search starts with an in-memory JavaScript set. Under BFS, the states move into WebAssembly memory once the search is large enough to repay
  * the start-up cost. If the plan allows spilling, older states stay in the journal: from the start with one worker, and with several
  * workers once they outgrow the shared memory. The only other replacement of a set is `VisitedSet.widen`, which keeps its location.
- *
- * The journal is the storage that holds the checkpoints of a search.
  */
 
 import type { Space } from '../engine/space.ts'

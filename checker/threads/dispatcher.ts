@@ -3,8 +3,6 @@
  *
  * The search never waits. It expands every state that has no record when its turn comes. Each chunk starts at least a fixed distance ahead,
  * so if the threads fall behind, gaps open between the chunks, and those are the main thread's share of the work.
- *
- * An order asks a thread to expand some states. Its reply, the receipt, has a record of each state's successors.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'

@@ -4,8 +4,6 @@
  * It reports only ordinary expansions. If one has a finding or an error, or teaches the machine anything that a result depends on, the thread
  * declines the state, and the search expands it itself. Findings, errors, fairness units and the names of classes therefore arise on the
  * main thread, in the same order as without threads.
- *
- * An order asks a thread to expand some states. Its reply, the receipt, has a record of each state's successors.
  */
 import { isUserError } from '../../core/errors.ts'
 import { GrowingArray } from '../../core/growing-array.ts'

@@ -1,8 +1,6 @@
 /**
  * The main thread's side of a parallel search whose steps are not cached. It applies the records of other threads in the order of the
  * states, so IDs, parents and counts are those of a search with one thread.
- *
- * An order asks a thread to expand some states. Its reply, the receipt, has a record of each state's successors.
  */
 import type { Expander } from '../engine/expander.ts'
 import { outside } from '../engine/space.ts'

@@ -3,9 +3,6 @@
  *
  * An anchor depends on later occurrences, which are unknown when its object is encoded. The encoder therefore keeps the anchors that the
  * objects had. If the references then call for others, `correct` rewrites the terms of those objects and of their holders.
- *
- * A term is the integer ID of an interned value; see `TermTable`. An anchor marks the first occurrence of a shared object, and later
- * occurrences are references to it. A node is the number of an object in a working copy, decoded or not; see `CopyNodes`.
  */
 import { type CopyNodes, rootNode } from './copy-nodes.ts'
 import type { FormTable, ObjectForm } from './forms.ts'

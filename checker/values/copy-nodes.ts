@@ -1,8 +1,7 @@
 /**
  * The objects of a `WorkingCopy`. Generated code reads and writes these fields directly, because calls would cost more than its work.
  *
- * A term is the integer ID of an interned value; see `TermTable`. An object is foreign if it was not decoded from the state, so it is
- * either new or a module constant.
+ * An object is foreign if it was not decoded from the state, so it is either new or a module constant.
  */
 import { extended } from '../../core/growing-array.ts'
 

@@ -1,8 +1,4 @@
-/**
- * Builds the real objects that a model function receives from the terms of plain fields.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** Builds the real objects that a model function receives from the terms of plain fields. */
 
 import { stateRoot } from '../../core/value-tags.ts'
 import type { FormTable, ObjectForm } from './forms.ts'

@@ -5,8 +5,6 @@
  *
  * An object that the decoder did not create is foreign. It is either new or a module constant, and nothing in it tells which. The caller
  * therefore runs the model function again. Objects that both runs store are constants.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
  */
 import { UserError } from '../../core/errors.ts'
 import { arrayHole, stateRoot } from '../../core/value-tags.ts'

@@ -1,9 +1,6 @@
 /**
  * A form describes how a record term stands for a JavaScript value. Like a hidden class, one form serves all objects with the same type and
  * keys, so tags are parsed and sorted once per form and not once per object.
- *
- * A term is the integer ID of an interned value; see `TermTable`. An anchor marks the first occurrence of a shared object, and later
- * occurrences are references to it.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'

@@ -1,8 +1,4 @@
-/**
- * Finds the form of a value by reflection.
- *
- * A form describes the class and keys of an object, and how such objects are encoded; see `FormTable`.
- */
+/** Finds the form of a value by reflection. */
 import { types } from 'node:util'
 import { hasOnlyElements, isArrayIndex, listKeys, viewKey } from './classes.ts'
 import type { FormTable, ObjectForm } from './forms.ts'

@@ -2,8 +2,7 @@
  * Generates the functions of a `Site`, and those of the record of the fields. They handle arrays, maps, sets and ordinary records, and
  * leave everything else to reflection. Keys enter the code only as JSON string literals.
  *
- * A term is the integer ID of an interned value; see `TermTable`. A form describes the class and keys of an object, and how such objects
- * are encoded; see `FormTable`. A site is a place in the state where values occur, such as one property.
+ * A site is a place in the state where values occur, such as one property.
  */
 import { tryCompile } from '../../core/compile.ts'
 import { getOrMake } from '../../core/get-or-make.ts'

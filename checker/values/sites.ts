@@ -2,9 +2,6 @@
  * A site is a place where values occur in the states of a model: a property of one shape, or the contents of the containers at another site.
  * It starts with reflection, notes the forms that it meets, and then gets generated functions for them. V8 therefore sees few hidden classes
  * at each access, and few functions at each call.
- *
- * A term is the integer ID of an interned value; see `TermTable`. A form describes the class and keys of an object, and how such objects
- * are encoded; see `FormTable`.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { ObjectForm } from './forms.ts'

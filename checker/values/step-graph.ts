@@ -4,8 +4,6 @@
  *
  * Each object is a node, and nodes are numbered in preorder, with the record of the fields as node 0. The objects of the previous state are
  * kept where nothing that they reach differs, because all steps from a state have the same first side.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
  */
 import { stateRoot } from '../../core/value-tags.ts'
 import { rootNode } from './copy-nodes.ts'

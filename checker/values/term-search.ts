@@ -1,9 +1,4 @@
-/**
- * Tests of what a term contains at any depth.
- *
- * A term is the integer ID of an interned value; see `TermTable`. An anchor marks the first occurrence of a shared object, and later
- * occurrences are references to it.
- */
+/** Tests of what a term contains at any depth. */
 import { extended } from '../../core/growing-array.ts'
 import { formatLiteral, stateRoot, tags } from '../../core/value-tags.ts'
 import { noTerm, type TermTable } from './terms.ts'

@@ -5,9 +5,6 @@
  *
  * This class converts values by reflection, until their `Site` has generated code. It explains no errors and learns no names. If it throws,
  * repeat the function with `GraphEncoder`.
- *
- * A term is the integer ID of an interned value; see `TermTable`. An object is foreign if it was not decoded from the state, so it is
- * either new or a module constant.
  */
 import { stateRoot } from '../../core/value-tags.ts'
 import { AnchorTracker } from './anchor-tracker.ts'

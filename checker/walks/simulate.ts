@@ -3,8 +3,6 @@
  * memory does not grow with the number of walks. Swarm walks use the same `Simulator`, and only choose their steps differently.
  *
  * The machine of the original search takes no steps. It holds only the initial states, the states of findings, and the totals.
- *
- * A scratch machine is a temporary `Machine`, which is replaced from time to time to free its interned values.
  */
 
 import { isUserError } from '../../core/errors.ts'

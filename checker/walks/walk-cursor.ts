@@ -1,9 +1,4 @@
-/**
- * Tracks the position of a random walk.
- *
- * An action instance is an action with values for its arguments; see `ActionTable`. A scratch machine is a temporary `Machine`, which is
- * replaced from time to time to free its interned values.
- */
+/** Tracks the position of a random walk. */
 import { runUnhaltable } from '../../core/halt.ts'
 import { Space } from '../engine/space.ts'
 import type { RecordedWalk } from '../search/findings.ts'

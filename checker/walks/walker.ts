@@ -4,8 +4,6 @@
  *
  * A walker owns a machine, and with it all interned values, action instances and caches, so discarding the walker frees them. Its choices
  * depend only on the state and the random numbers, never on IDs or on what is cached.
- *
- * A bound action is an action with one element of its `each`. A front end, such as that for TLA+, compiles another language into a model.
  */
 import { runUnhaltable, throwIfHalted } from '../../core/halt.ts'
 import type { Random } from '../../core/random.ts'

@@ -1,8 +1,4 @@
-/**
- * Decides when a parallel search should pause its workers.
- *
- * In a parallel phase, all threads expand a range of states. The coordinator is the thread that runs the search.
- */
+/** Decides when a parallel search should pause its workers. */
 import type { EngineSettings } from '../settings.ts'
 
 /** The longest pause of the workers, as the number of states that one thread expands meanwhile. */

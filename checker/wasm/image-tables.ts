@@ -1,8 +1,6 @@
 /**
  * The tables with which the WebAssembly search permutes packed states. A state is divided into pieces of adjacent slots, each with its own
  * table.
- *
- * The image of a value or state is the result of applying a permutation to it.
  */
 import type { PermutationImages } from '../reduction/symmetry/images.ts'
 import type { StateLayout } from '../store/layout.ts'

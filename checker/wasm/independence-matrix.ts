@@ -1,9 +1,4 @@
-/**
- * Tells the WebAssembly search which steps commute.
- *
- * A state's sleep set lists the steps that the search may skip there, because other paths reach their targets. An outcome is a step with
- * its observed reads and effects; see `Independence`.
- */
+/** Tells the WebAssembly search which steps commute. */
 import { type Independence, outcomesMax } from '../engine/independence.ts'
 import type { WasmVisitedSet } from './visited-set.ts'
 

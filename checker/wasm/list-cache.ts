@@ -1,8 +1,4 @@
-/**
- * Copies cached successor lists to WebAssembly memory.
- *
- * An outcome is a step with its observed reads and effects; see `Independence`.
- */
+/** Copies cached successor lists to WebAssembly memory. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { entryHead, type SuccessorLists } from '../engine/lists.ts'

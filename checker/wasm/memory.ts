@@ -1,9 +1,4 @@
-/**
- * Layout and allocation of the WebAssembly search's linear memory: states and their index, the transition cache, and sleep sets.
- *
- * A state's sleep set lists the steps that the search may skip there, because other paths reach their targets. A round is a batch of states
- * that one thread expands together.
- */
+/** Layout and allocation of the WebAssembly search's linear memory: states and their index, the transition cache, and sleep sets. */
 import type { EngineSettings } from '../settings.ts'
 import type { Memory, WebAssemblyApi } from './module.ts'
 

@@ -1,8 +1,4 @@
-/**
- * A WebAssembly cache whose keys consist of one bit field per projection.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
- */
+/** A WebAssembly cache whose keys consist of one bit field per projection. */
 import type { Projections } from '../memo/projections.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { HashTable } from './hash-table.ts'

@@ -1,8 +1,4 @@
-/**
- * Stores sleep sets on disk.
- *
- * A state's sleep set lists the steps that the search may skip there, because other paths reach their targets.
- */
+/** Stores sleep sets on disk. */
 import { invariant } from '../../core/invariant.ts'
 import type { ByteQueue } from '../store/disk-set.ts'
 import { SleepSets } from './sleep-sets.ts'

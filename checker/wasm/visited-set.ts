@@ -1,9 +1,4 @@
-/**
- * Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs.
- *
- * A state's sleep set lists the steps that the search may skip there, because other paths reach their targets. A round is a batch of states
- * that one thread expands together.
- */
+/** Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs. */
 
 import { clamp } from '../../core/collections.ts'
 import type { CompiledSymmetry } from '../reduction/symmetry/reduction.ts'

@@ -1,8 +1,6 @@
 /**
  * Compares the type and value of a completion with its fields such as `error`, `status` and `found`. A field that refines the type is
  * applied, a contradiction is an error, and anything with two plausible meanings raises an ambiguity.
- *
- * An *ambiguity* is a part of the file with two plausible meanings, under both of which the history is checked; see formats/read-notes.ts.
  */
 import { equal, isList, showValue } from '../../core/value.ts'
 import { describeFailedOk } from '../../properties/history.ts'

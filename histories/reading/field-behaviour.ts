@@ -5,8 +5,6 @@
  * - An *object field* names the object: it occurs on invocations, and no read returns a value written only under another of its values.
  *
  * Both only raise an ambiguity, and a single counterexample in the file dismisses it.
- *
- * An *ambiguity* is a part of the file with two plausible meanings, under both of which the history is checked; see formats/read-notes.ts.
  */
 import { isList, keyOf } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'

@@ -1,8 +1,4 @@
-/**
- * Raises an ambiguity if the `time` field may not give the order of the events: it is constant, or `index` contradicts it.
- *
- * An *ambiguity* is a part of the file with two plausible meanings, under both of which the history is checked; see formats/read-notes.ts.
- */
+/** Raises an ambiguity if the `time` field may not give the order of the events: it is constant, or `index` contradicts it. */
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { ReadNotes } from '../formats/read-notes.ts'
 import { parseTimestamp } from '../formats/time-unit.ts'

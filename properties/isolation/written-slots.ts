@@ -1,8 +1,4 @@
-/**
- * Indexes the slots by their writing transaction.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
- */
+/** Indexes the slots by their writing transaction. */
 import type { Facts } from './facts.ts'
 import { groupIndices } from './graph/groups.ts'
 

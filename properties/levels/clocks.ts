@@ -2,8 +2,6 @@
  * Vector clocks for the operations of a register history, computed for one block of `width` chains at a time. If sessions are short, most
  * operations follow either none of a block's operations (`empty`) or all that are visible outside their chains (`complete`). Only the
  * remaining (`partial`) operations need their row of counters to be filled in.
- *
- * A *chain* is a sequence of one client's operations that program order orders totally; see `splitIntoChains`.
  */
 import type { Budget } from '../../core/budget.ts'
 import type { RegisterHistory } from './register-history.ts'

@@ -11,8 +11,6 @@
  *
  * The graph always contains program order, so the predecessors of an operation form a prefix of each chain and can be represented by a
  * vector clock (clocks.ts). It also suffices to apply the rules to the last preceding write of each chain.
- *
- * A *chain* is a sequence of one client's operations that program order orders totally; see `splitIntoChains`.
  */
 import { firstWhere } from '../../core/bisect.ts'
 import type { Budget } from '../../core/budget.ts'

@@ -8,9 +8,6 @@
  *
  * Each configuration is a row of one Int32Array: the state, the end of its path, the bitmask of linearized operations, the counts of used
  * crashed operations, and the bitmask of free operations. A subsumed row stays in place with its state set to -1.
- *
- * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never. A *class* is a group of operations that
- * the specification cannot tell apart; see machine.ts.
  */
 import { extended } from '../../core/growing-array.ts'
 

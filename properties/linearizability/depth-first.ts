@@ -15,9 +15,6 @@
  *
  * The frontier of a configuration is the earliest return among its remaining operations. After a refutation, the greatest frontier is the
  * first return that cannot be linearized.
- *
- * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never. A *class* is a group of operations that
- * the specification cannot tell apart; see machine.ts.
  */
 import { extended } from '../../core/growing-array.ts'
 import { illegal } from './machine.ts'

@@ -12,9 +12,6 @@
  *
  * The first attempt uses a crashed operation whenever it helps. That can waste one that is needed much later, beyond the reach of
  * backtracking, so each further attempt searches longer for an alternative first.
- *
- * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never. A *class* is a group of operations that
- * the specification cannot tell apart; see machine.ts.
  */
 import type { Budget } from '../../core/budget.ts'
 import { Interner } from '../../core/interner.ts'

@@ -19,9 +19,6 @@
  * becomes "free". It may return without further work, or still be linearized later if its value is needed. A configuration in which it is
  * free subsumes both the one in which it is linearized and the one in which it is not. The swap of pruning 3 remains valid, because
  * linearizing either write frees the other.
- *
- * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never. A *class* is a group of operations that
- * the specification cannot tell apart; see machine.ts.
  */
 import { invariant } from '../../core/invariant.ts'
 import { ConfigurationSet, maskColumn, pathColumn, stateColumn } from './configuration-set.ts'

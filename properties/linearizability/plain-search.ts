@@ -6,8 +6,6 @@
  * A configuration consists of the next return, the state, and the set of pending operations that have been placed in the order. The search
  * passes a return once its operation is placed. Until then it places one pending update after another, and tries the returning one first.
  * An observer is placed as soon as it is legal, which loses no linearization because it leaves the state unchanged.
- *
- * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never.
  */
 import type { Budget } from '../../core/budget.ts'
 import { HistoryError } from '../../core/history-error.ts'

@@ -8,9 +8,6 @@
  *
  * All sets are closed under the pending and crashed operations. At a return, the operation has taken effect, so its set becomes
  * `#possible`. If that set is empty, the history is not linearizable.
- *
- * A *crashed* operation is indeterminate: it may take effect at any time after its call, or never. A *class* is a group of operations that
- * the specification cannot tell apart; see machine.ts.
  */
 import type { CallEntry } from './depth-first.ts'
 import { illegal, type SpecMachine } from './machine.ts'

@@ -1,7 +1,4 @@
-/**
- * Installs adapters in the project's client libraries, and calls the methods of their sessions. A session is the state of one adapter
- * during a search; see adapter.ts.
- */
+/** Installs adapters in the project's client libraries, and calls the methods of their sessions. */
 import { join } from 'node:path'
 import { Patches } from '../../runtime/patches.ts'
 import { SearchCancellation } from '../scheduler/cancellation.ts'

@@ -1,8 +1,4 @@
-/**
- * Compares one run with the outcomes of the serial orders. The functions here run nothing, and change none of their arguments.
- *
- * A *pattern* is the outcome of a serial order with wildcards for generated values, such as IDs and times; see outcome-pattern.ts.
- */
+/** Compares one run with the outcomes of the serial orders. The functions here run nothing, and change none of their arguments. */
 import type { RaceExecution } from '../executor.ts'
 import type { RaceFaultKind } from '../scheduler/faults.ts'
 import type { RunCall } from '../scheduler/run.ts'

@@ -3,8 +3,6 @@
  * `ActionCompiler`, and as often. Which variables are assigned is known while generating, so a primed variable is a constant of its block.
  *
  * The statements `return true` to end the search early.
- *
- * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { flattenBounds } from '../semantics/candidates.ts'

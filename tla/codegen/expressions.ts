@@ -3,8 +3,6 @@
  *
  * The code either has the value that the closure evaluator gives, or throws. Operators are inlined. Their arguments and the definitions of
  * a LET are substituted, which keeps them lazy, and remember their last value.
- *
- * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { poll } from '../../core/halt.ts'

@@ -1,8 +1,4 @@
-/**
- * Decides whether a generated function stays in use.
- *
- * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
- */
+/** Decides whether a generated function stays in use. */
 import { throwIfHalted } from '../../core/halt.ts'
 
 /** The cost of an exception in generated code, as an equivalent number of evaluations by the closure evaluator. */

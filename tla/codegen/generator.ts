@@ -1,8 +1,7 @@
 /**
  * Generates JavaScript functions for the formulas and subactions of a specification.
  *
- * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result. A subaction
- * consists of the disjuncts of Next that share a name and arguments.
+ * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
  */
 import { isUserError } from '../../core/errors.ts'
 import type { Alternative } from '../semantics/alternatives.ts'

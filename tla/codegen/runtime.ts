@@ -1,8 +1,4 @@
-/**
- * The functions that generated code calls, besides the operators on values. Their errors are never shown, so they have no details.
- *
- * The closure evaluator is the general evaluator in tla/semantics, which takes over when generated code cannot give a result.
- */
+/** The functions that generated code calls, besides the operators on values. Their errors are never shown, so they have no details. */
 import { poll } from '../../core/halt.ts'
 import { chooseFirst, isEagerDomain } from '../semantics/binders.ts'
 import { applyFunction, type TlaMachine } from '../semantics/machine.ts'

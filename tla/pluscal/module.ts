@@ -1,8 +1,4 @@
-/**
- * Gives the modules of a specification the translations of their algorithms, or checks the translations that they have.
- *
- * A unit is a top-level item of a module, such as a declaration or a definition.
- */
+/** Gives the modules of a specification the translations of their algorithms, or checks the translations that they have. */
 import { isUserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'

@@ -3,8 +3,6 @@
  *
  * Statements are translated in order, together with the set of variables that the step has assigned so far. Later expressions read those
  * variables primed. Each branch of an `if` or `either` leaves unchanged what only the others assign, and the action does so with the rest.
- *
- * A routine is a procedure, a process, or the body of an algorithm without processes.
  */
 import { suggest } from '../../core/names.ts'
 import { type Expression, nameExpression, type SourcePlace } from '../syntax/tree.ts'

@@ -1,8 +1,6 @@
 /**
  * Translates an algorithm into the declarations and definitions that Lamport, A PlusCal User's Manual, describes in section 3.8 and
  * appendix B. Properties and configurations refer to them, so names and state spaces are those of the official translator.
- *
- * A routine is a procedure, a process, or the body of an algorithm without processes.
  */
 import { placeText } from '../syntax/tokens.ts'
 import { contains, type Expression, nameExpression, type SourcePlace, type Unit } from '../syntax/tree.ts'

@@ -1,8 +1,4 @@
-/**
- * Resolves the definitions and instances of a module or LET, in order.
- *
- * A unit is a top-level item of a module, such as a declaration or a definition.
- */
+/** Resolves the definitions and instances of a module or LET, in order. */
 import { suggest } from '../../core/names.ts'
 import { failure } from '../semantics/code.ts'
 import {

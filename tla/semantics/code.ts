@@ -1,8 +1,4 @@
-/**
- * Utilities for compiling expressions to closures: combining levels, caching, and adding source locations to errors.
- *
- * A slot here is an index into `TlaMachine.locals`, which holds the values of bound names, arguments and LET definitions.
- */
+/** Utilities for compiling expressions to closures: combining levels, caching, and adding source locations to errors. */
 import { isUserError, UserError } from '../../core/errors.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'

@@ -1,9 +1,4 @@
-/**
- * The run-time environment of compiled expressions: locals, the current state and the partly assigned next state.
- *
- * The range of a set variable is the set of its expected elements, as inferred from a type invariant. A part is a variable or a nested
- * element of one; see parts.ts.
- */
+/** The run-time environment of compiled expressions: locals, the current state and the partly assigned next state. */
 import { isIn } from '../values/operators.ts'
 import {
   FunctionValue,

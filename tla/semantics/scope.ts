@@ -1,8 +1,4 @@
-/**
- * The compile-time environment: scopes, which map resolved identifiers to bindings, and the types of compiled code.
- *
- * A slot here is an index into `TlaMachine.locals`, which holds the values of bound names, arguments and LET definitions.
- */
+/** The compile-time environment: scopes, which map resolved identifiers to bindings, and the types of compiled code. */
 import type { Definition, Expression, ModuleInstance, Parameter, SourcePlace } from '../syntax/tree.ts'
 import type { ValueOrder } from '../values/order.ts'
 import type { ListedSet, Operand, TlaValue } from '../values/value.ts'

@@ -1,8 +1,4 @@
-/**
- * Reads and writes the contents of slots in each form that a state takes: plain data, a tracked state, and a vector of value IDs.
- *
- * The range of a set variable is the set of its expected elements, as inferred from a type invariant.
- */
+/** Reads and writes the contents of slots in each form that a state takes: plain data, a tracked state, and a vector of value IDs. */
 
 import type { SlotAccess } from '../../checker/index.ts'
 import type { DecodedAccess, KnownSet, SuccessorSink, ValueIds } from '../../checker/internal.ts'

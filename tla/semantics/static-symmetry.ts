@@ -1,8 +1,6 @@
 /**
  * A conservative syntactic check that formulas commute with permutations of model values. They do unless they name a permuted value, use an
  * order-dependent operator, or break a tie with CHOOSE. Only the last needs a test at run time; see ties.ts.
- *
- * A CHOOSE has a tie if several elements satisfy its condition.
  */
 
 import { getOrMake } from '../../core/get-or-make.ts'

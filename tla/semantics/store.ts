@@ -5,8 +5,7 @@
  * it names. If it later changes its domain, each of its slots holds the whole function as an `UnsplitValue`. A set variable with a known
  * range becomes a set slot.
  *
- * The range of a set variable is the set of its expected elements, as inferred from a type invariant. A part is a variable or a nested
- * element of one; see parts.ts.
+ * The range of a set variable is the set of its expected elements, as inferred from a type invariant.
  */
 import type { Slot } from '../../checker/index.ts'
 import { anyOf, cell, type SlotAccess, set } from '../../checker/index.ts'

@@ -1,8 +1,4 @@
-/**
- * Translates any temporal formula of TLA+ into the checker's linear temporal logic.
- *
- * A claim is one conjunct of a temporal formula.
- */
+/** Translates any temporal formula of TLA+ into the checker's linear temporal logic. */
 import { ltl, type StatePredicate, type StepPredicate, type TemporalFormula } from '../../checker/internal.ts'
 import { TlaLevel } from '../resolve/levels.ts'
 import { temporalInfixOperators } from '../syntax/lexicon.ts'

@@ -1,8 +1,6 @@
 /**
  * Presents state per lane, because errors in distributed systems are easiest to see by comparing nodes. Builds tables with one column per
  * lane, and a one-word status for each lane, such as `leader`. This module also runs in browsers and must not import Node APIs.
- *
- * A *lane* is the vertical line of one party, such as a server or a client, in a sequence diagram.
  */
 import type { Json } from '../../core/json.ts'
 import { wordOf } from './literal.ts'

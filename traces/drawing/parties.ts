@@ -1,8 +1,4 @@
-/**
- * Display names for lanes.
- *
- * A *lane* is the vertical line of one party, such as a server or a client, in a sequence diagram.
- */
+/** Display names for lanes. */
 import type { Role } from '../../checker/index.ts'
 import type { LaneName } from './lanes.ts'
 

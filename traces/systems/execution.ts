@@ -1,8 +1,4 @@
-/**
- * One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return.
- *
- * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
- */
+/** One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return. */
 
 import type { Json } from '../../core/json.ts'
 import { redactText } from '../../core/redact.ts'

@@ -1,8 +1,4 @@
-/**
- * Runs schedules on a lock, and checks mutual exclusion and fencing.
- *
- * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
- */
+/** Runs schedules on a lock, and checks mutual exclusion and fencing. */
 import type { Json } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'

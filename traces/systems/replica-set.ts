@@ -1,8 +1,4 @@
-/**
- * Runs schedules on a replicated key-value store. Each ends by healing all links and reading every key at every node.
- *
- * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
- */
+/** Runs schedules on a replicated key-value store. Each ends by healing all links and reading every key at every node. */
 import { ids } from '../../checker/index.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'

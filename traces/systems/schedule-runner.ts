@@ -3,8 +3,6 @@
  *
  * Its client libraries are put under the control of the race scheduler. Some systems cannot run that way, such as one behind a connection
  * pooler, or one whose server has a clock that the scheduler does not know. The runner then removes the adapters, and waits in real time.
- *
- * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
  */
 import { clock } from '../../core/clock.ts'
 import { thrownText } from '../../core/errors.ts'

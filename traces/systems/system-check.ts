@@ -1,8 +1,4 @@
-/**
- * Replays anomalies on a user's system, and decides their verdicts from what its clients observed.
- *
- * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
- */
+/** Replays anomalies on a user's system, and decides their verdicts from what its clients observed. */
 import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'

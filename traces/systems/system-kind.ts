@@ -1,8 +1,4 @@
-/**
- * The interface that stores, replica sets and locks implement for `SystemCheck`.
- *
- * A *control* is a schedule that tests and measures the user's adapter before any anomaly is tried; see `Control` in schedule.ts.
- */
+/** The interface that stores, replica sets and locks implement for `SystemCheck`. */
 import type { Replay } from '../document/replay.ts'
 import type { SystemExecution } from './execution.ts'
 import type { Control, KnownAnomaly, Observation, ScheduleGenerator, SystemSchedule } from './schedule.ts'

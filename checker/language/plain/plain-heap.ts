@@ -1,8 +1,6 @@
 /**
  * The real objects of plain fields during one call of a model function. A field is decoded when it is first used, so a call depends only on
  * the fields that it uses and on those that share objects with them.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
  */
 
 import { getOrMake } from '../../../core/get-or-make.ts'

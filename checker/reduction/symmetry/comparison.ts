@@ -1,8 +1,4 @@
-/**
- * Verifies symmetry by evaluating parts of a model in permuted states, and comparing the results.
- *
- * The image of a value or state is the result of applying a permutation to it. A transposition swaps two processes.
- */
+/** Verifies symmetry by evaluating parts of a model in permuted states, and comparing the results. */
 import { Trie, wholeSlots } from '../../memo/trie.ts'
 import { requireSmallOrbit, type Transposition, type Transpositions } from './transpositions.ts'
 

@@ -1,7 +1,7 @@
 /**
  * Tabulates the effect of a symmetry on the values of slots.
  *
- * The image of a value or state is the result of applying a permutation to it. A transposition swaps two processes.
+ * A transposition swaps two processes.
  */
 import type { SlotValues } from '../../engine/slot-values.ts'
 import type { Transposition, Transpositions } from './transpositions.ts'

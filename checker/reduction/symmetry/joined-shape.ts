@@ -1,8 +1,4 @@
-/**
- * Makes the engine store plain fields as `FieldJoiner` joins them. The model's functions, and traces, still see separate fields.
- *
- * A term is the integer ID of an interned value; see `TermTable`.
- */
+/** Makes the engine store plain fields as `FieldJoiner` joins them. The model's functions, and traces, still see separate fields. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Json } from '../../../core/json.ts'
 import type { ExpandedShape } from '../../engine/elements.ts'

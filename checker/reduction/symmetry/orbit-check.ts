@@ -9,8 +9,6 @@
  *
  * Only suspect functions are compared; see `ValueSymmetry.watch`. A state must therefore be checked after its expansion. The comparison
  * is skipped in the states for which `ValueSymmetry.createShortcut` suffices.
- *
- * The image of a value or state is the result of applying a permutation to it.
  */
 import { memoize } from '../../../core/collections.ts'
 import { badModel, isUserError, messageWithoutFix } from '../../../core/errors.ts'

@@ -5,8 +5,6 @@
  * permutations that sort the processes by key. A backtracking search fills one position at a time and branches only on tied keys. Tied
  * processes whose transposition leaves the state unchanged share one branch. The orbit size is the number of all permutations divided by
  * the number that yield the canonical form.
- *
- * A transposition swaps two processes.
  */
 
 import type { SlotValues } from '../../engine/slot-values.ts'

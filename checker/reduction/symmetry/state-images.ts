@@ -1,8 +1,4 @@
-/**
- * Applies the permutations of a symmetry to whole states.
- *
- * The image of a value or state is the result of applying a permutation to it.
- */
+/** Applies the permutations of a symmetry to whole states. */
 import type { Machine } from '../../engine/machine.ts'
 import type { DirectAction } from '../../language/direct-evaluator.ts'
 import type { ValuePermutation } from '../../language/value-symmetry.ts'

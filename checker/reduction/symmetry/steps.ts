@@ -1,8 +1,4 @@
-/**
- * Verifies that the steps of a model are symmetric.
- *
- * A bound action is an action with one element of its `each`. A transposition swaps two processes.
- */
+/** Verifies that the steps of a model are symmetric. */
 import { throwIfHalted } from '../../../core/halt.ts'
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'

@@ -1,8 +1,4 @@
-/**
- * Verifies the symmetry that a model declares.
- *
- * The image of a value or state is the result of applying a permutation to it.
- */
+/** Verifies the symmetry that a model declares. */
 import { groupBy } from '../../../core/collections.ts'
 import { badModel } from '../../../core/errors.ts'
 import type { Machine } from '../../engine/machine.ts'

@@ -1,8 +1,4 @@
-/**
- * Swaps pairs of processes in states.
- *
- * The image of a value or state is the result of applying a permutation to it.
- */
+/** Swaps pairs of processes in states. */
 import { sortBy } from '../../../core/collections.ts'
 import { badModel, badOption } from '../../../core/errors.ts'
 import { extended } from '../../../core/growing-array.ts'

@@ -4,8 +4,6 @@
  * A state is a vector of components. Hashes of their images first narrow down the permutations, one component at a time, without building
  * any image. The canonical form is the least exact image under the permutations that remain. Every step depends only on the images, so all
  * states of an orbit get the same form, and a hash collision costs only time.
- *
- * The image of a value or state is the result of applying a permutation to it.
  */
 import { PairMap } from '../../../core/pair-map.ts'
 import type { Canonicalizer } from '../../store/canonical-set.ts'

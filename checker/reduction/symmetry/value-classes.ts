@@ -4,9 +4,6 @@
  *
  * Invariant: if two values of a slot are in one class, their images under each permutation agree on every projection that was passed to
  * `addReads`.
- *
- * A projection is a read of a slot or of a part of one, and a read set lists the projections that a result depends on; see `Projections`.
- * The image of a value or state is the result of applying a permutation to it.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Projections } from '../../memo/projections.ts'

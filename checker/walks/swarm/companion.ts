@@ -4,8 +4,6 @@
  * Both sides compute their work from counts, never from time, so the same side wins on every machine. Each turn completes the
  * walks that the previous turn has ordered, and orders the next ones. Another thread can take them in the meantime, without changing
  * the result.
- *
- * An order asks a thread to take some walks, and a receipt is its reply.
  */
 import { Space } from '../../engine/space.ts'
 import type { PropertyKind } from '../../language/trace.ts'

@@ -1,8 +1,4 @@
-/**
- * The two ways in which a swarm walk runs on a machine: by a policy, or along the steps of a walk on ordinary objects.
- *
- * A bound action is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
- */
+/** The two ways in which a swarm walk runs on a machine: by a policy, or along the steps of a walk on ordinary objects. */
 import { sameJson } from '../../../core/json.ts'
 import type { Random } from '../../../core/random.ts'
 import type { ActionCall } from '../../engine/action-table.ts'

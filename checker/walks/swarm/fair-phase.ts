@@ -11,7 +11,6 @@
  *
  * The result is only a suspicion, which the lasso search has to confirm. The rules above make false ones rare, because they are costly.
  *
- * A bound action is an action with one element of its `each`. A fairness unit is a set of steps to which one fairness condition applies.
  * For claims and positions, see `claims.ts`.
  */
 import { groupsOf } from '../../../core/groups.ts'

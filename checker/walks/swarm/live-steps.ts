@@ -1,8 +1,4 @@
-/**
- * Takes the steps of a compiled model on ordinary objects, and records them by position, so that they can be repeated on another state.
- *
- * A bound action is an action with one element of its `each`.
- */
+/** Takes the steps of a compiled model on ordinary objects, and records them by position, so that they can be repeated on another state. */
 import type { Json } from '../../../core/json.ts'
 import type { ActionCall } from '../../engine/action-table.ts'
 import { type Action, generatedInfoOf, type ProgramAction } from '../../language/actions.ts'

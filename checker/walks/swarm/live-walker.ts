@@ -4,8 +4,6 @@
  * An idle step changes nothing, such as a read that is always enabled. A walk drops it, and ends if no other step is enabled. Detecting one
  * takes two hashes of the state, so only the actions that are often idle are watched. Once a walk has drawn as many steps as its length, it
  * no longer draws those that it knows to be idle. Doing so earlier would change the random numbers, and lose the bugs of stored seeds.
- *
- * A bound action is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
  */
 import { groupsOf, pushTo } from '../../../core/groups.ts'
 import { poll } from '../../../core/halt.ts'

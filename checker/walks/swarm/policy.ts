@@ -7,8 +7,6 @@
  *
  * A policy sees nothing but actions, processes, senders and the identity of arguments. It uses only arithmetic that IEEE 754 defines
  * exactly, so a seed gives the same walk on every machine.
- *
- * A bound action is an action with one element of its `each`.
  */
 import type { BoundAction } from './bound-actions.ts'
 

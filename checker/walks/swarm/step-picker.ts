@@ -4,8 +4,6 @@
  * Most bound actions are rare, so their guards are evaluated only when one is drawn. A bound action enters the draw with its whole weight.
  * Its enabled arguments then divide that weight, and if their shares do not reach the drawn point, the draw is repeated with them in its
  * place. This is rejection sampling, so the distribution is the same as if every guard had been evaluated first.
- *
- * A bound action is an action with one element of its `each`. A policy holds the random weights by which one walk chooses its steps.
  */
 import type { BoundAction } from './bound-actions.ts'
 import { type Fractions, Policy } from './policy.ts'

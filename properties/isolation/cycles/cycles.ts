@@ -1,8 +1,6 @@
 /**
  * Finds short cycles of a class by breadth-first search over the product of the graph and the class's automaton. Helper nodes add nothing
  * to a path's length and are omitted from the result.
- *
- * *Helper nodes* are graph nodes that are not transactions. They represent many dependencies with few edges.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import { extended } from '../../../core/growing-array.ts'

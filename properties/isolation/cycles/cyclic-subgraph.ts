@@ -1,8 +1,4 @@
-/**
- * Restricts a dependency graph to its strongly connected components with more than one node. Usually there are none.
- *
- * *Helper nodes* are graph nodes that are not transactions. They represent many dependencies with few edges.
- */
+/** Restricts a dependency graph to its strongly connected components with more than one node. Usually there are none. */
 import { type Csr, EdgeList } from '../graph/edge-list.ts'
 import { strongComponents } from '../graph/strong-components.ts'
 import type { DependencyGraph } from './dependency-graph.ts'

@@ -1,7 +1,4 @@
-/**
- * Checks the order of the appends to each list key. The *chain* of a list key is the longest list read from it by a transaction that took
- * effect; see chains.ts. A *slot* stands for one transaction's final write to one key; see facts.ts.
- */
+/** Checks the order of the appends to each list key. */
 
 import { ww } from '../edge.ts'
 import { appendStep, transactionOfStep } from '../table/transaction-table.ts'

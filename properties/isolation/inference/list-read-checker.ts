@@ -1,7 +1,4 @@
-/**
- * Validates the results of list reads. The *chain* of a list key is the longest list read from it by a transaction that took effect; see
- * chains.ts.
- */
+/** Validates the results of list reads. */
 
 import { transactionOfStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'

@@ -4,9 +4,6 @@
  * A read is external if it precedes all of its transaction's writes to the key. A later register read must return the transaction's last
  * write. A later list read must end with the transaction's own appends, and the prefix before them counts as an external read unless there
  * already was one.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts. The *chain* of a list key is the longest list read from it by
- * a transaction that took effect; see chains.ts.
  */
 import { rw } from '../edge.ts'
 import { initialSlot } from '../facts.ts'

@@ -5,9 +5,6 @@
  * chain, since the chain was read without it, but other unobserved appends may come between. Its slot therefore has no position, even if
  * earlier appends of the same transaction were observed. chain-order.ts adds the edges for those. Of register slots, only those of
  * the initial rows have a position.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts. The *chain* of a list key is the longest list read from it by
- * a transaction that took effect; see chains.ts.
  */
 import { initialRowsOf } from '../table/scans.ts'
 import { appendStep, type TransactionTable, writeStep } from '../table/transaction-table.ts'

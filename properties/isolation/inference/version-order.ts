@@ -10,8 +10,6 @@
  * The rules relate only distinct versions, and the initial version precedes all others. Every constraint holds in all executions that
  * satisfy the assumption, so a cycle refutes the assumption for that key. The resulting order is partial, so it is stored as edges in
  * `Facts.extra` and slot positions do not change.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
  */
 
 import { getOrMake } from '../../../core/get-or-make.ts'

@@ -2,8 +2,6 @@
  * Orders the versions of registers by real time. Version A precedes B if a transaction that accessed A ended before one that
  * accessed B began, that is, if A's first end precedes B's last start. This is the zone test of Gibbons and Korach (Testing Shared
  * Memories, SIAM J. Comput. 26(4), 1997).
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
  */
 import { invariant } from '../../../core/invariant.ts'
 import { initialSlot } from '../facts.ts'

@@ -5,8 +5,6 @@
  *
  * Invariants: every derived order holds in all version orders that satisfy the level, so a cycle refutes the level. A round uses only the
  * arcs that existed when it began, so justifications are never circular.
- *
- * A *run* is a sequence of writes to one key that must be consecutive in the version order; see runs.ts.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { type Chains, Clocks, chainsOf, latestFirst } from '../graph/chains.ts'

@@ -5,8 +5,7 @@
  * Transaction nodes come first. Helper nodes follow and keep the graph small: one group per moment of a client order, and at most one per key
  * between the readers of its head's last version and the runs that follow.
  *
- * A *slot* stands for one transaction's final write to one key. A *run* is a sequence of writes to one key that must be consecutive in the
- * version order, and a key's *head* is the run that is known to come first; see runs.ts. An *arc* is an edge of the level's graph.
+ * An *arc* is an edge of the level's graph.
  */
 import { type EdgeKind, rt, rw, so, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'

@@ -13,8 +13,6 @@
  * - The result is `solved` only if every variable is assigned and the theory needs no new one. Its topological order then gives a version
  *   order that satisfies the level.
  * - Learned units are stored in `#units` and reasserted at each restart, because chronological backtracking may assign them above level 0.
- *
- * A *run* is a sequence of writes to one key that must be consecutive in the version order; see runs.ts.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { extended } from '../../../core/growing-array.ts'

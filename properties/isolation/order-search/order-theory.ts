@@ -9,8 +9,6 @@
  *   dependencies follow by transitivity.
  * - An adjacent pair needs a variable only if one of its arcs contradicts the topological order, or if the level is layered.
  * - A key is rechecked only if one of its readers or writers has moved in the order.
- *
- * A *run* is a sequence of writes to one key that must be consecutive in the version order; see runs.ts.
  */
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'

@@ -1,8 +1,4 @@
-/**
- * Enumerates all pairwise dependencies among a few transactions, each with the write order that it relies on.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
- */
+/** Enumerates all pairwise dependencies among a few transactions, each with the write order that it relies on. */
 import { type EdgeKind, rw, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { kindsOfOrder, orderBetween } from '../graph/client-order.ts'

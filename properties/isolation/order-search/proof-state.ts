@@ -1,8 +1,6 @@
 /**
  * The level's graph for one branch of a proof. Unlike `KnownGraph`, it has an explicit edge for every dependency and no helper nodes, and
  * each edge records the write order that it relies on. It favours short cycles over speed, so it suits only small cores.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { pushTo } from '../../../core/groups.ts'

@@ -1,8 +1,6 @@
 /**
  * Restricts the facts to a subset of the transactions. The other transactions' writes are dropped, as are reads of those writes. This only
  * removes constraints, so any violation in a restriction is also a violation in the full history.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
  */
 import { type Facts, initialSlot } from '../facts.ts'
 import type { TransactionTable } from '../table/transaction-table.ts'

@@ -1,8 +1,4 @@
-/**
- * The solver's variables: pairs of runs of one key, numbered in order of creation.
- *
- * A *run* is a sequence of writes to one key that must be consecutive in the version order; see runs.ts.
- */
+/** The solver's variables: pairs of runs of one key, numbered in order of creation. */
 import { GrowingArray } from '../../../core/growing-array.ts'
 
 /**

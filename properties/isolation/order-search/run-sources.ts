@@ -2,9 +2,6 @@
  * An index that lets `OrderInference` order runs per chain instead of per pair. A track is a list of one key's runs whose first writers
  * have a node, at one offset, in the same chain, sorted by position. If a run in a track must precede some run R, so must all earlier runs
  * of the track. One cursor per (R, track) therefore records everything derived so far, and it only moves forwards.
- *
- * A *run* is a sequence of writes to one key that must be consecutive in the version order; see runs.ts. A *chain* is a path in the graph;
- * see graph/chains.ts.
  */
 import type { Chains } from '../graph/chains.ts'
 import type { KnownGraph } from './known-graph.ts'

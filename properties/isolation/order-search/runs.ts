@@ -5,8 +5,6 @@
  *
  * Every slot is in exactly one run or head. If two transactions read and overwrite the same version, the second starts its own run, and the
  * search then finds no valid position for it.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
  */
 import type { Facts } from '../facts.ts'
 import type { BareCsr } from '../graph/edge-list.ts'

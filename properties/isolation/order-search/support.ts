@@ -1,9 +1,6 @@
 /**
  * Over-approximates the transactions that a violation depends on, as the starting point for core minimization. The set has those on the
  * forbidden walks and, recursively, those on the walks that justify any derived order used.
- *
- * A *slot* stands for one transaction's final write to one key. A *run* is a sequence of writes to one key that must be consecutive in the
- * version order, and a key's *head* is the run that is known to come first; see runs.ts. An *arc* is an edge of the level's graph.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Budget } from '../../../core/budget.ts'

@@ -1,8 +1,4 @@
-/**
- * Verifies a complete version order against a level, independently of the solver that found it.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
- */
+/** Verifies a complete version order against a level, independently of the solver that found it. */
 import type { Budget } from '../../../core/budget.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'

@@ -1,8 +1,7 @@
 /**
  * Collects list reads, each as a prefix of a branch of its key, and builds the table's `Lists` from them.
  *
- * A *branch* is a set of lists that are all prefixes of its longest one. The *chain* of a list key is the longest list that was read from
- * it.
+ * A *branch* is a set of lists that are all prefixes of its longest one.
  */
 
 import { getOrMake } from '../../../core/get-or-make.ts'

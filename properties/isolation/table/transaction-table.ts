@@ -2,8 +2,7 @@
  * A columnar representation of a transactional history, compact enough for a million transactions. Transactions, keys, versions and steps
  * are identified by 0-based indices. A step is one read or write. A version is the result of one write, or a value that was only read.
  *
- * The *chain* of a list key is the longest list that was read from it. An *omission* is the implied read of a row that a scan did not
- * return.
+ * An *omission* is the implied read of a row that a scan did not return.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Value } from '../../../core/value.ts'

@@ -1,8 +1,6 @@
 /**
  * Collects the write orders that saturation forces. An order that is already known is dropped, and one that contradicts the known order is
  * recorded as a violation.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import { Budget } from '../../../core/budget.ts'

@@ -2,8 +2,6 @@
  * Saturation for read atomic: a reader must observe each write of a directly visible transaction, or a later version. A transaction is
  * directly visible if the reader reads from it (Møldrup and Pavlogiannis, AWDIT, PLDI 2025, algorithm 2: O(n^1.5) for n operations) or if
  * it precedes the reader in the variant's order.
- *
- * *Saturation* adds every order between writes that the level forces; see weak-levels.ts.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { rt, rw, so, wr } from '../edge.ts'

@@ -2,10 +2,6 @@
  * Saturation for monotonic atomic view: after a transaction reads from S, its reads of any key that S wrote must observe S's version or a
  * later one. Iterating over the smaller of S's writes and the remaining reads gives O(n^1.5) for n operations (Møldrup and Pavlogiannis,
  * AWDIT, PLDI 2025, algorithm 1).
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
- *
- * *Saturation* adds every order between writes that the level forces; see weak-levels.ts.
  */
 import type { Budget } from '../../../core/budget.ts'
 import type { Facts } from '../facts.ts'

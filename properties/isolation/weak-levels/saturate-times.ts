@@ -1,9 +1,5 @@
 /**
  * Saturation for real-time read atomic: a read must observe every write to its key that ended before the reader began, or a later version.
- *
- * A *slot* stands for one transaction's final write to one key; see facts.ts.
- *
- * *Saturation* adds every order between writes that the level forces; see weak-levels.ts.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Budget } from '../../../core/budget.ts'

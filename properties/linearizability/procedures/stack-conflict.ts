@@ -1,9 +1,4 @@
-/**
- * Finds a small conflict among the stuck values of a stack history: those of which none can be at the bottom.
- *
- * A value's *critical interval* is the time during which it is certainly on the stack. To *peel* a value is to place it at the bottom and
- * remove it from the problem; see stack.ts.
- */
+/** Finds a small conflict among the stuck values of a stack history: those of which none can be at the bottom. */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { ContainerTable } from './container-table.ts'
 import { at, indexGroups, sortedIndexes } from './positions.ts'

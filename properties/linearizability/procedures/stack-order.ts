@@ -3,9 +3,6 @@
  * position before its critical interval, and popped at the first position after it, among those that were free when it was peeled. The
  * resulting lifetimes nest: the endpoints of a value peeled earlier lie outside the critical interval of every later one, and are free
  * positions at which that one can stop.
- *
- * A value's *critical interval* is the time during which it is certainly on the stack. To *peel* a value is to place it at the bottom and
- * remove it from the problem; see stack.ts.
  */
 import { invariant } from '../../../core/invariant.ts'
 import type { Operation } from '../../spec.ts'

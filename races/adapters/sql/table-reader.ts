@@ -5,8 +5,7 @@
  * happens to use. So if the first two runs use the same ones, those count in every run, and another only if its own rows have changed.
  *
  * A table is *restricted* if privileges or row security can hide part of it. An *identity* is a connection's role together with the
- * settings that decide which rows it sees; the *usual* identities are those that count in every run. The *monitor* is the adapter's own
- * connection.
+ * settings that decide which rows it sees; the *usual* identities are those that count in every run.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { SqlRelation } from './catalog.ts'
