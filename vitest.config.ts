@@ -52,17 +52,19 @@ const folders = [
 ]
 const every = [`{${folders.join(',')}}/**/*.test.ts`]
 /** File name suffixes of heavy tests, as in `catalogue.exhaustive.test.ts`. Each has its own project, and quick runs exclude them. */
-const slow = ['reference', 'exhaustive', 'servers', 'browser'] as const
+const heavy = ['reference', 'exhaustive', 'servers', 'browser'] as const
 /** The example projects cannot use our tags, so their tests run with the exhaustive ones. */
 const examples = 'examples/**/+([a-z0-9-]).test.ts'
 /** These files get a process of their own: they reload modules, load nock, or import Vite, which is slow under the CLI's module hooks. */
-const isolated = ['checker/fake-timers.test.ts', 'races/adapters/http/mock-socket.test.ts', 'build/repository.test.ts']
+const isolated = ['checker/fake-timers.test.ts', 'build/repository.test.ts']
+const slowIsolated = ['races/adapters/http/mock-socket.slow.test.ts']
 
 /** Run half of each generated test's cases by default, since the fixed seed repeats the same cases in every run. `.ci/run all` raises it. */
 const effort = process.env['EFFORT'] ?? '0.5'
 /** A quick test takes under a second. The margin is for loading modules on a busy machine. */
 const quickTimeoutMs = 60_000 * Math.max(1, Number(effort))
 const slowTimeoutMs = 10 * quickTimeoutMs
+const slowTimeouts = { testTimeout: slowTimeoutMs, hookTimeout: slowTimeoutMs }
 
 function project(
   name: string,
@@ -126,20 +128,18 @@ export default defineConfig({
     expect: { poll: { timeout: slowTimeoutMs / 2 } },
     projects: [
       project('unit', every, {
-        exclude: ['**/node_modules/**', ...isolated, ...slow.map((name) => `**/*.${name}.test.ts`)],
+        exclude: ['**/node_modules/**', ...isolated, ...['slow', ...heavy].map((name) => `**/*.${name}.test.ts`)],
       }),
       project('isolated', isolated, { isolate: true }),
-      ...slow.map((name) => {
+      project('slow', ['**/*.slow.test.ts'], { ...slowTimeouts, exclude: ['**/node_modules/**', ...slowIsolated] }),
+      project('slow-isolated', slowIsolated, { ...slowTimeouts, isolate: true }),
+      ...heavy.map((name) => {
         // Use more workers than cores, because these tests spend time waiting for browsers and, above all, for servers.
         const waiting =
           name === 'servers'
             ? { maxWorkers: 3 * availableParallelism(), sequence: { groupOrder: 2 }, globalSetup: ['cli/testing/build.ts'] }
             : { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } }
-        return project(name, [`**/*.${name}.test.ts`, ...(name === 'exhaustive' ? [examples] : [])], {
-          ...waiting,
-          testTimeout: slowTimeoutMs,
-          hookTimeout: slowTimeoutMs,
-        })
+        return project(name, [`**/*.${name}.test.ts`, ...(name === 'exhaustive' ? [examples] : [])], { ...waiting, ...slowTimeouts })
       }),
     ],
   },

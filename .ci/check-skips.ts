@@ -21,7 +21,7 @@ const allowedSkips = [
   // Other projects' histories and specifications are not part of the repository.
   ...ifMissing('../shared/data', [
     /^histories\/[\w.-]+: (inference from )?published histories/,
-    /^cli\/commands\/verify\/verify-workload\.test\.ts: .*checks the published/,
+    /^cli\/commands\/verify\/verify-workload\.slow\.test\.ts: .*checks the published/,
   ]),
   ...ifMissing('../shared/tla/examples', [/^tla\/examples\.exhaustive\.test\.ts: .*set TLA_EXAMPLES/]),
 ]

@@ -12,7 +12,13 @@ export default class SelectingRunner extends TestRunner {
       const hasTests = files.every((file) => file.tasks.length > 0)
       for (const file of files) {
         removeUnselected(file)
-        if (file.tasks.length === 0) file.mode = 'run'
+        if (file.tasks.length > 0) continue
+        file.mode = 'run'
+        // Only the quick tier's filter selects untagged tests. It must not pay for importing a file that has none.
+        if (hasTests && TestRunner.matchesTags([])) {
+          const message = `every test of this file is tagged slow; remove the tags, and rename it to ${file.name.replace(/test\.ts$/, 'slow.$&')}`
+          file.result = { state: 'fail', errors: [{ name: 'Error', message }] }
+        }
       }
       // A file may have no selected test, but one that declares none is still an error.
       this.config.passWithNoTests = hasTests && files.some((file) => file.tasks.length === 0)

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 
 /** The code that decides verdicts, and the tests nearest to it. */
 export interface MutationArea {
@@ -20,12 +20,10 @@ function findFiles(folder: string, pattern: RegExp): string[] {
 
 /** Returns an area with all sources of a folder, and those of its tests that the gate runs. */
 function describeFolder(folder: string, otherTests: readonly string[] = []): MutationArea {
-  const tests = [...findFiles(folder, /^[\w-]+\.test\.ts$/), ...otherTests]
-  const isSlow = (file: string): boolean => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8').includes('@module-tag slow')
   return {
     sampleSize: 20,
     sources: findFiles(folder, /^[\w-]+\.ts$/),
-    tests: [...tests.filter((file) => !isSlow(file)), ...tests.filter(isSlow)],
+    tests: [...findFiles(folder, /^[\w-]+\.test\.ts$/), ...otherTests, ...findFiles(folder, /\.slow\.test\.ts$/)],
   }
 }
 

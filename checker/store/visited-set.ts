@@ -1,4 +1,4 @@
-/** The contract that every visited set implements. `strategies/visited-set.test.ts` tests each implementation against it. */
+/** The contract that every visited set implements. `strategies/visited-set.slow.test.ts` tests each implementation against it. */
 import { invariant } from '../../core/invariant.ts'
 import type { StateLayout } from './layout.ts'
 

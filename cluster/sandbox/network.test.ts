@@ -1,4 +1,4 @@
-/** Host names, the boundary of the simulation, and diagrams. `runtime/differential.test.ts` compares `fetch` with the real one. */
+/** Host names, the boundary of the simulation, and diagrams. `runtime/differential.slow.test.ts` compares `fetch` with the real one. */
 import dns from 'node:dns'
 import { once } from 'node:events'
 import http from 'node:http'

@@ -1,4 +1,4 @@
-/** Routing and faults. `runtime/differential.test.ts` compares simulated sockets with real ones. */
+/** Routing and faults. `runtime/differential.slow.test.ts` compares simulated sockets with real ones. */
 import dgram from 'node:dgram'
 import net from 'node:net'
 import { expect, it } from 'vitest'
