@@ -90,9 +90,9 @@ export function runAttempts(plan: AttemptPlan): Promise<unknown> {
     // The crashed attempt runs on, without reaching a server, so that it returns its connections and mutexes. It may never settle.
     const hasUnwound = (): boolean =>
       !run.hasPendingSteps((step) => step.call === call && (step.kind !== 'timer' || !(hasSettled || step.isOptional?.()))) &&
-      ![...run.inFlight].some((operation) => operation.call === call)
+      ![...run.io.inFlight].some((operation) => operation.call === call)
     const recoverFromCrash = async (isAnswered: boolean): Promise<unknown> => {
-      await run.holdUntil(endAttempt(call), 'the cleanup after a crash')
+      await run.io.holdUntil(endAttempt(call), 'the cleanup after a crash')
       await restart()
       return retries && !isAnswered ? body() : undefined
     }

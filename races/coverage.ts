@@ -110,7 +110,7 @@ export class SearchCoverage extends RunCaveats {
     if (run.trace.some(({ kind, call }) => kind === 'timer' && call >= 0)) this.#reached.add('other')
     this.#hasRequests ||= run.trace.some(({ kind }) => kind === 'send')
     this.#hasSeveralRequests ||= run.trace.filter(({ kind }) => kind === 'send').length > run.calls.length
-    this.#hasSkippedTimer ||= run.hasSkippedTimer
+    this.#hasSkippedTimer ||= run.backgroundWork.hasSkippedTimer
     const refused = run.log.find(({ result }) => Number(result) >= 400)
     this.#refusedRequest ??= refused && `${refused.text} got status ${refused.result}.`
   }

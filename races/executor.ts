@@ -13,8 +13,8 @@ import { settlesWithin } from './scheduler/cancellation.ts'
 import type { ClockMotion } from './scheduler/clock.ts'
 import { runInContext } from './scheduler/context.ts'
 import type { ManagedRun, RunCall } from './scheduler/run.ts'
-import { createRun } from './scheduler/run-loop.ts'
 import { executeRun } from './scheduler/runtime.ts'
+import { createRun } from './scheduler/scheduled-run.ts'
 import { SearchClock } from './scheduler/search-clock.ts'
 import { wakeBackground } from './scheduler/timers.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
@@ -137,7 +137,7 @@ export class RaceExecutor {
    */
   async execute(strategy: SchedulingStrategy, settings: ExecutionSettings = {}): Promise<RaceExecution> {
     const execution = await this.#executeUntilAborted(strategy, settings)
-    this.#hasPollingWorker ??= execution.run.hasPollingWorker && this.#backgroundRounds.isSet
+    this.#hasPollingWorker ??= execution.run.backgroundWork.hasPollingWorker && this.#backgroundRounds.isSet
     const hasCrossedSecond = await this.#clock.endRun(execution.run.callClock)
     // A strategy that acts on its run does more than a replay string records.
     if (!hasCrossedSecond || settings.onRun !== undefined) return execution

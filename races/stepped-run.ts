@@ -15,7 +15,7 @@ import { SourceLocator } from './scheduler/call-sites.ts'
 import { runInContext, runOutside } from './scheduler/context.ts'
 import { everything } from './scheduler/footprint.ts'
 import type { ManagedRun, PendingStep, RunCall } from './scheduler/run.ts'
-import { createRun } from './scheduler/run-loop.ts'
+import { createRun } from './scheduler/scheduled-run.ts'
 import { isStopwatchReading } from './scheduler/search-clock.ts'
 import { scheduleStart } from './scheduler/starts.ts'
 import type { RaceLogEntry, SchedulingStrategy } from './scheduler/types.ts'
@@ -117,7 +117,7 @@ export class SteppedRun {
 
   /** Whether an operation waits for a lock at its server. */
   get hasBlockedOperation(): boolean {
-    return this.#run.inFlight.size > 0
+    return this.#run.io.inFlight.size > 0
   }
 
   get hasTimers(): boolean {

@@ -42,7 +42,7 @@ export function adaptClientTimers({ patches }: AdapterEnvironment): AdapterSessi
     if ((timer._idleTimeout ?? 0) <= maxDeferralMs) {
       const run = currentCall()?.run
       if (run !== undefined && listCallerFiles(init, 8).some((file) => databaseClients.test(file)))
-        run.holdWhile(() => !timer._destroyed, 'a timer of a database client')
+        run.io.holdWhile(() => !timer._destroyed, 'a timer of a database client')
     } else if (guarded.has(timer._onTimeout)) timeouts.add(timer)
     else if (isClientTimer(listCallerFiles(init, 16))) guard(timer)
   }

@@ -14,8 +14,8 @@ import type { Precondition } from '../../properties/spec.ts'
 import type { AdapterSet } from '../adapters/adapter-set.ts'
 import { rawContext, runInContext } from '../scheduler/context.ts'
 import type { ManagedRun, RunCall } from '../scheduler/run.ts'
-import { createRun } from '../scheduler/run-loop.ts'
 import { executeRun, withSchedulerRuntime } from '../scheduler/runtime.ts'
+import { createRun } from '../scheduler/scheduled-run.ts'
 import { createOperationCall, describeStart, scheduleStart } from '../scheduler/starts.ts'
 import type { DelegatingStrategy, RaceLogEntry, StepChoice } from '../scheduler/types.ts'
 import { unmarkedFeature } from '../search/replay-string.ts'
@@ -224,7 +224,7 @@ export async function attemptProgram(
   /** Returns whether an operation of an adapter is unfinished. */
   function isServerBusy(): boolean {
     if (adapters === undefined) return false
-    return run.inFlight.size > 0 || run.hasPendingSteps(isAdapterStep)
+    return run.io.inFlight.size > 0 || run.hasPendingSteps(isAdapterStep)
   }
 
   function captureAttempt(): ProgramAttempt {

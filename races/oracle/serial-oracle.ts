@@ -327,7 +327,8 @@ export class SerialOracle {
       for (const name of execution.conflicts) this.#findings.aborted.add(name)
     if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
-    const mayBeVariant = execution.run.hasExpiredKey || execution.run.hasStartedJob || execution.run.earlyPolls > 0
+    const mayBeVariant =
+      execution.run.hasExpiredKey || execution.run.backgroundWork.hasStartedJob || execution.run.backgroundWork.earlyPolls > 0
     if (mayBeVariant && (await this.#explainByVariant(execution))) return null
     const { results, state, clock } = execution.outcome
     const hasReadSkippedTime = execution.run.nowMs > 0 && execution.run.callClock.ticks > 0
@@ -343,7 +344,7 @@ export class SerialOracle {
     let confirmed = await this.#compareWithOmissions(execution)
     for (let hasWidened = true; confirmed !== null && hasWidened; confirmed = this.#compare(execution))
       hasWidened = await this.#widenByReplay(execution)
-    const hasUntriedVariants = [...this.#deferred.values()].some(({ polls }) => polls <= execution.run.earlyPolls)
+    const hasUntriedVariants = [...this.#deferred.values()].some(({ polls }) => polls <= execution.run.backgroundWork.earlyPolls)
     if (confirmed !== null && mayBeVariant && hasUntriedVariants) this.#findings.hasUntriedVariants = true
     return confirmed?.isMinor && ignoresMinor ? null : confirmed
   }
@@ -475,7 +476,7 @@ export class SerialOracle {
   /** Runs deferred variants until one explains a schedule, and returns whether one does. */
   async #explainByVariant(execution: OrderedExecution): Promise<boolean> {
     for (const [key, variant] of this.#deferred) {
-      if (variant.polls > execution.run.earlyPolls) continue
+      if (variant.polls > execution.run.backgroundWork.earlyPolls) continue
       if (this.#deferredBudget-- <= 0) break
       this.#deferred.delete(key)
       for (const next of await this.#runVariant(variant)) this.#defer(next)

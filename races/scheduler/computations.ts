@@ -119,7 +119,7 @@ export function scheduleAddonResult(call: RunCall, computation: Computation, sil
   const gate = scheduleResult(call, { what: 'a native addon', callerFiles })
   const mayBeComputing = watchCpuTime()
   let isAwaited = true
-  run.holdWhile(() => {
+  run.io.holdWhile(() => {
     if (!isAwaited || mayBeComputing()) return isAwaited
     isAwaited = false
     silentKinds.add(kind)
@@ -141,7 +141,7 @@ export function scheduleAddonResult(call: RunCall, computation: Computation, sil
     onCallback: (isGated) => {
       if (!isAwaited || !isGated || gate === undefined) run.addUnknownIo(what)
       isAwaited = false
-      run.wake()
+      run.io.wake()
     },
   }
 }

@@ -85,7 +85,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       let isPending = true
       /** Returns the log entry that takes the operation's next result. */
       const resume = (): RaceLogEntry => {
-        run.setInFlight(operation, false)
+        run.io.setInFlight(operation, false)
         if (operation.entry.isBlocked) operation.entry = Object.assign(run.record(call, 'stops waiting'), { call: first.call })
         return operation.entry
       }
@@ -95,7 +95,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
           const fire = (): void => {
             operation.entry = Object.assign(run.record(call, text, location), { partOf: first })
             if (run.settings.locate !== undefined) operation.entry.footprint = footprint()
-            run.setInFlight(operation, true)
+            run.io.setInFlight(operation, true)
             proceed()
           }
           run.addStep(call, { id: `${id}.${++pauses}`, kind: 'send', connection, isContinuation: true, readsRealClock, footprint, fire })
@@ -103,16 +103,16 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       const send = async (): Promise<T> => {
         if (!call.hasCrashed || spec.isRelease) return spec.send({ operation, pause })
         if (countRefusal(run)) throw new InjectedFault('crash')
-        run.setInFlight(operation, false)
+        run.io.setInFlight(operation, false)
         if (connection !== undefined) run.setBusy(connection, false)
         return new Promise(() => {})
       }
       const onRealIo = (): void => {
-        if (isPending) run.setInFlight(operation, true)
+        if (isPending) run.io.setInFlight(operation, true)
       }
 
       if (connection !== undefined) run.setBusy(connection, true)
-      if (!isInProcess) run.setInFlight(operation, true)
+      if (!isInProcess) run.io.setInFlight(operation, true)
       const [settle, result] = await (isInProcess ? runInContext({ call, onRealIo }, send) : runOutside(send)).then(
         (value) => [() => resolve(value), spec.describe(value)] as const,
         (error: unknown) => {

@@ -75,7 +75,7 @@ function findObserver(silentAddons: Set<string>): RealIoObserver | undefined {
       else if (!isInfrastructure(timer.findCreator())) holdForTimer(context, timer)
     },
     onRequest: (request) => holdForRequest(context, request),
-    onCallback: () => run.wake(),
+    onCallback: () => run.io.wake(),
     onUnobservable: (what) => reportUnobservable(context, what),
     onUnknown: (what) => reportUnobservable(context, what),
   }
@@ -93,7 +93,7 @@ function countCallbacks(run: Run, added: number): number {
 function holdForImmediate(run: Run, immediate: RealTimer): void {
   const isDriven = run.settings.onUncontrolled !== undefined
   const isPolling = countCallbacks(run, 1) > (isDriven ? drivenLimits.callbacksPerStep : maxImmediatesPerStep)
-  run.holdWhile(() => immediate.isPending() && !(isPolling && (isDriven || run.hasPendingSteps())), 'setImmediate')
+  run.io.holdWhile(() => immediate.isPending() && !(isPolling && (isDriven || run.hasPendingSteps())), 'setImmediate')
 }
 
 function holdForTimer(context: CallContext, { repeats, delayMs, isPending }: RealTimer): void {
@@ -104,12 +104,12 @@ function holdForTimer(context: CallContext, { repeats, delayMs, isPending }: Rea
       ? delayMs <= maxAwaitedTimerMs
       : delayMs <= drivenLimits.awaitedTimerMs && countCallbacks(run, delayMs + 1) <= drivenLimits.callbacksPerStep
   if (repeats || !isShort) run.expectUnknownIo()
-  else run.holdWhile(isPending, 'a real timer')
+  else run.io.holdWhile(isPending, 'a real timer')
 }
 
 function holdForRequest(context: CallContext, { what, resource, isPending }: RealRequest): void {
   const isUncontrolled = (): boolean => isPending() && !controlledRequests.has(resource)
-  context.call.run.holdWhile(isUncontrolled, what)
+  context.call.run.io.holdWhile(isUncontrolled, what)
   // Other requests only compute, or belong to an adapter.
   if (what !== fileCall) return
   // Wait one microtask. An adapter that handles the request has claimed it by then, and the request cannot have ended yet.

@@ -1,6 +1,6 @@
 /**
  * The interfaces of a run, which is one execution of concurrent calls. Adapters get a `Run`, and its creator gets a `ManagedRun`.
- * run-loop.ts implements both.
+ * scheduled-run.ts implements both.
  */
 import type { ClockMotion, RaceClock } from './clock.ts'
 import type { RaceFaultKind, RaceFaults } from './faults.ts'
@@ -156,6 +156,8 @@ export interface Run extends RunState, RunScheduler, RunRecorder {}
 interface RunState {
   readonly settings: RunSettings
   readonly phase: RunPhase
+  readonly io: RunIo
+  readonly backgroundWork: BackgroundState
   /** Whether the search was aborted during this run. Another test may own the data now, so adapters refuse the run's requests. */
   readonly isFenced: boolean
   readonly calls: readonly RunCall[]
@@ -167,8 +169,6 @@ interface RunState {
   readonly trace: readonly StepChoice[]
   /** The lines of the schedule that a report shows. */
   readonly log: readonly RaceLogEntry[]
-  /** The operations at servers. Between steps, all of them are blocked. */
-  readonly inFlight: ReadonlySet<ServerOperation>
   /** The fault that the run has injected. */
   readonly fault: { readonly kind: RaceFaultKind; readonly call: RunCall } | undefined
   /** The errors with which servers have answered operations. */
@@ -177,8 +177,6 @@ interface RunState {
   readonly idRanges: ReadonlyMap<string, IdRange>
   /** The virtual time since the start of the calls. */
   readonly nowMs: number
-  /** The virtual time at which only background pollers were left, if the run has got that far. */
-  readonly pollingSinceMs: number | undefined
   /** Whether the calls started in one tick. */
   readonly startsTogether: boolean
   /** Whether a call has started within the tick of another step. */
@@ -187,12 +185,43 @@ interface RunState {
   readonly callClock: RaceClock
   /** The clock of the run's code, or `undefined` while that code reads the real time. */
   readonly clock: RaceClock | undefined
+  /** Whether the run has no step to take and no I/O to wait for, so that only an outside event, such as a real timer, lets it continue. */
+  readonly isIdle: boolean
+}
+
+/** The real I/O for which a run waits before its next step. */
+export interface RunIo {
+  /** The operations at servers. Between steps, all of them are blocked. */
+  readonly inFlight: ReadonlySet<ServerOperation>
+  /** Sets whether a server is executing an operation. While it is, the next step waits unless the operation is blocked. */
+  setInFlight(operation: ServerOperation, isInFlight: boolean): void
+  /**
+   * Delays the next step until a promise settles. Use it for work that cannot depend on another call, such as opening a connection.
+   * @param what a noun phrase for the timeout error
+   */
+  holdUntil<T>(promise: Promise<T>, what: string): Promise<T>
+  /** Delays the next step until `isPending` first returns false. It is polled, so it must have no effects. */
+  holdWhile(isPending: () => boolean, what: string): void
+  /** Delays every step before which `isPending` returns true, for I/O that starts and stops without notice. It is polled. */
+  holdWhenever(isPending: () => boolean, what: string): void
+  /** Makes the run look again at its operations and holds, if it is waiting for them. */
+  wake(): void
+}
+
+/** The progress of the work that belongs to no call. A job is a task that a queue gives to a background consumer. */
+export interface BackgroundState {
+  /** The virtual time at which only background pollers were left, if the run has got that far. */
+  readonly pollingSinceMs: number | undefined
   /** Whether a job has started and not finished. */
   readonly hasUnfinishedJob: boolean
   /** Whether a step of `addJob` has run. */
   readonly hasStartedJob: boolean
-  /** Whether the run has no step to take and no I/O to wait for, so that only an outside event, such as a real timer, lets it continue. */
-  readonly isIdle: boolean
+  /** Whether the run ended before a timeout of a call had fired, so that deferred work may not have run. */
+  readonly hasSkippedTimer: boolean
+  /** The number of background timers that fired before the calls had finished. */
+  readonly earlyPolls: number
+  /** Whether the background found work when it polled after the calls. */
+  readonly hasPollingWorker: boolean
 }
 
 /** The methods that affect which step runs next, and when. */
@@ -216,8 +245,6 @@ interface RunScheduler {
   addJob(title: string, hasFinished: () => boolean, start: () => void): void
   /** Returns the footprint of running a call's own code. */
   memoryOf(call: RunCall): Footprint
-  /** Sets whether a server is executing an operation. While it is, the next step waits unless the operation is blocked. */
-  setInFlight(operation: ServerOperation, isInFlight: boolean): void
   /** Sets whether an operation occupies a connection. No other operation is sent on a busy connection. */
   setBusy(connection: object, isBusy: boolean): void
   /** Makes the background the `runningCall` until the next step. */
@@ -233,19 +260,8 @@ interface RunScheduler {
    * @param text the operation, or the name of the call, to which the user's pattern applies
    */
   injectFault(call: RunCall, kind: RaceFaultKind, text: string): boolean
-  /**
-   * Delays the next step until a promise settles. Use it for work that cannot depend on another call, such as opening a connection.
-   * @param what a noun phrase for the timeout error
-   */
-  holdUntil<T>(promise: Promise<T>, what: string): Promise<T>
-  /** Delays the next step until `isPending` first returns false. It is polled, so it must have no effects. */
-  holdWhile(isPending: () => boolean, what: string): void
-  /** Delays every step before which `isPending` returns true, for I/O that starts and stops without notice. It is polled. */
-  holdWhenever(isPending: () => boolean, what: string): void
   /** Gives idle calls more time before they count as stuck, because they may wait for I/O whose end cannot be observed. */
   expectUnknownIo(): void
-  /** Makes the run look again at its operations and holds, if it is waiting for them. */
-  wake(): void
   /** Ends the run and discards its pending steps. May be called repeatedly, and before or during `execute`. */
   end(): void
 }
@@ -298,12 +314,6 @@ interface RunFindings {
   readonly overlappedCalls: ReadonlySet<string>
   /** The kinds of fault that the run could have injected. */
   readonly offeredFaults: ReadonlySet<RaceFaultKind>
-  /** Whether the run ended before a timeout of a call had fired, so that deferred work may not have run. */
-  readonly hasSkippedTimer: boolean
-  /** The number of background timers that fired before the calls had finished. */
-  readonly earlyPolls: number
-  /** Whether the background found work when it polled after the calls. */
-  readonly hasPollingWorker: boolean
   /** Sentences about the background work that the run left out. */
   readonly untested: ReadonlySet<string>
 }

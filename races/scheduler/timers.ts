@@ -60,7 +60,7 @@ class RaceTimer extends VirtualTimer {
     super(request)
     const { run } = call
     this.#call = call
-    this.#isBackground = request.repeats === true || (call === run.background && !run.hasUnfinishedJob)
+    this.#isBackground = request.repeats === true || (call === run.background && !run.backgroundWork.hasUnfinishedJob)
     this.#isOptional = this.#isBackground || request.isLingering === true
     this.#location = run.settings.locate?.()
     if (run.phase === 'setup') run.on('start', () => this.isPending && this.refresh())

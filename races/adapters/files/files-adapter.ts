@@ -135,7 +135,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
     if (call === undefined) return (rawContext()?.call.index !== -1 && effect !== 'commutes' && refuseIfFenced()) || sendLater()
     // A function that the user has marked is one operation.
     if (effect === 'commutes' || isModule || currentContext()?.onRealIo !== undefined || isLateTransfer(call, file))
-      return call.run.holdUntil(sendLater(), 'a file system call')
+      return call.run.io.holdUntil(sendLater(), 'a file system call')
     call.run.markLowLevelStep()
     const verb = isOpen && changed.length > 0 ? 'open for writing' : name.replace(/FileHandle|Buffers?|String/, '')
     return scheduleOperation(call, {

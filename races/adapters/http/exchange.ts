@@ -108,7 +108,7 @@ export class HttpExchange {
   /** Takes over the socket on which the request is about to be written, or learns that the request has failed without one. */
   attach(socket: Socket | undefined): void {
     this.awaitsSocket = false
-    this.context.call.run.wake()
+    this.context.call.run.io.wake()
     if (socket === undefined || this.#socket !== undefined || this.#isReleased) return
     // Any other socket without a handle is a mock of an unknown kind.
     if (isMockSocket(socket) ? !this.context.call.run.admitExtendedStep() : !internalsOf(socket)._handle) {
@@ -198,7 +198,7 @@ export class HttpExchange {
     const { run } = this.context.call
     const onClose = (): void => {
       this.#closed.add(end)
-      run.wake()
+      run.io.wake()
       if (end !== this.#socket) return
       if (this.#step !== undefined) run.removeStep(this.#step)
       if (this.#sent !== undefined && this.#heldReads !== undefined) this.#sent.entry.result ??= 'no response'
@@ -258,7 +258,7 @@ export class HttpExchange {
     const { call } = this.context
     const { run } = call
     const wasAnswered = this.#hasEnded || this.#response.startLine !== undefined
-    run.wake()
+    run.io.wake()
     if (bytes === null) this.#hasEnded = true
     else this.#response.scan(bytes)
     // An interim response passes at once, since the client may be waiting for it before it sends its body.

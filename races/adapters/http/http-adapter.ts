@@ -51,7 +51,7 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
     invocation?.forwarded.push(exchange)
     merger.noteRequest(call)
     exchanges.push(exchange)
-    call.run.wake()
+    call.run.io.wake()
     return exchange
   }
 
@@ -75,7 +75,7 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
     const waits = exchanges.map((exchange) => exchange.findWait())
     const isLocal = waits.includes('local') || isAnyStreamCompressing()
     // Node's parser reads a server's socket without any event, and a local transfer takes less time than the shortest timer.
-    if (isLocal) realTimers.setImmediate(() => run.wake())
+    if (isLocal) realTimers.setImmediate(() => run.io.wake())
     return isLocal || waits.includes('remote')
   }
 
@@ -86,7 +86,7 @@ export function httpAdapter({ patches }: AdapterEnvironment): AdapterSession {
       wrapMockFetch()
       divertSavedMockFetch(runPatches)
       servers.forgetClosedSockets()
-      run.holdWhenever(() => isTransferring(run), 'an HTTP request')
+      run.io.holdWhenever(() => isTransferring(run), 'an HTTP request')
     },
     endRun: async () => {
       for (const exchange of exchanges) exchange.cancel()

@@ -233,7 +233,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
       const reply = await runCommand(wire, { listCollections: 1, ...options, ...copyEnvelope(command) })
       this.#views.set(name, reply['ok'] === 0 || pick(reply, 'cursor', 'firstBatch', '0', 'type') === 'view')
     }
-    void run.holdUntil(runOutside(check), 'a request to MongoDB')
+    void run.io.holdUntil(runOutside(check), 'a request to MongoDB')
   }
 }
 

@@ -269,7 +269,7 @@ export class ScheduledRedisConnection {
           () => false,
           () => blocked.end(command, null),
         )
-      void call.run.holdUntil(
+      void call.run.io.holdUntil(
         blocked.add(command).then(() => blocked.retry()),
         'a blocking Redis command',
       )
@@ -288,7 +288,7 @@ export function addTimeout(
   const { run } = call
   const fire = (): void => {
     run.record(call, `${name.toUpperCase()} times out, at ${run.nowMs} ms`)
-    void run.holdUntil(end(), 'a blocking Redis command')
+    void run.io.holdUntil(end(), 'a blocking Redis command')
   }
   return run.addStep(call, { kind: 'timer', dueMs: run.nowMs + ms, isOptional, footprint: () => everything, fire })
 }

@@ -29,7 +29,7 @@ export class RedisConsumers {
   }
 
   beginRun(run: Run): void {
-    run.on('start', () => void run.holdUntil(this.#blocked.retry(), 'a blocking Redis command'))
+    run.on('start', () => void run.io.holdUntil(this.#blocked.retry(), 'a blocking Redis command'))
   }
 
   /**
@@ -116,7 +116,7 @@ export class RedisConsumers {
    */
   #enqueue(run: Run | undefined, perform: () => Promise<void>): void {
     this.#tail = runOutside(() => this.#tail.then(nextTurn).then(perform))
-    void run?.holdUntil(this.#tail, 'a command of a queue worker')
+    void run?.io.holdUntil(this.#tail, 'a command of a queue worker')
   }
 }
 

@@ -108,7 +108,7 @@ class IoredisPatch {
           const run = rawContext()?.call.run
           if (run === undefined) return original.apply(this, args)
           // The socket must not inherit the context of a call. A callback must.
-          const connected = run.holdUntil(
+          const connected = run.io.holdUntil(
             runOutside(() => original.call(this)),
             'a connection to Redis',
           )
@@ -127,7 +127,7 @@ class IoredisPatch {
           if (connection !== undefined) session.scheduler.noteClosure()
         }
         const send = async (): Promise<void> => close()
-        const isBlocked = [...(call?.run.inFlight ?? [])].some((operation) => operation.connection === connection)
+        const isBlocked = [...(call?.run.io.inFlight ?? [])].some((operation) => operation.connection === connection)
         if (call === undefined || connection === undefined || isBlocked || !session.scheduler.hasPendingOperations(connection))
           return close()
         // Without the scheduler, the earlier commands would already have been written.
@@ -166,7 +166,7 @@ class IoredisPatch {
     const run = (rawContext()?.call ?? currentCall())?.run
     this.#unscheduled.add(command)
     run?.addUnknownIo(what)
-    if (findTimeout(toRequest(command)) === null) void run?.holdUntil(command.promise, what)
+    if (findTimeout(toRequest(command)) === null) void run?.io.holdUntil(command.promise, what)
     return runOutside(send)
   }
 
@@ -218,5 +218,5 @@ function settle(client: IoredisClient, command: IoredisCommand, reply: unknown):
  * during a later step.
  */
 function holdUntilClosed(run: Run, client: IoredisClient): void {
-  run.holdWhile(() => client.status === 'ready', 'closing a connection to Redis')
+  run.io.holdWhile(() => client.status === 'ready', 'closing a connection to Redis')
 }

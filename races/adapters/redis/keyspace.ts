@@ -87,8 +87,8 @@ export class RunKeyspace {
 
   /** The virtual time by which keys age. The last rounds of a poller that does not use Redis must not expire the data of the calls. */
   get nowMs(): number {
-    const { phase, nowMs, pollingSinceMs = nowMs } = this.run
-    return phase === 'running' ? nowMs : Math.max(pollingSinceMs, this.#sweptMs)
+    const { phase, nowMs, backgroundWork } = this.run
+    return phase === 'running' ? nowMs : Math.max(backgroundWork.pollingSinceMs ?? nowMs, this.#sweptMs)
   }
 
   /** Returns the clock for a command. */

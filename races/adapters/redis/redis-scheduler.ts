@@ -91,7 +91,7 @@ export class RedisScheduler implements AdapterSession {
     if (keyspace?.run.phase === 'running' && run === undefined) keyspace.run.addUncontrolled('Redis commands from event listeners')
     const reply = runOutside(() => connection.send(request, keyspace, isSetup ? 'setup' : 'other'))
     if (run !== undefined) void this.#environment.cancellation.track(reply)
-    return isSetup ? run.holdUntil(reply, 'a Redis command from setup') : reply
+    return isSetup ? run.io.holdUntil(reply, 'a Redis command from setup') : reply
   }
 
   hasPendingOperations(connection: ScheduledRedisConnection): boolean {
@@ -101,7 +101,7 @@ export class RedisScheduler implements AdapterSession {
   /** Fails the blocking commands of connections that have ended. */
   noteClosure(): void {
     const retried = this.#blocked.retry()
-    void this.#keyspace?.run.holdUntil(retried, 'closing a connection to Redis')
+    void this.#keyspace?.run.io.holdUntil(retried, 'closing a connection to Redis')
   }
 
   async beginRun(run: Run): Promise<void> {

@@ -94,7 +94,7 @@ export class SqlScheduler implements AdapterSession {
   hold(what: string): () => void {
     const run = this.#run ?? rawContext()?.call.run
     let release = (): void => {}
-    if (run?.phase === 'setup' || run?.phase === 'running') void run.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
+    if (run?.phase === 'setup' || run?.phase === 'running') void run.io.holdUntil(new Promise<void>((resolve) => (release = resolve)), what)
     return release
   }
 
@@ -105,7 +105,7 @@ export class SqlScheduler implements AdapterSession {
     if (run === undefined) return release
     const ended = this.cancellation.track(new Promise<void>((resolve) => (release = resolve)))
     // A statement that `setup` does not await must end before the calls start.
-    if (run.phase === 'setup') void run.holdUntil(ended, sql)
+    if (run.phase === 'setup') void run.io.holdUntil(ended, sql)
     return release
   }
 
@@ -151,7 +151,7 @@ export class SqlScheduler implements AdapterSession {
     const enqueue = <R>(body: () => Promise<R>): Promise<R> => {
       const result = runOutside(() => connection.tail.then(body))
       connection.tail = result.catch(() => {})
-      return run.holdUntil(result, request.sql ?? request.text())
+      return run.io.holdUntil(result, request.sql ?? request.text())
     }
     if (sql?.verbs.includes('listen')) this.addListener(client)
     this.#noteIsolation(request.sql ?? '', /isolation/i)

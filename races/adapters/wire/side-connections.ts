@@ -105,7 +105,7 @@ export class SideConnections {
     if (readsTables && isSerializable) return true
     // MySQL takes a snapshot only to read a table.
     if (!(isRepeatable || isSerializable) || (this.#dialect === 'mysql' && !readsTables)) return false
-    const isInStep = [...(this.#run?.inFlight ?? [])].some(({ connection }) => connection === lender)
+    const isInStep = [...(this.#run?.io.inFlight ?? [])].some(({ connection }) => connection === lender)
     return !lender.hasSnapshot && !(isInStep && lender.nextTakesSnapshot)
   }
 }

@@ -45,7 +45,7 @@ class SocketLayer implements AdapterSession, TapHost {
   readonly #protocols: readonly WireProtocol[]
   readonly #taps: Map<Socket, TappedSocket> = new Map()
   readonly #ignored: WeakSet<Socket> = new WeakSet()
-  readonly #openings: Openings = new Openings(() => this.run?.wake())
+  readonly #openings: Openings = new Openings(() => this.run?.io.wake())
   readonly #write: Socket['write'] = Socket.prototype.write
 
   constructor({ patches, cancellation }: AdapterEnvironment, protocols: readonly WireProtocol[]) {
@@ -89,8 +89,8 @@ class SocketLayer implements AdapterSession, TapHost {
 
   async beginRun(run: Run): Promise<void> {
     this.run = run
-    run.holdWhenever(() => this.#openings.isBusy, 'a new connection')
-    run.holdWhenever(() => [...this.#taps.values()].some(({ isBusy }) => isBusy), 'a request to a database')
+    run.io.holdWhenever(() => this.#openings.isBusy, 'a new connection')
+    run.io.holdWhenever(() => [...this.#taps.values()].some(({ isBusy }) => isBusy), 'a request to a database')
   }
 
   async endRun(run: Run): Promise<void> {

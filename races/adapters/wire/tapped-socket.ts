@@ -148,7 +148,7 @@ export class TappedSocket implements Wire {
     this.#holds.add(token)
     return () => {
       this.#holds.delete(token)
-      this.#host.run?.wake()
+      this.#host.run?.io.wake()
     }
   }
 
@@ -324,7 +324,7 @@ export class TappedSocket implements Wire {
 
   #failDueReplies(): void {
     for (const { reject } of this.#dueReplies.splice(0)) reject(createClosedError())
-    this.#host.run?.wake()
+    this.#host.run?.io.wake()
   }
 }
 

@@ -14,7 +14,7 @@ export class WaitingCalls {
   beginRun(run: Run): void {
     this.#attempts.clear()
     // This is polled after every step.
-    run.holdWhenever(() => {
+    run.io.holdWhenever(() => {
       this.#attempts.delete(run.runningCall.index)
       this.#attempts.set(run.runningCall.index, run.runningCall)
       return false
@@ -30,7 +30,7 @@ export class WaitingCalls {
   /** Returns the call other than `current` that has had nothing to do for the longest time. */
   findLongest(current: RunCall): RunCall | undefined {
     const { run } = current
-    const busy = [current.index, ...[...run.inFlight, ...this.#queued].map(({ call }) => call?.index)]
+    const busy = [current.index, ...[...run.io.inFlight, ...this.#queued].map(({ call }) => call?.index)]
     return [...this.#attempts.values()].find(
       ({ index, outcome, hasCrashed }) =>
         index >= 0 &&

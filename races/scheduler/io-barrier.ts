@@ -1,0 +1,95 @@
+/** Waits between the steps of a run until real I/O has had its effects, so that the same choices produce the same execution. */
+import { elapsedMs, nextTurn, startTimer } from '../../runtime/real-time.ts'
+import type { RunIo, ServerOperation } from './run.ts'
+
+/** The real time for which the run waits for a server, a connection or other real I/O. */
+export const ioTimeoutMs = 30_000
+/** The delays between lock queries. They affect only speed: an operation counts as blocked only if its server says so. */
+const pollMs = { first: 1, max: 50 }
+
+export class IoBarrier implements RunIo {
+  readonly inFlight: Set<ServerOperation> = new Set()
+  readonly #holds: Map<{ readonly isPending: () => boolean; readonly isRealIo?: boolean }, string> = new Map()
+  readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
+  #wake: () => void = () => {}
+
+  /** Whether anything delays the next step. */
+  get isHeld(): boolean {
+    return [...this.#holds.keys(), ...this.#standingHolds.keys()].some(({ isPending }) => isPending())
+  }
+
+  get awaitsRealIo(): boolean {
+    return [...this.#holds.keys()].some(({ isRealIo, isPending }) => isRealIo && isPending())
+  }
+
+  setInFlight(operation: ServerOperation, isInFlight: boolean): void {
+    if (isInFlight) this.inFlight.add(operation)
+    else this.inFlight.delete(operation)
+  }
+
+  holdUntil<T>(promise: Promise<T>, what: string): Promise<T> {
+    let isPending = true
+    this.#holds.set({ isPending: () => isPending }, what)
+    const release = (): void => {
+      isPending = false
+      this.wake()
+    }
+    promise.then(release, release)
+    return promise
+  }
+
+  holdWhile(isPending: () => boolean, what: string): void {
+    this.#holds.set({ isPending, isRealIo: true }, what)
+  }
+
+  holdWhenever(isPending: () => boolean, what: string): void {
+    this.#standingHolds.set({ isPending }, what)
+  }
+
+  wake(): void {
+    this.#wake()
+  }
+
+  /** Waits until JavaScript is idle, nothing holds the run, and every operation at a server has finished or is blocked. */
+  async settle(run: { readonly isOver: boolean }): Promise<void> {
+    // The step's own code runs in the first turn, where a debugger may pause it.
+    let began: number | undefined
+    for (let delayMs = pollMs.first; began === undefined || elapsedMs() - began < ioTimeoutMs; ) {
+      await nextTurn()
+      began ??= elapsedMs()
+      for (const [hold, what] of this.#standingHolds) this.#holds.set(hold, what)
+      if (run.isOver) return
+      for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)
+      const operations = [...this.inFlight]
+      if (this.#holds.size === 0 && operations.length === 0) return
+      // Operations that were blocked before the last step are probably still blocked, so there is no point in waiting for them.
+      const areKnownBlocked = delayMs === pollMs.first && this.#holds.size === 0 && operations.every(({ entry }) => entry.isBlocked)
+      if (!areKnownBlocked && (await this.sleep(delayMs)) === 'woken') continue
+      delayMs = Math.min(2 * delayMs, pollMs.max)
+      if (this.#holds.size > 0 || !(await areAllBlocked(operations))) continue
+      await nextTurn()
+      if (this.#holds.size > 0 || this.inFlight.size !== operations.length || !operations.every((one) => this.inFlight.has(one))) continue
+      for (const { entry } of operations) entry.isBlocked = true
+      return
+    }
+    const waiting = [...this.#holds.values(), ...[...this.inFlight].map(({ entry }) => entry.text)]
+    throw new Error(`no response within ${ioTimeoutMs / 1000} s to: ${waiting.join('; ')}`)
+  }
+
+  /** Waits in real time, or until `wake` is called. */
+  sleep(ms: number = pollMs.max): Promise<'woken' | 'timeout'> {
+    return new Promise((resolve) => {
+      const cancel = startTimer(ms, () => resolve('timeout'))
+      this.#wake = () => {
+        cancel()
+        resolve('woken')
+      }
+    })
+  }
+}
+
+async function areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
+  for (const monitor of new Set(operations.map(({ locks }) => locks)))
+    if (!(await monitor?.areAllBlocked(operations.filter(({ locks }) => locks === monitor)))) return false
+  return true
+}
