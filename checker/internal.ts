@@ -3,7 +3,8 @@
  * `index.ts`. Users cannot import it, so it may change between releases.
  */
 
-export { exploreWithDefaults, prepareExpansionOrders, prepareWalkOrders, programForCheck, runWalkBatches } from './check.ts'
+export { programForCheck } from './attempts.ts'
+export { exploreWithDefaults } from './check.ts'
 export { assumptionsProperty, describeBuiltInChecks, isPlaceholder, nothingChecked } from './coverage.ts'
 export type { ActionInstance } from './engine/action-table.ts'
 export { Machine } from './engine/machine.ts'
@@ -93,5 +94,6 @@ export { limits, memoryLimit } from './strategies/limits.ts'
 export type { ParallelWalks, WalkBatch } from './strategies/walk-results.ts'
 export { TableRun, type TableSearch, tableOptionNames } from './table.ts'
 export { requireTables } from './table-plan.ts'
+export { prepareExpansionOrders, prepareWalkOrders, runWalkBatches } from './thread-tasks.ts'
 export { type GraphSummary, type TraversedState, traverseGraph } from './traverse-graph.ts'
 export { isArrayIndex } from './values/classes.ts'

@@ -1,7 +1,7 @@
 /** Tests of lazy values, the order of values, strict type errors and the warning for EXCEPT. */
 import { describe, expect, it } from 'vitest'
-import { runWalkBatches } from '../checker/check.ts'
 import { check, type Model } from '../checker/index.ts'
+import { runWalkBatches } from '../checker/thread-tasks.ts'
 import { finish } from '../core/generators.ts'
 import { writeTrace } from '../traces/document/format.ts'
 import { readTrace } from '../traces/document/read-trace.ts'

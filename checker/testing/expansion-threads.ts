@@ -1,9 +1,10 @@
 /** Stand-ins for the threads that expand states. */
-import { prepareExpansionOrders } from '../check.ts'
+
 import type { Model } from '../language/model.ts'
 import type { ExpansionReceipt, ThreadStarter } from '../search/thread-protocol.ts'
 import { type EngineSettings, withSettings } from '../settings.ts'
 import type { CheckOptions } from '../strategies/check-options.ts'
+import { prepareExpansionOrders } from '../thread-tasks.ts'
 
 export interface ThreadOptions {
   readonly workers?: number

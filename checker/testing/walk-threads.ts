@@ -1,10 +1,10 @@
 /** Stand-ins for the thread that takes the walks of the default search. */
 import { finish } from '../../core/generators.ts'
-import { prepareWalkOrders } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import type { EngineSettings } from '../settings.ts'
 import type { CheckOptions } from '../strategies/check-options.ts'
 import type { WalkOrder, WalkThread } from '../strategies/companion.ts'
+import { prepareWalkOrders } from '../thread-tasks.ts'
 
 /** Lets walks join even a tiny search, and moves them to a thread at once. */
 export const eagerWalks: Partial<EngineSettings> = { companionFrom: { states: 2, work: 0 }, walkThreadFrom: 0 }

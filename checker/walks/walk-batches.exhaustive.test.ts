@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { finish } from '../../core/generators.ts'
 import { effort } from '../../core/testing/effort.ts'
-import { check, runWalkBatches } from '../check.ts'
+import { check } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import { planSearch } from '../plan.ts'
@@ -14,6 +14,7 @@ import { withSettings } from '../settings.ts'
 import type { CheckOptions } from '../strategies/check-options.ts'
 import type { WalkBatch } from '../strategies/walk-results.ts'
 import { randomModel } from '../testing/random-model.ts'
+import { runWalkBatches } from '../thread-tasks.ts'
 
 const walksPerBatch = 4
 

@@ -1,0 +1,217 @@
+/** Assembles one planned search, runs its strategy and builds its result. */
+import { UserError } from '../core/errors.ts'
+import { iterateHaltable, recoverLimit } from '../core/halt.ts'
+import type { PreparedSearch } from './bound-probes.ts'
+import { buildResult, overallVerdict } from './build-result.ts'
+import { concludeSearch, type ResultBeforeWarnings } from './conclude.ts'
+import { findCoverageWarnings } from './coverage.ts'
+import { Machine, type MachineOptions } from './engine/machine.ts'
+import { Space } from './engine/space.ts'
+import { StatePropertyChecker } from './engine/state-properties.ts'
+import { type Program, requireInitial } from './language/program.ts'
+import { isLiveness, requirePredicateResult } from './language/properties.ts'
+import type { Strategy } from './language/trace.ts'
+import { claimsOf, decideLiveness } from './liveness/decide.ts'
+import { findLassosAtLimit } from './liveness/partial.ts'
+import { downgradeReason, planSearch, type SearchPlan, type WalkSettings } from './plan.ts'
+import { joinLinkedFields } from './reduction/symmetry/joined-shape.ts'
+import { SymmetryReduction } from './reduction/symmetry/reduction.ts'
+import { refinementsOf } from './refinement.ts'
+import { budgetLimit, findLassosInSample, judgeSample } from './sample.ts'
+import { CacheLimiter } from './search/cache-limiter.ts'
+import { summarizeCheck } from './search/caveats.ts'
+import { Findings } from './search/findings.ts'
+import { NetworkWatch } from './search/network-watch.ts'
+import type { CheckResult, Limit, Progress } from './search/result.ts'
+import { type Exploration, enumerateInitialStates, progressOf, type Search, type SearchRun } from './search/search.ts'
+import { verifyObsoleteInSpace, verifyObsoleteInTrace } from './search/verify-obsolete.ts'
+import { settingsOf } from './settings.ts'
+import { assertIndexed } from './store/visited-set.ts'
+import { bfs } from './strategies/bfs.ts'
+import type { CheckOptions } from './strategies/check-options.ts'
+import { dfs } from './strategies/dfs.ts'
+import { delayHalts, limits } from './strategies/limits.ts'
+import { StoragePolicy } from './strategies/storage-policy.ts'
+import type { ParallelWalks } from './strategies/walk-results.ts'
+import { pct } from './walks/pct.ts'
+import { simulate } from './walks/simulate.ts'
+import { SwarmCompanion } from './walks/swarm/companion.ts'
+import { swarm } from './walks/swarm/swarm.ts'
+import { mergeBatches } from './walks/walk-batches.ts'
+import { uniformScheduler, type WalkExploration, walk } from './walks/walks.ts'
+
+export function prepareSearch(instance: Program, options: CheckOptions): PreparedSearch {
+  const plan = planSearch(instance, options)
+  const search = createSearch(instance, plan, options)
+  return { search, run: runSearch(instance, plan, search, options) }
+}
+
+export function* runSearch(
+  instance: Program,
+  plan: SearchPlan,
+  search: Search,
+  options: CheckOptions,
+): Generator<Progress, CheckResult, void> {
+  const { strategy } = plan
+  const seed = plan.walks?.seed ?? null
+  // Traces are built without polling, so that a limit does not discard a violation.
+  const { limits } = search
+  // Reject an oversized temporal formula before the search starts.
+  claimsOf(search)
+  const limit = yield* iterateHaltable(limits, findInitialStates(instance, search))
+  // A search with missing initial states must not be resumed, so it saves no checkpoints.
+  const { journal: _, ...withoutJournal } = search
+  const networks = new NetworkWatch(search, plan.reduce, search.journal?.saved?.checkpoint)
+  const run = networks.watch(limit === null ? search : withoutJournal, (watched) => runStrategy(plan, watched, options))
+  const explored = yield* iterateHaltable(search.journal === undefined ? limits : delayHalts(limits), run)
+  const isExhausted = seed === null && !search.findings.enough && explored.lassos.length === 0
+  const stopped = {
+    ...explored,
+    limit: explored.limit ?? limit ?? (isExhausted ? yield* iterateHaltable(limits, verifyObsoleteInSpace(search, explored)) : null),
+  }
+  const isCutShort = stopped.limit !== null && seed === null && !search.findings.enough
+  const exploration = isCutShort ? yield* addLassos(search, strategy, stopped) : stopped
+  requireInitial(instance, (exploration.visited ?? search.space.table.size) > 0 || exploration.limit !== null, 'boundary')
+  const complete = isExhausted && exploration.limit === null
+  const needsLiveness = complete && search.reduction === undefined && [...instance.properties.values()].some(isLiveness)
+  if (needsLiveness) assertIndexed(search.space.table)
+  const liveness = needsLiveness ? yield* iterateHaltable(limits, decideLiveness(search, exploration)) : null
+  const concluded = yield* applySearchHooks(search, buildResult(instance, { strategy, seed }, search, exploration, liveness))
+  const result = plan.sampleWork === null ? concluded : judgeSample(concluded, search, liveness)
+  for (const { trace } of result.violations) verifyObsoleteInTrace(search, trace)
+  const walkWarnings = options.walked?.threads.flat().flatMap((batch) => batch.warnings) ?? []
+  const modelWarnings = new Set([...instance.warnings(), ...walkWarnings])
+  const warnings = [
+    ...modelWarnings,
+    ...findCoverageWarnings(result, instance.tlc !== null),
+    ...(complete ? networks.unhandled.listWarnings() : []),
+    ...(search.reduction?.warnings ?? []),
+    ...(result.limit === 'memory' && limits.wasHeapFull() ? [fullHeapWarning] : []),
+  ]
+  const reduction = networks.describeReduction(downgradeReason(plan, 'reduce'), result)
+  return summarizeCheck({ ...result, unreduced: downgradeReason(plan, 'symmetry'), ...reduction, warnings, untested: [] })
+}
+
+/** Adds the lassos in the part of the state graph that an unfinished search has explored. */
+function* addLassos(search: Search, strategy: Strategy, stopped: Exploration): SearchRun {
+  if (stopped.limit === budgetLimit) return yield* findLassosInSample(search, stopped)
+  return { ...stopped, lassos: yield* findLassosAtLimit(search, strategy, stopped) }
+}
+
+const fullHeapWarning =
+  'The JavaScript heap is full, which a higher memory limit does not change. Enlarge it, as with NODE_OPTIONS=--max-old-space-size=8192.'
+
+/** Enumerates and validates the initial states. Returns the limit that prevented this, if any. */
+export function* findInitialStates(instance: Program, search: Search): Generator<Progress, Limit | null, void> {
+  const { initial } = search
+  const limit = yield* enumerateInitialStates(instance, initial, search.limits, () =>
+    progressOf(search, { generated: 0, frontier: initial.length, depth: 0 }),
+  )
+  try {
+    checkInitialRefinement(search)
+    // If a limit truncated the initial states, the permutations of those found may be among the missing ones.
+    if (limit === null) search.reduction?.checkInitial(initial)
+    return limit
+  } catch (error) {
+    return recoverLimit(error)
+  }
+}
+
+function* applySearchHooks(search: Search, result: ResultBeforeWarnings): Generator<Progress, ResultBeforeWarnings, void> {
+  const { model, constants } = search.space.machine.program
+  const hooks = model.spec.searchHooks?.(constants)
+  if (hooks === undefined) return result
+  const concluded = yield* iterateHaltable(search.limits, concludeSearch(hooks, search, result))
+  return { ...concluded, verdict: overallVerdict(Object.values(concluded.properties), concluded.limit) }
+}
+
+/** @throws UserError `bad-model` if an initial state does not map to an initial state of a refined model */
+function checkInitialRefinement({ space: { machine }, initial }: Search): void {
+  for (const { property, begins } of refinementsOf(machine.program)) {
+    const predicate = machine.predicate(`property ${property}`, () => requirePredicateResult(begins(machine.view), 'step'))
+    const vector = new Int32Array(machine.slots)
+    for (const state of initial) {
+      vector.set(state)
+      const result = predicate.ask(vector)
+      if (result !== true) throw new UserError('bad-model', `property ${property} of model ${machine.program.model.name}: ${result}`)
+    }
+  }
+}
+
+/**
+ * Assembles the engine and the other components of a planned search.
+ * @param layout that of the search that this one continues, if any. Both must store their states in the same way.
+ */
+export function createSearch(
+  instance: Program,
+  plan: SearchPlan,
+  options: CheckOptions,
+  layout?: Pick<MachineOptions, 'ignoresSymmetry' | 'splitsRecords'>,
+): Search {
+  const hooks = instance.model.spec.searchHooks?.(instance.constants)
+  hooks?.requireSupported({ strategy: plan.strategy, hasCheckpoints: options.journal !== undefined })
+  const memoize = options.memoize ?? true
+  const machine = new Machine(instance, {
+    checkPurity: options.checkPurity ?? true,
+    memoize,
+    settings: settingsOf(options),
+    splitsArrays: true,
+    ignoresSymmetry: plan.reduction.kind === 'none',
+    ...layout,
+    skipsIdleSteps: plan.reduce === 'applied',
+    adaptShape: plan.reduction.kind === 'symmetry' ? (shape) => joinLinkedFields(instance, shape) : undefined,
+  })
+  const bounds = limits(options)
+  const checker = new StatePropertyChecker(machine)
+  const { done } = instance
+  const initial = machine.initialStates(bounds.reserve)
+  const space = new Space(machine, bounds.reserve)
+  const view = plan.reduction.kind === 'none' ? null : (plan.reduction.view ?? null)
+  const reduction = plan.reduction.kind === 'symmetry' ? SymmetryReduction.create(space, bounds.reserve) : null
+  StoragePolicy.initialize(space, reduction, view, bounds.reserve)
+  return {
+    initial,
+    space,
+    ...(view !== null && { alikeBy: view.name }),
+    ...(reduction !== null && { reduction }),
+    checker,
+    findings: new Findings(bounds.maxViolations, (property) => checker.retire(property), {
+      space,
+      witness: options.witness ?? null,
+    }),
+    limits: bounds,
+    caches: new CacheLimiter(space, checker, bounds),
+    workers: plan.workers,
+    ...(options.startThread !== undefined &&
+      plan.reduction.kind === 'none' &&
+      instance.tlc === null && { startThread: options.startThread }),
+    canSpill: plan.storage === 'spillable',
+    done: done && machine.predicate('done', () => done(machine.view) === true),
+    ...(options.journal !== undefined && { journal: options.journal }),
+  }
+}
+
+function runStrategy(
+  { strategy, walks, companion, sampleWork }: SearchPlan,
+  search: Search,
+  { walked, walkThread }: CheckOptions,
+): SearchRun {
+  if (walks !== null) return runWalks(search, strategy, walks, walked)
+  if (strategy === 'dfs') return dfs(search)
+  return bfs(search, companion && new SwarmCompanion(search, { ...companion, maxWork: sampleWork ?? undefined }, walkThread))
+}
+
+/** Runs the walks numbered from `first` up to `count`. Those that other threads have completed are merged from `walked`. */
+export function runWalks(
+  search: Search,
+  strategy: Strategy,
+  { seed, count, maxDepth, bugDepth }: WalkSettings,
+  walked: Pick<ParallelWalks, 'threads'> = { threads: [] },
+  first = 0,
+): Generator<Progress, WalkExploration, void> {
+  const workers = walked.threads.filter((shares) => shares.length > 0).length || 1
+  const options = { seed, first, walks: count, maxDepth, strategy, shares: mergeBatches(search, walked), workers }
+  if (strategy === 'simulate') return simulate(search, options)
+  if (strategy === 'swarm') return swarm(search, options)
+  return walk(search, options, strategy === 'pct' ? (random, reached) => pct({ bugDepth, maxDepth }, random, reached) : uniformScheduler)
+}
