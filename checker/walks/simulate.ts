@@ -6,29 +6,27 @@
  */
 
 import { isUserError } from '../../core/errors.ts'
-import { recoverLimit } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { Space } from '../engine/space.ts'
 import type { StepFailure } from '../engine/step-checks.ts'
 import { deadlockProperty, deadlockText } from '../language/program.ts'
 import { isLiveness } from '../language/properties.ts'
-import type { Trace } from '../language/trace.ts'
 import { findSampledLassos } from '../liveness/sampled.ts'
 import { attachWalkTrace } from '../search/error-trace.ts'
 import type { SearchFinding } from '../search/findings.ts'
-import type { Limit, Progress } from '../search/result.ts'
-import { ProgressTimer, progressOf, type Search } from '../search/search.ts'
+import type { Progress } from '../search/result.ts'
+import type { Search } from '../search/search.ts'
 import type { SearchProvenance } from '../search/traces.ts'
 import type { WalkCounts } from '../strategies/walk-results.ts'
 import { MachineMeter, releaseModelValues } from './scratch.ts'
+import { isPowerOfTwo, seedBatch, type WalkExploration, WalkLoop, type WalkSearchOptions } from './walk-loop.ts'
 import { PathWalker, type SimulatedPath, type SimulatedStep, type StepFilter } from './walker.ts'
-import { isPowerOfTwo, seedBatch, type WalkExploration, type WalkSearchOptions } from './walks.ts'
 
 export function* simulate(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
   const simulator = new Simulator(search, options)
   const { walksPerBatch } = search.space.machine.settings
   let random: Random = seeded(0)
-  yield* simulator.run((number) => {
+  yield* simulator.loop.run((number) => {
     if (number % walksPerBatch === 0) random = seedBatch(options.seed, number / walksPerBatch)
     return simulator.sample((walker) => ({
       path: walker.startPath(random),
@@ -56,92 +54,44 @@ interface Counters {
   readonly space: Pick<Space, 'prunedCount' | 'enabled' | 'taken' | 'effective'>
 }
 
-/** Runs numbered walks within the limits of a search, checks their states and steps, and records their findings. */
+/** Takes walks on scratch machines, checks their states and steps, and records their findings. */
 export class Simulator {
-  /** The statistics of the walks so far. `walks` is also the number of the next walk. */
-  readonly counts: WalkCounts
-  readonly lassos: Trace[] = []
-  /** See `Exploration.growing`. */
-  readonly growing: Set<string> = new Set()
-  limit: Limit | null = null
+  readonly loop: WalkLoop
   /** Whether `sample` keeps its states and looks for lassos among them. */
   samplesLassos: boolean
   readonly #search: Search
   readonly #options: WalkSearchOptions
   readonly #provenance: SearchProvenance
   readonly #hasLiveness: boolean
-  readonly #timer: ProgressTimer
   #walker: PathWalker | null = null
   /** The IDs of the initial states in the walker's sample. */
   #sampledInitial: Set<number> = new Set()
   #meter: MachineMeter
 
   constructor(search: Search, options: WalkSearchOptions) {
+    this.loop = new WalkLoop(search, options, { countStates: () => this.loop.counts.generated })
     this.#search = search
     this.#options = options
-    this.#timer = new ProgressTimer(search.limits.clock)
     this.#provenance = { strategy: options.strategy, seed: options.seed }
     this.#hasLiveness = [...search.space.machine.program.properties.values()].some(isLiveness)
     this.samplesLassos = this.#hasLiveness
     this.#meter = new MachineMeter(search)
-    this.counts = { walks: options.first ?? 0, generated: 0, depth: 0, terminal: 0 }
-  }
-
-  get hasEnough(): boolean {
-    const { findings, limits } = this.#search
-    return findings.isWitnessed || findings.violations.length + this.lassos.length >= limits.maxViolations
-  }
-
-  /** Counts walks that ran elsewhere. */
-  add({ walks, generated, terminal, depth, growing = [] }: WalkCounts & Pick<WalkExploration, 'growing'>): void {
-    const { counts } = this
-    for (const name of growing) this.growing.add(name)
-    counts.walks += walks
-    counts.generated += generated
-    counts.terminal += terminal
-    counts.depth = Math.max(counts.depth, depth)
-  }
-
-  /**
-   * Runs walks until they have found enough, or a limit is reached.
-   * @param takeWalk takes the walk with this number, and counts all but the walk itself
-   * @param shouldContinue is asked before each walk. If it returns false, a later call can resume the walks.
-   */
-  *run(
-    takeWalk: (number: number) => Generator<Progress, void, void>,
-    shouldContinue: () => boolean = () => true,
-  ): Generator<Progress, void, void> {
-    const { counts } = this
-    try {
-      for (const share of this.#options.shares) {
-        this.add(share)
-        this.limit ??= share.limit
-        if (this.hasEnough) break
-      }
-      while (this.limit === null && this.#search.initial.length > 0 && !this.hasEnough && shouldContinue()) {
-        if (counts.walks >= this.#options.walks) this.limit = 'walks'
-        else if (this.#isPauseDue(counts)) yield* this.#pause()
-        if (this.limit === null) yield* takeWalk(counts.walks)
-        if (this.limit === null) counts.walks++
-      }
-    } catch (error) {
-      this.limit = recoverLimit(error)
-    }
   }
 
   /** Takes a walk on the current scratch machine, and counts its states and steps. */
   *sample(createController: (walker: PathWalker) => WalkController): Generator<Progress, void, void> {
-    const { counts, samplesLassos } = this
+    const { samplesLassos } = this
+    const { counts } = this.loop
     const { lassoSampleStates } = this.#search.space.machine.settings
     this.#walker ??= new PathWalker(this.#search)
     const walker = this.#walker
     const controller = createController(walker)
     yield* this.#follow(walker, controller, { counts, space: this.#search.space }, samplesLassos)
-    if (this.limit !== null) return
+    if (this.loop.limit !== null) return
     controller.finish?.()
     const sampled = walker.search.space.table.size
     const isFull = samplesLassos ? sampled >= lassoSampleStates : this.#meter.isFull(walker.machine, counts.generated)
-    if (samplesLassos && !this.hasEnough) {
+    if (samplesLassos && !this.loop.hasEnough) {
       // The early searches find a common violation before the first sample is full.
       const isEarly = isPowerOfTwo(counts.walks + 1) && counts.generated < lassoSampleStates
       if (isFull || isEarly || counts.walks + 1 === this.#options.walks) yield* this.#findLassos(walker)
@@ -158,42 +108,13 @@ export class Simulator {
     const walker = new PathWalker(this.#search)
     const discarded = { counts: { walks: 0, generated: 0, depth: 0, terminal: 0 }, space: walker.search.space }
     yield* this.#follow(walker, createController(walker), discarded, this.#hasLiveness)
-    if (this.#hasLiveness && this.limit === null && !this.hasEnough) yield* this.#findLassos(walker)
+    if (this.#hasLiveness && this.loop.limit === null && !this.loop.hasEnough) yield* this.#findLassos(walker)
     this.#sampledInitial = sampledInitial
   }
 
   close(): WalkExploration {
-    const { first = 0, workers } = this.#options
-    const { walks, generated, depth, terminal } = this.counts
     this.#discardWalker()
-    return {
-      limit: this.limit,
-      generated,
-      visited: generated,
-      depth,
-      levels: [],
-      terminal,
-      ends: new Set(),
-      walks: walks - first,
-      workers,
-      reached: { chains: 1, steps: 1, passesMessages: false, hasFallen: false },
-      guarantee: null,
-      parents: null,
-      parentBytes: 0,
-      lassos: this.lassos,
-      growing: [...this.growing],
-    }
-  }
-
-  #isPauseDue({ generated }: WalkCounts): boolean {
-    if (generated > this.#search.limits.maxStates) this.limit = 'states'
-    return this.#timer.due()
-  }
-
-  *#pause(): Generator<Progress, void, void> {
-    const { generated, walks, depth } = this.counts
-    yield { ...progressOf(this.#search, { generated, frontier: this.#options.walks - walks, depth }), distinct: generated }
-    this.limit = this.#search.limits.exceeded() ?? this.limit
+    return { ...this.loop.summarize(), visited: this.loop.counts.generated }
   }
 
   *#follow(walker: PathWalker, controller: WalkController, counters: Counters, keepsStates: boolean): Generator<Progress, void, void> {
@@ -223,8 +144,8 @@ export class Simulator {
       counts.generated++
       counts.depth = Math.max(counts.depth, path.steps.length + 1)
       if (this.#arrive(walker, path, state, failures, keepsStates) || path.steps.length >= controller.maxDepth) return
-      if (this.#isPauseDue(counts)) yield* this.#pause()
-      if (this.limit !== null) return
+      if (this.loop.isPauseDue(counts.generated)) yield* this.loop.pause()
+      if (this.loop.limit !== null) return
       const before = state
       const { prunedCount } = totals
       const step = controller.findStep(before, (candidate) => {
@@ -299,10 +220,10 @@ export class Simulator {
   }
 
   *#findLassos(walker: PathWalker): Generator<Progress, void, void> {
-    const sample = { initial: this.#sampledInitial, depth: this.counts.depth, how: this.#provenance }
+    const sample = { initial: this.#sampledInitial, depth: this.loop.counts.depth, how: this.#provenance }
     const { limit, lassos } = yield* findSampledLassos(walker.search, sample)
-    this.lassos.push(...lassos.filter((lasso) => this.lassos.every(({ property }) => property !== lasso.property)))
-    this.limit ??= limit
+    this.loop.lassos.push(...lassos.filter((lasso) => this.loop.lassos.every(({ property }) => property !== lasso.property)))
+    this.loop.limit ??= limit
   }
 
   #discardWalker(): void {

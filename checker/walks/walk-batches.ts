@@ -10,7 +10,7 @@ import type { Progress } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type SearchProvenance, traceOf } from '../search/traces.ts'
 import type { ParallelWalks, WalkBatch } from '../strategies/walk-results.ts'
-import type { WalkExploration } from './walks.ts'
+import type { WalkExploration } from './walk-loop.ts'
 
 /** Distributes batch numbers among threads. */
 export interface BatchQueue {

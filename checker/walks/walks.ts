@@ -6,17 +6,18 @@
 import { cacheUsage } from '../../core/cache-usage.ts'
 import { isUserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
-import { recoverLimit } from '../../core/halt.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { outside, type Space } from '../engine/space.ts'
 import { isLiveness } from '../language/properties.ts'
-import type { Strategy, Trace } from '../language/trace.ts'
 import { findSampledLassos } from '../liveness/sampled.ts'
 import { attachWalkTrace } from '../search/error-trace.ts'
-import type { Guarantee, Limit, Progress } from '../search/result.ts'
-import { checkDeadlock, type Exploration, ProgressTimer, progressOf, type Search } from '../search/search.ts'
+import type { Guarantee, Progress } from '../search/result.ts'
+import { checkDeadlock, type Search } from '../search/search.ts'
 import type { WalkBatch, WalkMaxima } from '../strategies/walk-results.ts'
 import { type CursorPath, WalkCursor } from './walk-cursor.ts'
+import { isPowerOfTwo, seedBatch, type WalkExploration, WalkLoop, type WalkSearchOptions } from './walk-loop.ts'
+
+export type { WalkExploration }
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
@@ -49,30 +50,12 @@ export interface Scheduler {
   guarantee(walks: number): Guarantee | null
 }
 
-export interface WalkSearchOptions {
-  readonly seed: number
-  /** The number of the first walk to run; 0 by default. */
-  readonly first?: number
-  readonly walks: number
-  /** Batches that other threads have completed, in order from the first. `workers` is the number of those threads. */
-  readonly shares: Iterable<WalkBatch>
-  readonly workers: number
-  readonly maxDepth: number
-  readonly strategy: Strategy
-}
-
-export interface WalkExploration extends Exploration {
-  /** The terminal states that walks have reached. */
-  readonly ends: ReadonlySet<number>
-  readonly reached: WalkMaxima
-}
-
 export function* walk(
   search: Search,
   options: WalkSearchOptions,
   schedulerOf: (random: Random, reached: WalkMaxima) => Scheduler,
 ): Generator<Progress, WalkExploration, void> {
-  const { space, checker, findings, limits } = search
+  const { space, checker, findings } = search
   const { table } = space
   const { walksPerBatch } = space.machine.settings
   const reached: WalkMaxima = { chains: 1, steps: 1, passesMessages: false, hasFallen: false }
@@ -82,35 +65,21 @@ export function* walk(
   let candidatesOf = candidateReader(cursor.space, scheduler)
   const how = { strategy: options.strategy, seed: options.seed }
   const terminal = new Set<number>()
-  const timer = new ProgressTimer(limits.clock)
-  let generated = 0
-  let deepest = 0
-  let walks = options.first ?? 0
-  let limit: Limit | null = null
   const initialStates = new Set<number>()
   const hasLiveness = [...space.machine.program.properties.values()].some(isLiveness)
-  let lassos: readonly Trace[] = []
-  const enough = (): boolean => findings.isWitnessed || findings.violations.length + lassos.length >= limits.maxViolations
 
   const arrive = (state: number, known: number, depth: number, path: CursorPath): boolean => {
-    generated++
-    deepest = Math.max(deepest, depth)
+    counts.generated++
+    counts.depth = Math.max(counts.depth, depth)
     if (state < known) return false
     const found = checker.check(space.peek(state))
     if (found.length > 0) findings.addStateFindings(found, depth, { state, walk: cursor.record(path) })
     return findings.isWitnessed || found.some(({ kind }) => kind === 'always')
   }
-  const isPauseDue = (): boolean => {
-    if (table.size > limits.maxStates) limit = 'states'
-    return timer.due()
-  }
-  const pause = function* (): Generator<Progress, void, void> {
-    yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
-    limit = limits.exceeded() ?? limit
-  }
-  const runWalk = function* (): Generator<Progress, void, void> {
-    if (walks % walksPerBatch === 0) {
-      random = seedBatch(options.seed, walks / walksPerBatch)
+  const runWalk = function* (number: number): Generator<Progress, void, void> {
+    if (cursor.moveIfFull(counts.generated)) candidatesOf = candidateReader(cursor.space, scheduler)
+    if (number % walksPerBatch === 0) {
+      random = seedBatch(options.seed, number / walksPerBatch)
       scheduler = schedulerOf(random, reached)
     }
     const path: CursorPath = { initial: random(search.initial.length), instances: [], unnamed: [] }
@@ -133,8 +102,8 @@ export function* walk(
     scheduler.start()
     const seenInWalk = new Set([state])
     while (path.instances.length < options.maxDepth) {
-      if (isPauseDue()) yield* pause()
-      if (limit !== null) return
+      if (loop.isPauseDue()) yield* loop.pause()
+      if (loop.limit !== null) return
       search.caches.trim()
       cursor.space.load(current)
       const candidates = candidatesOf()
@@ -169,76 +138,33 @@ export function* walk(
       if (arrive(state, before, depth + 1, path) || failed.length > 0) return
     }
   }
-
   const lookForLassos = function* (): Generator<Progress, void, void> {
-    const sampled = yield* findSampledLassos(search, { initial: initialStates, depth: deepest, how })
-    lassos = sampled.lassos
-    limit ??= sampled.limit
+    // Search after 1, 2, 4, ... walks and after the last, so that the total cost stays proportional to that of the last search.
+    if (!hasLiveness || !(isPowerOfTwo(counts.walks) || counts.walks === options.walks)) return
+    const sampled = yield* findSampledLassos(search, { initial: initialStates, depth: counts.depth, how })
+    loop.lassos = [...sampled.lassos]
+    loop.limit ??= sampled.limit
+  }
+  const mergeBatch = (batch: WalkBatch): void => {
+    for (const state of batch.ends) terminal.add(state)
+    reached.chains = Math.max(reached.chains, batch.reached.chains)
+    reached.steps = Math.max(reached.steps, batch.reached.steps)
+    reached.passesMessages ||= batch.reached.passesMessages
+    reached.hasFallen ||= batch.reached.hasFallen
   }
 
-  try {
-    for (const share of options.shares) {
-      walks += share.walks
-      generated += share.generated
-      deepest = Math.max(deepest, share.depth)
-      limit ??= share.limit
-      for (const state of share.ends) terminal.add(state)
-      reached.chains = Math.max(reached.chains, share.reached.chains)
-      reached.steps = Math.max(reached.steps, share.reached.steps)
-      reached.passesMessages ||= share.reached.passesMessages
-      reached.hasFallen ||= share.reached.hasFallen
-      if (enough()) break
-      if (timer.due()) yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
-    }
-    while (limit === null && search.initial.length > 0 && !enough()) {
-      if (walks >= options.walks) limit = 'walks'
-      if (isPauseDue()) yield* pause()
-      if (limit !== null) break
-      if (cursor.moveIfFull(generated)) candidatesOf = candidateReader(cursor.space, scheduler)
-      yield* runWalk()
-      if (limit === null) walks++
-      // Search for lassos after 1, 2, 4, ... walks and after the last, so that the total cost stays proportional to that of the last
-      // search.
-      if (hasLiveness && limit === null && !enough() && (isPowerOfTwo(walks) || walks === options.walks)) yield* lookForLassos()
-    }
-  } catch (error) {
-    limit = recoverLimit(error)
-  }
+  const loop = new WalkLoop(search, options, { countStates: () => table.size, mergeBatch, afterWalk: lookForLassos })
+  const { counts } = loop
+  yield* loop.run(runWalk)
+  // A limit that the last walk or batch has exceeded takes precedence.
+  if (loop.limit === 'walks' && loop.isPauseDue()) yield* loop.pause()
   cursor.close()
-  return {
-    limit,
-    generated,
-    depth: deepest,
-    levels: [],
-    terminal: terminal.size,
-    ends: terminal,
-    walks: walks - (options.first ?? 0),
-    workers: options.workers,
-    reached,
-    guarantee: scheduler.guarantee(walks),
-    parents: null,
-    parentBytes: 0,
-    lassos,
-  }
+  return { ...loop.summarize(), terminal: terminal.size, ends: terminal, reached, guarantee: scheduler.guarantee(counts.walks) }
 }
 
 /** Creates a scheduler that chooses uniformly among the enabled transitions. */
 export function uniformScheduler(random: Random): Scheduler {
   return { inspectsChoices: false, start: () => {}, choose: ({ length }) => random(length), taken: () => {}, guarantee: () => null }
-}
-
-export function isPowerOfTwo(count: number): boolean {
-  return Number.isInteger(Math.log2(count))
-}
-
-/** Creates the random numbers of the batch with this number. */
-export function seedBatch(seed: number, batch: number): Random {
-  return seeded(foldSeed(seed) ^ Math.imul(batch, 0x85ebca6b))
-}
-
-/** Folds a safe integer into the generator's 32-bit seed, so that its high bits matter too. */
-function foldSeed(seed: number): number {
-  return (seed | 0) ^ Math.imul(Math.floor(seed / 2 ** 32), 0x9e3779b1)
 }
 
 /** Takes the transition that the scheduler chooses, and asks again if it leaves the boundary. Returns `null` if all do. */

@@ -64,7 +64,7 @@ export class SwarmCompanion implements Companion {
 
   /** The number of states in the longest walk if many walks have all come to an end, and otherwise infinity. */
   get #levelsMax(): number {
-    const { counts, growing } = this.#walks?.swarm.simulator ?? {}
+    const { counts, growing } = this.#walks?.swarm.loop ?? {}
     const haveEnded = counts && counts.walks >= convincingWalks && counts.depth <= this.#settings.maxDepth && growing?.size === 0
     return haveEnded ? counts.depth : Number.POSITIVE_INFINITY
   }
@@ -74,7 +74,7 @@ export class SwarmCompanion implements Companion {
     const swarm = this.#walks?.swarm
     return {
       ...position.progress,
-      ...(swarm !== undefined && { walks: swarm.simulator.counts.walks }),
+      ...(swarm !== undefined && { walks: swarm.loop.counts.walks }),
       ...(maxWork !== undefined && { budgetSpent: Math.min(1, (estimateWork(position) + (swarm?.work ?? 0)) / maxWork) }),
     }
   }
@@ -92,11 +92,11 @@ export class SwarmCompanion implements Companion {
     const walks = this.#walks
     this.dueAt = Math.ceil(position.progress.distinct * turnGrowth)
     if (walks !== null) {
-      const { simulator } = walks.swarm
+      const { loop } = walks.swarm
       for (const _ of this.#completeOrder(walks))
         yield { ...this.describeProgress(position), seconds: limits.seconds(), memoryBytes: limits.memoryBytes() }
-      if (simulator.hasEnough) walks.copyFindings(findings, (kind) => kind !== 'sometimes' || findings.witness !== null)
-      if (simulator.hasEnough || simulator.limit !== null) return { limit: simulator.limit, lassos: simulator.lassos }
+      if (loop.hasEnough) walks.copyFindings(findings, (kind) => kind !== 'sometimes' || findings.witness !== null)
+      if (loop.hasEnough || loop.limit !== null) return { limit: loop.limit, lassos: loop.lassos }
     }
     if (isSpent) return { limit: 'walks', lassos: [] }
     if (!position.isLast) this.#order(position, turnGrowth * work)
@@ -106,23 +106,23 @@ export class SwarmCompanion implements Companion {
   close(addsWitnesses: boolean): ReturnType<Companion['close']> {
     if (this.#walks === null) return {}
     if (addsWitnesses) this.#walks.copyFindings(this.#search.findings, (kind) => kind === 'sometimes')
-    const { counts, growing } = this.#walks.swarm.simulator
+    const { counts, growing } = this.#walks.swarm.loop
     const { walks, generated, depth } = counts
     const swarm = { walks, steps: Math.max(0, generated - walks), longest: Math.max(0, depth - 1) }
     return walks === 0 ? {} : { swarm, seemsFinite: this.seemsFinite, growing: [...growing] }
   }
 
   *#completeOrder({ swarm }: SideWalks): Generator<unknown, void, void> {
-    const { simulator } = swarm
+    const { loop } = swarm
     let receipt = this.#isOnThread ? this.#thread?.receive() : null
     for (; receipt === 'pending'; receipt = this.#thread?.receive()) {
       yield
-      simulator.limit = this.#search.limits.exceeded()
-      if (simulator.limit !== null) return
+      loop.limit = this.#search.limits.exceeded()
+      if (loop.limit !== null) return
     }
     this.#isOnThread = false
     if (receipt) {
-      simulator.add(receipt)
+      loop.add(receipt)
       swarm.work += receipt.work
     }
     yield* swarm.run(() => swarm.work < this.#ordered)
@@ -139,7 +139,7 @@ export class SwarmCompanion implements Companion {
     // The orders rise gradually, because the first walks may show that the search is about to end.
     this.#ordered = Math.ceil(Math.max(this.#ordered, Math.min(earned, Math.max(leastShare * work, 2 * this.#ordered))))
     if (this.#thread !== undefined && swarm.work >= walkThreadFrom && swarm.work < this.#ordered)
-      this.#isOnThread = this.#thread.submit({ first: swarm.simulator.counts.walks, work: this.#ordered - swarm.work })
+      this.#isOnThread = this.#thread.submit({ first: swarm.loop.counts.walks, work: this.#ordered - swarm.work })
   }
 }
 
@@ -173,7 +173,7 @@ export class SideWalks {
   /** Takes the walks of an order on behalf of another thread. The receipt ends before a walk that finds anything, which that thread repeats. */
   *fill({ first, work }: WalkOrder): Generator<Progress, WalkReceipt, void> {
     const { swarm } = this
-    const { counts } = swarm.simulator
+    const { counts } = swarm.loop
     const { first: found } = this.#search.findings
     let receipt: WalkReceipt = { walks: 0, generated: 0, depth: 0, terminal: 0, work: 0 }
     // A search that has started again lacks the witnesses of these walks, and they would not be reported a second time.
@@ -188,7 +188,7 @@ export class SideWalks {
         depth: counts.depth,
         terminal: counts.terminal - start.terminal,
         work: swarm.work - start.work,
-        growing: [...swarm.simulator.growing],
+        growing: [...swarm.loop.growing],
       }
       return receipt.work < work
     })

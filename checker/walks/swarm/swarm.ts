@@ -19,8 +19,8 @@ import { hasLivenessProperty } from '../../liveness/partial.ts'
 import type { Progress } from '../../search/result.ts'
 import type { Search } from '../../search/search.ts'
 import { Simulator } from '../simulate.ts'
+import type { WalkExploration, WalkLoop, WalkSearchOptions } from '../walk-loop.ts'
 import { PathWalker } from '../walker.ts'
-import type { WalkExploration, WalkSearchOptions } from '../walks.ts'
 import type { BoundAction } from './bound-actions.ts'
 import { findCall, PolicyController, ScriptController } from './controllers.ts'
 import { rethrowIfFatal } from './fatal-errors.ts'
@@ -90,6 +90,7 @@ function needsMachine({ tlc, ignoresBoundary }: Program): boolean {
 
 export class Swarm {
   readonly simulator: Simulator
+  readonly loop: WalkLoop
   /** The work of the walks so far; see `workPerSecond`. */
   work = 0
   readonly #search: Search
@@ -110,11 +111,12 @@ export class Swarm {
     this.#effectCost = costs.effect + costs.copiedCell * cells.length
     this.#hasLiveness = hasLivenessProperty(search)
     this.simulator = new Simulator(search, options)
+    this.loop = this.simulator.loop
   }
 
-  /** Runs walks until they have found enough, or a limit is reached; see `Simulator.run`. */
+  /** Runs walks until they have found enough, or a limit is reached; see `WalkLoop.run`. */
   run(shouldContinue?: () => boolean): Generator<Progress, void, void> {
-    return this.simulator.run((number) => this.#takeWalk(number), shouldContinue)
+    return this.loop.run((number) => this.#takeWalk(number), shouldContinue)
   }
 
   *#takeWalk(number: number): Generator<Progress, void, void> {
@@ -125,7 +127,7 @@ export class Swarm {
 
   /** The number of states that remain below the limit. */
   get #statesLeft(): number {
-    return this.#search.limits.maxStates - this.simulator.counts.generated
+    return this.#search.limits.maxStates - this.loop.counts.generated
   }
 
   /** Seeds a walk, and draws its initial state and its length. */
@@ -150,9 +152,9 @@ export class Swarm {
       const walk = controller.start(initial, length)
       const finish = (): void => {
         // A walk without calls has ended in its initial state, which may be outside the boundary.
-        if (branch !== null && controller.calls > 0 && controller.size.oversized === null && !this.simulator.hasEnough) {
+        if (branch !== null && controller.calls > 0 && controller.size.oversized === null && !this.loop.hasEnough) {
           const phase = branch.run(walk.path, maxDepth, this.#statesLeft)
-          this.simulator.add({ walks: 0, generated: phase.added.length, depth: phase.length + 1, terminal: 0 })
+          this.loop.add({ walks: 0, generated: phase.added.length, depth: phase.length + 1, terminal: 0 })
           for (const { action } of phase.added) this.#countStep(action)
           script = phase.script
         }
@@ -162,19 +164,19 @@ export class Swarm {
       }
       return { ...walk, finish }
     })
-    if (script === null || this.simulator.hasEnough || this.simulator.limit !== null) return
+    if (script === null || this.loop.hasEnough || this.loop.limit !== null) return
     this.work += costs.confirmation * (1 + script.length)
     yield* this.#confirm(initial, script, maxDepth)
   }
 
   *#walkLive(live: LiveWalker, initial: number, length: number): Generator<Progress, void, void> {
-    const { simulator } = this
+    const { loop } = this
     const walk = live.walk(this.#recordInitial(initial), Math.min(length, this.#statesLeft))
     if (walk.end === 'outside') this.#search.space.prunedCount++
-    else simulator.counts.generated++
+    else loop.counts.generated++
     yield* this.#review(live, initial, walk)
     const canBranch = (walk.end === 'cut' || walk.end === 'terminal') && walk.size.oversized === null
-    if (this.#hasLiveness && canBranch && !simulator.hasEnough && simulator.limit === null)
+    if (this.#hasLiveness && canBranch && !loop.hasEnough && loop.limit === null)
       yield* this.#review(live, initial, live.branch(this.#options.maxDepth, this.#statesLeft))
   }
 
@@ -201,7 +203,7 @@ export class Swarm {
   #count({ steps, shared, exits, idle, end, size, effects, listings }: LiveWalk, boundActions: readonly BoundAction[]): void {
     const { space } = this.#search
     const depth = end === 'outside' ? 0 : steps.length + 1
-    this.simulator.add({ walks: 0, generated: steps.length - shared, depth, terminal: Number(end === 'terminal') })
+    this.loop.add({ walks: 0, generated: steps.length - shared, depth, terminal: Number(end === 'terminal') })
     // Work is a whole number, so that its sum does not depend on how the threads divide the walks.
     this.work += Math.ceil(this.#effectCost * effects + costs.listing * listings)
     this.#countSize(size, costs.value)
@@ -220,7 +222,7 @@ export class Swarm {
 
   #countSize({ measured, oversized }: SizeGuard, valueCost: number): void {
     this.work += Math.ceil(valueCost * measured)
-    if (oversized !== null) this.simulator.growing.add(oversized)
+    if (oversized !== null) this.loop.growing.add(oversized)
   }
 
   /** Returns a walker on ordinary objects, if the engine agrees with its first walks. Every thread tries the same ones, and does not count them. */
