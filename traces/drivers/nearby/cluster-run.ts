@@ -2,7 +2,7 @@
 import type { Finding, Json, Program } from '../../../checker/index.ts'
 import type { RandomStream } from '../../../core/random-stream.ts'
 import type { Guide } from '../guide.ts'
-import { LiveState } from '../simulation/live-state.ts'
+import { LiveCluster } from '../simulation/live-cluster.ts'
 
 /** How a protocol family makes random runs near one trace. */
 export interface RunPolicy {
@@ -20,18 +20,18 @@ export interface RunFinding extends Omit<Finding, 'message'> {
 }
 
 export class ClusterRun {
-  readonly state: LiveState
+  readonly state: LiveCluster
   /** The first violation of a wanted property, which ends the run. */
   wanted: RunFinding | null = null
   /** The first violation of any other property. The run goes on, because a weaker invariant often fails on the way to the wanted one. */
   other: RunFinding | null = null
   readonly #isWanted: (property: string) => boolean
-  readonly #visit: (state: LiveState) => boolean
+  readonly #visit: (state: LiveCluster) => boolean
   #isStopped = false
 
   /** @param visit is called in each state, and returns whether the search may go on */
-  constructor(program: Program, isWanted: (property: string) => boolean, visit: (state: LiveState) => boolean) {
-    this.state = new LiveState(program)
+  constructor(program: Program, isWanted: (property: string) => boolean, visit: (state: LiveCluster) => boolean) {
+    this.state = new LiveCluster(program)
     this.#isWanted = isWanted
     this.#visit = visit
     this.#checkState()

@@ -8,7 +8,7 @@ import type { TraceDocument } from '../../document/format.ts'
 import { bookkeeping, type NodeCell } from '../cluster.ts'
 import { type PropertySelection, resolveSelection } from '../property-selection.ts'
 import type { DriverSession } from '../session.ts'
-import type { LiveState } from '../simulation/live-state.ts'
+import type { LiveCluster } from '../simulation/live-cluster.ts'
 import { minimizeRun } from '../simulation/minimize-run.ts'
 import { ClusterRun, type RunFinding, type RunPolicy } from './cluster-run.ts'
 
@@ -123,7 +123,7 @@ class Coverage {
   }
 
   /** Records a state and the step that led to it. Returns whether the search may go on. */
-  visit({ nodes, steps }: LiveState): boolean {
+  visit({ nodes, steps }: LiveCluster): boolean {
     const key = nodes.map((cell) => (cell as unknown as NodeCell<object, null>)[bookkeeping].id).join()
     const last = steps.at(-1)
     if (last !== undefined) this.actions.add(last.action)

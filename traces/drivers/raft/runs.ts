@@ -14,7 +14,7 @@ import { type RaftCluster, steerRaft } from '../../steering/raft-policy.ts'
 import type { Guide } from '../guide.ts'
 import type { ClusterRun, RunPolicy } from '../nearby/cluster-run.ts'
 import type { NodeGreeting } from '../protocol.ts'
-import type { SentEnvelope } from '../simulation/live-state.ts'
+import type { SentEnvelope } from '../simulation/live-cluster.ts'
 import { ample } from '../simulation/preset.ts'
 import { isLeading, type RaftNodeState } from './node-state.ts'
 

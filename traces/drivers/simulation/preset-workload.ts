@@ -10,13 +10,13 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { sameJson } from '../../../core/json.ts'
 import { RandomStream } from '../../../core/random-stream.ts'
 import type { NodeDriver } from '../node-driver.ts'
-import { LiveState, type SentEnvelope } from './live-state.ts'
+import { LiveCluster, type SentEnvelope } from './live-cluster.ts'
 import type { PresetCluster, SimulationPreset } from './preset.ts'
 
 export class PresetWorkload implements ClusterWorkload, PresetCluster {
   readonly simulator: ClusterSimulator
   readonly driver: NodeDriver
-  readonly state: LiveState
+  readonly state: LiveCluster
   readonly nodes: readonly number[]
   finding: Omit<Finding, 'message'> | null = null
   readonly #preset: SimulationPreset
@@ -31,7 +31,7 @@ export class PresetWorkload implements ClusterWorkload, PresetCluster {
   constructor(preset: SimulationPreset, driver: NodeDriver, program: Program, simulator: ClusterSimulator, mustStop: () => boolean) {
     this.simulator = simulator
     this.driver = driver
-    this.state = new LiveState(program)
+    this.state = new LiveCluster(program)
     this.nodes = [...new Array(simulator.plan.nodes).keys()]
     this.#preset = preset
     this.#mustStop = mustStop

@@ -1,6 +1,8 @@
 /**
  * One state of a cluster model, which steps change in place. The interpreter copies a node's cell for every function that reads it, which
  * would take most of a simulation's time. Every finding is replayed by the interpreter before it is reported.
+ *
+ * Unlike the `LiveSteps` of swarm walks, it lists messages in the model's canonical order, on which the random draws of a seed depend.
  */
 import type { Finding, Json, Program, TraceStep } from '../../../checker/index.ts'
 import type { StateObject } from '../../../checker/internal.ts'
@@ -12,7 +14,7 @@ export interface SentEnvelope {
   readonly envelope: { readonly from: number; readonly message: Json }
 }
 
-export class LiveState {
+export class LiveCluster {
   readonly program: Program
   readonly steps: TraceStep[] = []
   /** The messages that have been sent since the caller last emptied this list. */
