@@ -38,7 +38,8 @@ import { simulate } from './walks/simulate.ts'
 import { SwarmCompanion } from './walks/swarm/companion.ts'
 import { swarm } from './walks/swarm/swarm.ts'
 import { mergeBatches } from './walks/walk-batches.ts'
-import { uniformScheduler, type WalkExploration, walk } from './walks/walks.ts'
+import type { WalkExploration } from './walks/walk-loop.ts'
+import { uniformScheduler, walk } from './walks/walks.ts'
 
 export function prepareSearch(instance: Program, options: CheckOptions): PreparedSearch {
   const plan = planSearch(instance, options)

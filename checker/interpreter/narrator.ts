@@ -64,7 +64,8 @@ export class Narrator {
   locateAction(action: string): string | undefined {
     const program = this.#program
     if (program.tlc !== null) return program.tlc.sourceOf?.(action) ?? undefined
-    if (!actionLocations.has(program)) actionLocations.set(program, locateDefinitions(program, 'actions'))
+    if (!actionLocations.has(program))
+      actionLocations.set(program, this.#attempt('actions', () => locateDefinitions(program, 'actions')) ?? new Map())
     const location = actionLocations.get(program)?.get(action)
     return location && !isPackageCode(resolve(location)) ? location.replace(/:\d+$/, '') : undefined
   }

@@ -17,8 +17,6 @@ import type { WalkBatch, WalkMaxima } from '../strategies/walk-results.ts'
 import { type CursorPath, WalkCursor } from './walk-cursor.ts'
 import { isPowerOfTwo, seedBatch, type WalkExploration, WalkLoop, type WalkSearchOptions } from './walk-loop.ts'
 
-export type { WalkExploration }
-
 /** A transition that a walk could take next. */
 export interface WalkChoice {
   /** The offset of the transition's entry in the machine's successor lists. */
