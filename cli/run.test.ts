@@ -354,7 +354,7 @@ describe('bad usage', () => {
     expect(await refusal(...parallel, '--strategy', 'dfs')).toBe('a depth-first search uses one thread; remove --workers')
     expect((await runCli(['check', 'two-phase-commit', '--symmetry', '--workers', '2'])).status).toBe(0)
     expect(await refusal('check', 'raft', '--fail-fast')).toBe(
-      '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast',
+      '--fail-fast requires several checks (--sweep or --seeds); remove --fail-fast',
     )
   })
 

@@ -1,13 +1,11 @@
 /** `counterpoint check` for a file that exports the options of `checkCluster`: resolves the flags, and prints the campaign's findings. */
 import { mkdirSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import type { Command as Commander } from 'commander'
 import { createSample } from '../../cluster/engine/sample.ts'
 import { type ClusterResult, validateClusterOptions } from '../../cluster/options.ts'
 import { badOption, isUserError, type UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
-import { rejectOptions } from '../commands/driver-options.ts'
 import { handleInterrupts } from '../interrupt.ts'
 import { exitStatus, type Io } from '../io.ts'
 import { QueueOutageError } from '../jobs/connection.ts'
@@ -34,14 +32,12 @@ interface CampaignFlags extends WarningFlags {
   readonly json?: boolean
 }
 
-const flagNames = ['runs', 'time', 'seed', 'seeds', 'failFast', 'workers', 'queue', 'html', 'json', 'failOnWarning']
 const defaultRuns = 5000
 
 /** Runs a campaign, and returns the exit status. */
-export async function checkCampaign(file: string, loaded: LoadedCampaign, command: Commander, baseIo: Io): Promise<number> {
+export async function checkCampaign(file: string, loaded: LoadedCampaign, flags: CampaignFlags, baseIo: Io): Promise<number> {
   const { options, parts } = loaded
-  const settings = resolveSettings(file, loaded, command)
-  const flags = command.opts<CampaignFlags>()
+  const settings = resolveSettings(file, loaded, flags)
   const {
     html = options.html,
     failOnWarning = options.failOnWarning ?? false,
@@ -105,14 +101,8 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, comman
 function resolveSettings(
   file: string,
   { options }: LoadedCampaign,
-  command: Commander,
+  { runs, time, seed = options.seed ?? 1, seeds, failFast = false, queue }: CampaignFlags,
 ): Pick<CampaignPlan, 'seeds' | 'runs' | 'timeMs' | 'failFast' | 'warnings'> {
-  const { runs, time, seed = options.seed ?? 1, seeds, failFast = false, queue } = command.opts<CampaignFlags>()
-  const otherFlags = Object.keys(command.opts()).filter((name) => !flagNames.includes(name))
-  rejectOptions(command, otherFlags, `applies to models, but ${file} exports the options of checkCluster`)
-  if (seeds === undefined) rejectOptions(command, ['failFast'], 'requires --seeds in a campaign')
-  else rejectOptions(command, ['seed'], 'cannot be combined with --seeds')
-  if (queue !== undefined) rejectOptions(command, ['workers'], 'cannot be combined with --queue, whose workers set their own')
   validateClusterOptions(options)
   for (const name of ['replay', 'signal', 'onProgress'] as const)
     if (options[name] !== undefined) throw badOption(`${file}: ${name} does not apply to a campaign; pass it to checkCluster in the test`)

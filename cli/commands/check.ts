@@ -1,7 +1,7 @@
 /** `counterpoint check`: checks one model, a sweep, tables, a product or a campaign, and prints the report. */
 
 import { resolve } from 'node:path'
-import { type Command as Commander, InvalidArgumentError, Option } from 'commander'
+import { type Command as Commander, InvalidArgumentError } from 'commander'
 import type { CheckResult, Program } from '../../checker/index.ts'
 import {
   checkOptionNames,
@@ -17,8 +17,7 @@ import {
   upgradeConstants,
 } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
-import { UserError } from '../../core/errors.ts'
-import { launcher } from '../../core/launcher.ts'
+import { badOption } from '../../core/errors.ts'
 import { unlimitedWalks } from '../../core/progress.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -42,18 +41,20 @@ import { concludeCheck, failOnWarningOption, type WarningFlags, warningsText } f
 import { integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
 import { formatAnomalies, surveyAnomalies } from './anomalies.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
-import { addSpecificationOptions, specificationOptions } from './configuration.ts'
-import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
+import { addSpecificationOptions, type SpecificationFlags, specificationOptions } from './configuration.ts'
+import { addDriverOptions, withDriver } from './driver-options.ts'
 import { reportErrorTrace } from './error-trace.ts'
+import { type Mode, validateFlags } from './modes.ts'
 import type { ParallelRunOptions } from './run-tables.ts'
 import { createSimulationRunner, search } from './search.ts'
 import type { SavedTraces } from './trace-file.ts'
 
-interface CheckFlags extends SearchFlags, DriverFlags, WarningFlags {
+interface CheckFlags extends SearchFlags, DriverFlags, SpecificationFlags, WarningFlags {
   readonly json?: boolean
   readonly verbose?: boolean
   readonly sweep?: readonly string[]
   readonly seeds?: string
+  readonly runs?: number
   readonly workers?: number
   readonly failFast?: boolean
   readonly queue?: string
@@ -66,6 +67,60 @@ interface CheckFlags extends SearchFlags, DriverFlags, WarningFlags {
   readonly watch?: boolean
 }
 
+type Flag = keyof CheckFlags
+
+const commonFlags: readonly Flag[] = ['time', 'workers', 'json', 'failOnWarning']
+const campaignFlags: readonly Flag[] = [...commonFlags, 'runs', 'queue', 'html']
+const tableFlags: readonly Flag[] = [...commonFlags, 'set', 'maxStates', 'maxDepth', 'memory', 'purityCheck', 'out']
+const searchFlags: readonly Flag[] = [...commonFlags, 'out', ...(Object.keys(searchOptions) as Flag[]).filter((name) => name !== 'table')]
+const modelOnlyFlags: readonly Flag[] = ['bug', 'preset', 'symmetry', 'boundary', 'probeBounds']
+const notForCampaigns = 'applies to models, but the file exports the options of checkCluster'
+const reasons = { runs: 'applies only to campaigns (for a model, use --walks)', markdown: 'requires --table' }
+
+const conflicts: Partial<Record<Flag, readonly Flag[]>> = {
+  witness: ['maxViolations'],
+  requireExhaustive: ['disk', 'resume', 'graph', 'driver'],
+  disk: ['resume'],
+  // The export repeats one breadth-first search in memory.
+  graph: ['disk', 'resume'],
+  watch: ['json', 'disk', 'resume', 'queue'],
+  queue: ['workers'],
+  json: ['markdown'],
+}
+
+/** The modes of `check`. `runMode` selects one. */
+export const checkModes = {
+  single: {
+    flags: [...searchFlags, ...specificationOptions, 'watch', 'disk', 'resume', 'verbose', 'html', 'graph'],
+    reason: 'requires several checks (--sweep or --seeds)',
+    reasons,
+  },
+  sweep: {
+    flags: [...searchFlags, ...specificationOptions, 'watch', 'sweep', 'seeds', 'queue', 'failFast'],
+    reason: 'requires a single local check',
+    reasons: { ...reasons, html: 'requires a single local check (save the counterexample with --out, and give it to `show`)' },
+  },
+  driver: {
+    flags: [...searchFlags.filter((name) => !modelOnlyFlags.includes(name)), 'driver', 'driverTimeout', 'skipProperty', 'verbose', 'html'],
+    reason: 'cannot be combined with --driver',
+    reasons: { runs: reasons.runs },
+  },
+  table: {
+    flags: [...tableFlags, 'table', 'markdown', 'queue', 'watch'],
+    reason: 'cannot be combined with --table: each cell sets its own constants, bugs, property and search',
+  },
+  product: {
+    flags: [...tableFlags, 'property'],
+    reason: 'cannot be combined with a product, only with the commands that its table prints',
+  },
+  campaign: { flags: [...campaignFlags, 'seed'], reason: notForCampaigns, reasons: { failFast: 'requires --seeds in a campaign' } },
+  campaignSweep: {
+    flags: [...campaignFlags, 'seeds', 'failFast'],
+    reason: notForCampaigns,
+    reasons: { seed: 'cannot be combined with --seeds' },
+  },
+} satisfies Record<string, Mode<Flag>>
+
 export const defineCheck: Command = (command, io, end) => {
   addOptions(command, searchOptions).optionsGroup('What to check:')
   addDriverOptions(command, 'check real nodes of the protocol instead of the model; the shell command starts a node driver')
@@ -73,7 +128,7 @@ export const defineCheck: Command = (command, io, end) => {
     .optionsGroup('Search:')
     .option('--workers <n>', 'maximum number of worker threads (default: based on the available cores)', integerAtLeast(1))
     .option('--disk <folder>', 'save checkpoints of a breadth-first search in this directory, and move states there if memory runs out')
-    .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
+    .option('--resume <folder>', 'resume a search from its --disk checkpoint')
     .optionsGroup('Sweeps, campaigns and queues:')
     .option('--sweep <name=range>', 'run one check per value of a constant, such as nodes=3..5 (repeatable)', collect)
     .option('--seeds <range>', 'run one check per seed, such as 1..16 (random walks, samples and campaigns only)')
@@ -97,67 +152,7 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--graph <file>', 'write the state graph of a breadth-first search as .dot or .gv (Graphviz), or .json', parseGraphPath)
   addSpecificationOptions(command, 'argument')
     .addHelpText('after', examples)
-    .action(async (givenName: string, givenFlags: CheckFlags) => {
-      const product = findProductName(givenName)
-      if (product !== null && !isSpecificationStem(givenName, io.cwd)) return end(await runProductCommand(product, givenFlags, command, io))
-      const [name, flags] = expandAlias(givenName, givenFlags, io)
-      const script = await loadScriptArgument(name, flags, io)
-      if (script !== undefined && 'options' in script)
-        return end(await (await import('../campaign/check-campaign.ts')).checkCampaign(name, script, command, io))
-      rejectOptions(command, ['runs'], 'applies only to campaigns (for a model, use --walks)')
-      if (flags.witness !== undefined) rejectOptions(command, ['maxViolations'], 'cannot be combined with --witness')
-      const request = requestOf(name, flags)
-      if (request.requireExhaustive === false)
-        rejectOptions(command, ['disk', 'resume', 'graph', 'driver'], 'cannot be combined with --no-require-exhaustive')
-      rejectSampleConflicts(request)
-      if (flags.graph !== undefined) rejectGraphConflicts(command, flags)
-      const watchStatus = flags.watch ? await (await import('../watch/watch.ts')).watchModel(name, command, io) : null
-      if (watchStatus !== null) return end(watchStatus)
-      const [json, markdown] = [flags.json === true, flags.markdown === true]
-      if (flags.driver !== undefined)
-        rejectOptions(
-          command,
-          [
-            'bug',
-            'table',
-            'sweep',
-            'seeds',
-            'queue',
-            'disk',
-            'resume',
-            'symmetry',
-            'preset',
-            'boundary',
-            'probeBounds',
-            ...specificationOptions,
-          ],
-          'cannot be combined with --driver',
-        )
-      if (flags.verbose === true && [flags.table, flags.sweep, flags.seeds, flags.queue].some((flag) => flag !== undefined))
-        throw new UserError('bad-option', '--verbose requires a single local check; remove it, or use --json for the statistics')
-      if (flags.table === undefined) {
-        if (markdown) throw new UserError('bad-option', '--markdown requires --table; add --table, or remove --markdown')
-        if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined)
-          return end(await runSweepCommand(request, flags, io))
-        rejectUnusableFlags(flags)
-        const single = { ...request, ...pick(flags, ['workers', 'driver', 'driverTimeout', 'skipProperty']) }
-        return end(await (flags.driver === undefined ? runCheck(single, flags, io, { script }) : runDriverCheck(single, flags, io)))
-      }
-      rejectTableConflicts(
-        command,
-        ['table', 'markdown', 'queue', 'watch'],
-        '--table: each cell sets its own constants, bugs, property and search',
-      )
-      if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
-      const { checkTables } = await import('./check-table.ts')
-      end(
-        await checkTables(
-          request,
-          { ...pick(flags, ['failOnWarning']), json, markdown, parallelOptionsFor: await createTableRunnerFactory(request, flags, io) },
-          io,
-        ),
-      )
-    })
+    .action(async (name: string, flags: CheckFlags) => end(await runMode(name, flags, command, io)))
 }
 
 const examples = `
@@ -179,6 +174,39 @@ Examples:
 Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.
 An accepted sample also exits with status 0.`
 
+/** Selects the mode, validates the flags against it, and runs it. */
+async function runMode(givenName: string, givenFlags: CheckFlags, command: Commander, io: Io): Promise<number> {
+  const validate = (mode: keyof typeof checkModes): void => validateFlags(command, { ...checkModes[mode], conflicts })
+  const product = findProductName(givenName)
+  if (product !== null && !isSpecificationStem(givenName, io.cwd)) {
+    validate('product')
+    return runProductCommand(requestOf(product, givenFlags), givenFlags, io)
+  }
+  const [name, flags] = expandAlias(givenName, givenFlags, io)
+  const script = await loadScriptArgument(name, flags, io)
+  if (script !== undefined && 'options' in script) {
+    validate(flags.seeds === undefined ? 'campaign' : 'campaignSweep')
+    return (await import('../campaign/check-campaign.ts')).checkCampaign(name, script, flags, io)
+  }
+  const mode = selectModelMode(flags)
+  validate(mode)
+  const request = requestOf(name, flags)
+  rejectSampleConflicts(request)
+  const watchStatus = flags.watch ? await (await import('../watch/watch.ts')).watchModel(name, command, io) : null
+  if (watchStatus !== null) return watchStatus
+  if (mode === 'table') return runTableCommand(request, flags, io)
+  if (mode === 'sweep') return runSweepCommand(request, flags, io)
+  validateStrategy(flags)
+  const single = { ...request, ...pick(flags, ['workers', 'driver', 'driverTimeout', 'skipProperty']) }
+  return mode === 'driver' ? runDriverCheck(single, flags, io) : runCheck(single, flags, io, { script })
+}
+
+function selectModelMode({ driver, table, sweep, seeds, queue }: CheckFlags): 'driver' | 'table' | 'sweep' | 'single' {
+  if (driver !== undefined) return 'driver'
+  if (table !== undefined) return 'table'
+  return (sweep ?? seeds ?? queue) === undefined ? 'single' : 'sweep'
+}
+
 /** Loads the argument if it is a script, whose export decides which flags apply. A watcher must outlive load errors, so it loads nothing. */
 async function loadScriptArgument(name: string, flags: CheckFlags, io: Io): Promise<LoadedModel | LoadedCampaign | undefined> {
   if (flags.watch || parseSpecificationName(name) !== null || !/\.[cm]?[jt]s$/.test(name)) return undefined
@@ -196,33 +224,17 @@ function expandAlias(name: string, flags: CheckFlags, io: Io): readonly [name: s
   return [alias.model, implied.length === 0 ? flags : { ...flags, set: [...implied, ...set] }]
 }
 
-async function runProductCommand(name: string, flags: CheckFlags, command: Commander, io: Io): Promise<number> {
-  rejectTableConflicts(
-    command,
-    ['property'],
-    `a product, whose table runs several checks; add it to one of the commands that "${launcher()} check ${name}" prints`,
-  )
+async function runProductCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
   const { checkProduct } = await import('./check-product.ts')
-  const request = requestOf(name, flags)
   const warnings = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
   const parallelOptionsFor = await createTableRunnerFactory(request, flags, io)
-  return checkProduct(request, { ...pick(flags, ['failOnWarning']), json: flags.json === true, warnings, parallelOptionsFor }, io)
+  return checkProduct(request, { json: false, ...flags, warnings, parallelOptionsFor }, io)
 }
 
-/**
- * Rejects options that conflict with a table. Each cell defines its own check, and uses BFS, since walks cannot show that a property holds.
- * @param extra the options that this kind of table accepts besides those that all do
- * @param conflict the end of the message, after "cannot be combined with"
- */
-function rejectTableConflicts(command: Commander, extra: readonly string[], conflict: string): void {
-  const limits = ['maxStates', 'maxDepth', 'time', 'memory']
-  const allowed = ['set', 'failOnWarning', 'json', 'out', ...limits, 'purityCheck', 'workers', ...extra]
-  const conflicting = command.options.find((option) => {
-    const name = option.attributeName()
-    const isGiven = command.getOptionValueSource(name) === 'cli' && option.negate === (command.getOptionValue(name) === false)
-    return isGiven && !allowed.includes(name)
-  })
-  if (conflicting !== undefined) throw new UserError('bad-option', `${conflicting.long} cannot be combined with ${conflict}`)
+async function runTableCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
+  const { checkTables } = await import('./check-table.ts')
+  const parallelOptionsFor = await createTableRunnerFactory(request, flags, io)
+  return checkTables(request, { json: false, markdown: false, ...flags, parallelOptionsFor }, io)
 }
 
 function parseGraphPath(file: string): string {
@@ -230,31 +242,16 @@ function parseGraphPath(file: string): string {
   throw new InvalidArgumentError('Expected a file name that ends in .dot or .gv (Graphviz) or .json.')
 }
 
-/** The export repeats one breadth-first search of a model in memory. */
-function rejectGraphConflicts(command: Commander, { strategy = 'bfs' }: CheckFlags): void {
-  rejectOptions(command, ['table', 'sweep', 'seeds', 'queue', 'disk', 'resume', 'driver'], 'cannot be combined with --graph')
-  if (strategy !== 'bfs') throw new UserError('bad-option', `--graph requires the strategy bfs; remove --strategy ${strategy}`)
-}
-
-/** Rejects flags that cannot apply to a single check. */
-function rejectUnusableFlags({ workers = 1, failFast, ...searchFlags }: CheckFlags): void {
-  if (failFast !== undefined)
-    throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
-  const conflict = workers > 1 && findWorkersConflict(searchFlags)
-  if (conflict !== false) throw new UserError('bad-option', `${conflict}; remove --workers`)
+/** Rejects the flags of a single check that its strategy does not support. */
+function validateStrategy({ strategy = 'bfs', graph, workers = 1 }: CheckFlags): void {
+  if (graph !== undefined && strategy !== 'bfs') throw badOption(`--graph requires the strategy bfs; remove --strategy ${strategy}`)
+  const conflict = workers > 1 && findWorkersConflict({ strategy })
+  if (conflict !== false) throw badOption(`${conflict}; remove --workers`)
 }
 
 async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
-  const { html, disk, resume, json = false, failFast = false, ...range } = flags
-  if (html !== undefined)
-    throw new UserError(
-      'bad-option',
-      `--html requires a single local check; save the counterexample with --out, then run ${launcher()} show`,
-    )
-  if (disk !== undefined || resume !== undefined)
-    throw new UserError('bad-option', '--disk and --resume require a single local check; remove them')
   const [{ expandSweep }, { runSweep }] = await Promise.all([import('../jobs/expand-sweep.ts'), import('../jobs/sweep.ts')])
-  const requests = expandSweep(request, range)
+  const requests = expandSweep(request, flags)
   const warnings = [
     ...findIneffectiveOptions({
       kind: 'assignments',
@@ -265,17 +262,11 @@ async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io)
     ...findIneffectiveOptions({ kind: 'assignments', flag: '--sweep', values: flags.sweep ?? [] }),
     ...findIneffectiveOptions({ kind: 'sweep', options: flags, checks: requests.length }),
   ]
-  return runSweep(
-    requests,
-    { ...pick(flags, ['failOnWarning']), json, failFast, warnings, runnerFor: await createRunnerFactory(flags, io) },
-    io,
-  )
+  return runSweep(requests, { json: false, failFast: false, ...flags, warnings, runnerFor: await createRunnerFactory(flags, io) }, io)
 }
 
 /** Returns a factory for the job runner: local threads, or a queue. */
 async function createRunnerFactory({ queue, workers }: CheckFlags, io: Io): Promise<(loaded: LoadedModel) => Promise<CheckRunner>> {
-  if (queue !== undefined && workers !== undefined)
-    throw new UserError('bad-option', `--workers cannot be combined with --queue; pass it to ${launcher()} worker instead`)
   if (queue === undefined) {
     const { createLocalRunner } = await import('../jobs/local-runner.ts')
     return async ({ model }) => createLocalRunner(workers ?? usableCores(), model, io)

@@ -32,26 +32,13 @@ export function addDriverOptions(command: Commander, about: string): Commander {
 
 /** Starts the driver of `--driver`, calls `use`, and stops the driver however `use` ends. */
 export async function withDriver<T>(
-  { driver = '', driverTimeout, skipProperty }: DriverFlags,
+  { driver = '', driverTimeout }: DriverFlags,
   io: Io,
   use: (process: DriverProcess) => Promise<T>,
 ): Promise<T> {
   const { withDriverProcess } = await import('../../traces/drivers/driver-process.ts')
-  const { findDriverKind } = await import('../../traces/drivers/driver-kind.ts')
   return withDriverProcess(
     { driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) },
-    (process) => {
-      if (skipProperty !== undefined && findDriverKind(process) !== 'node')
-        throw badOption('--skip-property cannot be combined with an implementation driver; remove it')
-      return use(process)
-    },
+    use,
   )
-}
-
-/** Throws if the user gave one of these options. `names` are attribute names, such as `maxStates`. */
-export function rejectOptions(command: Commander, names: readonly string[], reason: string): void {
-  const given = command.options.find(
-    (option) => names.includes(option.attributeName()) && command.getOptionValueSource(option.attributeName()) === 'cli',
-  )
-  if (given !== undefined) throw badOption(`${given.long} ${reason}; remove it`)
 }

@@ -22,7 +22,8 @@ import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsTex
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, isTraceFile, specificationOptions } from './configuration.ts'
-import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
+import { addDriverOptions, withDriver } from './driver-options.ts'
+import { rejectOptions } from './modes.ts'
 import { findUnusedName, loadModelOfTrace, readDocument, saveTrace } from './trace-file.ts'
 
 interface Flags extends DriverFlags, WarningFlags {

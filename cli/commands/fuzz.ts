@@ -20,8 +20,9 @@ import { integerAtLeast } from '../quantities.ts'
 import { attachDebugger, breakAtOption } from './attach-debugger.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions } from './configuration.ts'
-import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
-import { isCluster, isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
+import { addDriverOptions, withDriver } from './driver-options.ts'
+import { isCluster, isSystem, loadTarget, type TargetChoice, targetChoiceOptions, toTargetOptions } from './load-target.ts'
+import { rejectOptions } from './modes.ts'
 import { targetOptions } from './replay-on.ts'
 import { saveTrace } from './trace-file.ts'
 
@@ -74,12 +75,12 @@ Exit status: 0 no divergence, 1 diverged, 2 bad usage or input, 3 inconclusive,
 130 interrupted.`
 
 async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> {
-  const { on, level, target: url, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, breakAt, json = false } = flags
+  const { on, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, breakAt, json = false } = flags
   const writes: readonly OutputFile[] = [['--out', out]]
   const io = redirectForOutputs(baseIo, writes, json)
   if (on === undefined && flags.driver === undefined)
     throw new UserError('bad-option', 'no implementation given; add --on TARGET, --on ./my-lock.ts or --driver COMMAND')
-  const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }) }
+  const options = toTargetOptions(flags)
   const loaded = await loadModel(name, io.cwd)
   const found = on === undefined ? null : await loadTarget(on, options, io.cwd)
   const target = found !== null && isCluster(found) ? createClusterTarget(loaded.model, found) : found

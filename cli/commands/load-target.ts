@@ -37,6 +37,10 @@ export const targetChoiceOptions: OptionTable<TargetChoice> = {
   ),
 }
 
+export function toTargetOptions({ level, target: url, keep }: TargetChoice & { readonly keep?: boolean }): TargetOptions {
+  return { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
+}
+
 /**
  * Returns a bundled target by its name, or the target, system or cluster that a file exports.
  * @throws UserError if the target is unknown or not installed, or does not support the level

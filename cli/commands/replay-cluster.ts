@@ -5,7 +5,6 @@ import { createClusterError, createStepLocator, drawHtmlReport } from '../../api
 import { replayRaftTrace } from '../../api/clusters/nearby-replay.ts'
 import { type FailedRun, searchCluster } from '../../cluster/search.ts'
 import { pick } from '../../core/collections.ts'
-import { badOption } from '../../core/errors.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import { describeVerdict } from '../../traces/replay/show-run.ts'
@@ -52,7 +51,6 @@ export async function replayNearTrace(
     return runAndReport(cluster, [['trace', file]], flags, io, (settings) =>
       replayRaftTrace(withoutReport(cluster), trace, { ...pick(flags, ['runs', 'seed', 'breakAt']), ...settings }),
     )
-  rejectFlags(flags, ['model', 'level', 'target', 'keep', 'breakAt'])
   const [{ withDriverProcess }, { replayOnNodes }] = await Promise.all([
     import('../../traces/drivers/driver-process.ts'),
     import('./replay-nodes.ts'),
@@ -92,12 +90,6 @@ export function withoutReport({ options: { html: _, ...options }, ...cluster }: 
   return { ...cluster, options }
 }
 
-function rejectFlags(flags: object, names: readonly string[]): void {
-  const given = names.find((name) => name in flags)
-  if (given !== undefined)
-    throw badOption(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} does not apply to a replay on these nodes; remove it`)
-}
-
 async function runAndReport(
   { name, options }: Pick<ClusterDescription, 'name' | 'options'>,
   inputs: readonly InputFile[],
@@ -106,7 +98,6 @@ async function runAndReport(
   run: (settings: { readonly signal: AbortSignal; readonly onProgress: (text: string) => void }) => Promise<ClusterReplayOutcome>,
 ): Promise<number> {
   const { html = options.html, json = false, breakAt, failOnWarning = options.failOnWarning ?? false } = flags
-  rejectFlags(flags, ['model', 'level', 'target', 'keep', 'out', 'record'])
   const writes: readonly OutputFile[] = [['--html', html]]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [...inputs, ['implementation', name]], io.cwd)

@@ -36,9 +36,7 @@ describe('counterpoint replay --on rejects', () => {
   })
 
   it('--level without --on, an unreachable server, and an unwritable output file', async () => {
-    expect(await refusal(lostUpdate, '--level', 'serializable')).toBe(
-      '--level requires a real system; select one with --on or --driver, or remove --level',
-    )
+    expect(await refusal(lostUpdate, '--level', 'serializable')).toBe('--level requires a real system (--on or --driver); remove --level')
     expect(await refusal(lostUpdate, '--on', 'postgres', '--target', 'postgres://nobody@127.0.0.1:1/none')).toMatch(
       /^--on postgres: .*ECONNREFUSED/,
     )

@@ -1,10 +1,8 @@
 /** `counterpoint replay --on`, or with an implementation driver: executes the steps of a trace on a real system. */
 
 import { dirname, resolve } from 'node:path'
-import { findFamilyDriver, isRaftReplay } from '../../api/clusters/description.ts'
-import { modelForTrace } from '../../checker/internal.ts'
 import { countBy } from '../../core/collections.ts'
-import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -20,7 +18,6 @@ import type { RealVerdict, RecordedRun } from '../../traces/document/recorded-ru
 import { type Replay, replay } from '../../traces/document/replay.ts'
 import { drawClusterComparison } from '../../traces/drawing/cluster-comparison.ts'
 import { executionOf } from '../../traces/drawing/execution.ts'
-import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { runTrace } from '../../traces/fuzz/walked-target.ts'
 import type { Adapter } from '../../traces/replay/adapter.ts'
@@ -34,11 +31,11 @@ import type { Scenario } from '../../traces/replay/scenario.ts'
 import { showRun } from '../../traces/replay/show-run.ts'
 import { scenarioOf, type Target } from '../../traces/replay/target.ts'
 import { ClusterAdapter, type SteeredLog } from '../../traces/steering/cluster-adapter.ts'
-import { createClusterTarget } from '../../traces/steering/cluster-target.ts'
+import { type ClusterDescription, createClusterTarget } from '../../traces/steering/cluster-target.ts'
 import type { DefinedSystem } from '../../traces/systems/define-system.ts'
 import { adaptToEditable } from '../../traces/targets/editable-targets.ts'
 import { handleInterrupts } from '../interrupt.ts'
-import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
+import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { formatOptions } from '../options.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
@@ -48,7 +45,7 @@ import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
 import { attachDebugger } from './attach-debugger.ts'
-import { isCluster, isSystem, loadTarget, type TargetChoice, targetChoiceOptions } from './load-target.ts'
+import { isCluster, isSystem, type TargetChoice, targetChoiceOptions, toTargetOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
 import { type LoadedTrace, linkModel, type OpenedTrace, replayLoaded, saveTrace } from './trace-file.ts'
 
@@ -61,6 +58,7 @@ export interface TargetFlags extends TargetChoice, DriverFlags, WarningFlags {
   readonly runs?: number
   readonly seed?: number
   readonly breakAt?: number
+  readonly json?: boolean
 }
 
 const statuses: Readonly<Record<RealVerdict, number>> = {
@@ -71,13 +69,10 @@ const statuses: Readonly<Record<RealVerdict, number>> = {
   inconclusive: exitStatus.inconclusive,
 }
 
-export interface TargetReplayRequest {
+interface TargetReplayRequest {
   readonly loaded: LoadedTrace
   readonly replayed: OpenedTrace
   readonly flags: TargetFlags
-  readonly json: boolean
-  /** An implementation driver, which replaces `--on`. */
-  readonly process?: DriverProcess
 }
 
 /** The runs of a trace, and what the report says besides their steps. */
@@ -93,27 +88,23 @@ interface ReplayOutcome {
   readonly log?: SteeredLog | undefined
 }
 
-export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, printing: TextOutputOptions, baseIo: Io): Promise<number> {
-  const { loaded, flags, json, process } = given
-  const { level, target: url, keep, on = '', breakAt } = flags
+export async function runOnTarget(
+  found: Target | DefinedSystem | ClusterDescription,
+  loaded: LoadedTrace,
+  flags: TargetFlags,
+  baseIo: Io,
+): Promise<number> {
+  const { keep, on = '', breakAt, json } = flags
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
   const io = redirectForOutputs(baseIo, writes, json)
-  const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
-  const driver = process === undefined ? null : new DriverTarget(process, modelForTrace(loaded.model, loaded.trace))
-  const found = driver ?? (await loadTarget(on, options, io.cwd))
-  if (isCluster(found) && (isRaftReplay(found, loaded.trace) || findFamilyDriver(found) !== null)) {
-    const { replayNearTrace } = await import('./replay-cluster.ts')
-    return replayNearTrace(found, loaded, { ...flags, json }, baseIo)
-  }
-  if (breakAt !== undefined && flags.runs !== undefined) throw badOption('--runs cannot be combined with --break-at; remove it')
-  if (flags.seed !== undefined) throw badOption('--seed requires a search near a bundled trace, on a node driver or Raft nodes; remove it')
+  const driver = found instanceof DriverTarget ? found : null
   const target = isCluster(found)
     ? createClusterTarget(loaded.model, found)
     : isSystem(found)
       ? found
       : adaptToEditable(found, loaded.trace.model)
   const replayed = replayLoaded(loaded, !isSystem(target) && target.isImplementation ? adaptTrace : replay)
-  const request: TargetReplayRequest = { ...given, replayed }
+  const request: TargetReplayRequest = { loaded, flags, replayed }
   if (!isSystem(target) && !target.models.includes(replayed.trace.model))
     throw new UserError(
       'bad-option',
@@ -128,14 +119,14 @@ export async function runOnTarget(given: Omit<TargetReplayRequest, 'replayed'>, 
   const interrupted = handleInterrupts(io, silentProgress(), 'after this step', looksLikeFile(on))
   const { signal } = interrupted
   const finish = (outcome: ReplayOutcome): number => {
-    const status = reportRuns(request, outcome, printing, io)
+    const status = reportRuns(request, outcome, textOptionsFor(baseIo), io)
     return signal.aborted ? exitStatus.interrupted : applyFailOnWarning(status, outcome, flags, io)
   }
   if (isSystem(target)) return finish(await replayOnSystem(target, request, signal).finally(() => interrupted.end()))
   // A step that waits in the debugger is not slow.
   const supervise = (adapter: Adapter): Adapter =>
     looksLikeFile(on) && breakAt === undefined ? superviseSteps(adapter, signal, io) : adapter
-  const ready = new ReusableTarget(target, options, driver === null ? `--on ${target.name}` : target.name)
+  const ready = new ReusableTarget(target, toTargetOptions(flags), driver === null ? `--on ${target.name}` : target.name)
   try {
     const scenario = scenarioOf(target, replayed)
     const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise, breakAt }, signal)
@@ -195,7 +186,7 @@ function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, printi
     ...(kept === null ? [] : [`kept: ${kept}`]),
   ]
   io.stdout.write(
-    request.json
+    request.flags.json
       ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...details, kept, warnings }, null, 2)}\n`
       : `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
   )

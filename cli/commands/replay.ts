@@ -1,10 +1,11 @@
 /** `counterpoint replay`: re-executes a trace in its model, and reports whether its violation or witness still occurs. */
 
 import type { Command as Commander } from 'commander'
+import { findFamilyDriver, isRaftReplay } from '../../api/clusters/description.ts'
 import type { Replay } from '../../api/traces.ts'
 import type { State, Verdict } from '../../checker/index.ts'
-import { isLiveness } from '../../checker/internal.ts'
-import { badOption, UserError } from '../../core/errors.ts'
+import { isLiveness, modelForTrace } from '../../checker/internal.ts'
+import { badOption } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -12,6 +13,7 @@ import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import { describeFinding } from '../../traces/document/replay.ts'
 import { findDriverKind } from '../../traces/drivers/driver-kind.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { findEditableProtocol } from '../../traces/replay/editable/vocabulary.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
@@ -21,22 +23,59 @@ import { failOnWarningOption } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { breakAtOption } from './attach-debugger.ts'
 import { type Command, collect } from './command.ts'
-import { addSpecificationOptions, specificationOptions } from './configuration.ts'
-import { addDriverOptions, rejectOptions, withDriver } from './driver-options.ts'
-import { isCluster, isSystem, loadTarget, targetChoiceOptions } from './load-target.ts'
+import { addSpecificationOptions, type SpecificationFlags, specificationOptions } from './configuration.ts'
+import { addDriverOptions, withDriver } from './driver-options.ts'
+import { isCluster, isSystem, loadTarget, targetChoiceOptions, toTargetOptions } from './load-target.ts'
+import { type Mode, validateFlags } from './modes.ts'
 import type { CatalogueFlags } from './replay-catalogue.ts'
 import type { NodeReplayFlags } from './replay-nodes.ts'
 import { runOnTarget, type TargetFlags } from './replay-on.ts'
 import { loadTrace, readDocument, replayLoaded } from './trace-file.ts'
 
-interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags {}
+interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags, SpecificationFlags {}
 
-/** The options that only a search on real nodes uses. */
-const guidedSearchOptions = ['set', 'property', 'maxStates', 'time', 'memory']
+type Flag = keyof Flags
 
-const catalogueOptions = ['only', 'skip', 'schedules', 'replay']
+const commonFlags: readonly Flag[] = ['json', 'failOnWarning']
+const modelFlags: readonly Flag[] = [...commonFlags, 'model', ...specificationOptions]
+const nearbyFlags: readonly Flag[] = [...commonFlags, 'runs', 'seed', 'html']
+const knownBugFlags: readonly Flag[] = [...commonFlags, 'model', 'only', 'skip', 'runs', 'seed']
+const nodeDriverFlags: readonly Flag[] = ['driver', 'driverTimeout', 'skipProperty']
+const guidedSearchFlags: readonly Flag[] = ['set', 'property', 'maxStates', 'time', 'memory']
+const catalogueFlags: readonly Flag[] = ['only', 'skip', 'schedules', 'replay']
 
-const knownBugOptions = ['model', 'only', 'skip', 'runs', 'seed']
+/** The errors of flags that few modes accept, if there is a trace. */
+const reasons = {
+  ...Object.fromEntries(catalogueFlags.map((name) => [name, 'cannot be combined with a trace'])),
+  ...Object.fromEntries(guidedSearchFlags.map((name) => [name, 'requires a node driver (--driver)'])),
+  seed: 'requires a search near a bundled trace, on a node driver or Raft nodes',
+  breakAt: 'requires --on with an adapter or the options of checkCluster',
+}
+
+/** The modes of `replay`. The last four take no trace. */
+export const replayModes = {
+  model: { flags: modelFlags, reason: 'requires a real system (--on or --driver)', reasons },
+  target: {
+    flags: [...modelFlags, 'on', 'level', 'target', 'runs', 'keep', 'out', 'record', 'html', 'breakAt'],
+    reason: 'does not apply to a replay on this target',
+    reasons,
+    conflicts: { breakAt: ['runs'] },
+  },
+  raftCluster: { flags: [...nearbyFlags, 'on', 'breakAt'], reason: 'does not apply to a replay on these nodes' },
+  driverCluster: { flags: [...nearbyFlags, 'on', 'out', 'record'], reason: 'does not apply to a replay on these nodes' },
+  nodeDriver: {
+    flags: [...nearbyFlags, ...nodeDriverFlags, ...guidedSearchFlags, 'out', 'record'],
+    reason: 'cannot be combined with a node driver',
+  },
+  implementationDriver: {
+    flags: [...modelFlags, 'driver', 'driverTimeout', 'runs', 'record', 'html'],
+    reason: 'cannot be combined with an implementation driver',
+  },
+  knownBugsOnDriver: { flags: [...knownBugFlags, ...nodeDriverFlags], reason: 'does not apply to the known bugs on a driver' },
+  knownBugsOnCluster: { flags: [...knownBugFlags, 'on'], reason: 'requires a trace' },
+  replayString: { flags: [...commonFlags, 'on', 'replay', 'breakAt', 'html'], reason: 'cannot be combined with --replay' },
+  catalogue: { flags: [...commonFlags, ...catalogueFlags, 'on', 'level'], reason: 'requires a trace' },
+} satisfies Record<string, Mode<Flag>>
 
 export const defineReplay: Command = (command, io, end) => {
   command
@@ -71,26 +110,10 @@ export const defineReplay: Command = (command, io, end) => {
   addSpecificationOptions(command, 'option')
     .addHelpText('after', help)
     .action(async (file: string | undefined, flags: Flags) => {
-      if (file === undefined) return end(await replayWithoutTrace(command, flags, io))
-      rejectOptions(command, catalogueOptions, 'cannot be combined with a trace')
-      if (flags.on === undefined) rejectOptions(command, ['breakAt'], 'requires --on with an adapter or the options of checkCluster')
-      if (flags.driver !== undefined) return end(await replayWithDriver(command, file, flags, io))
-      rejectOptions(command, guidedSearchOptions, 'requires a node driver (--driver)')
-      const loaded = await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model)
-      const printing = textOptionsFor(io)
-      if (flags.on !== undefined) return end(await runOnTarget({ loaded, flags, json: flags.json === true }, printing, io))
-      const replayed = replayLoaded(loaded)
-      const targetOnlyFlag = (['level', 'target', 'runs', 'seed', 'keep', 'out', 'record', 'html'] as const).find(
-        (name) => flags[name] !== undefined,
-      )
-      if (targetOnlyFlag !== undefined)
-        throw new UserError(
-          'bad-option',
-          `--${targetOnlyFlag} requires a real system; select one with --on or --driver, or remove --${targetOnlyFlag}`,
-        )
-      if (replayed.trace.endsInError) repeatEvaluation(replayed)
-      io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, printing))
-      end(exitStatus[verdictOf(replayed)])
+      if (file === undefined) end(await replayWithoutTrace(command, flags, io))
+      else if (flags.driver !== undefined) end(await replayWithDriver(command, file, flags, io))
+      else if (flags.on !== undefined) end(await replayOnTarget(command, file, flags, io))
+      else end(await replayInModel(command, file, flags, io))
     })
 }
 
@@ -113,29 +136,23 @@ On a node driver: 0 prevented or conforms, 1 reproduced, 3 inconclusive.`
 /** Replays the known anomalies or bugs on the user's system or nodes, or the run of a replay string. */
 async function replayWithoutTrace(command: Commander, flags: Flags, io: Io): Promise<number> {
   const { on = '', driver, replay } = flags
-  const acceptOnly = (names: readonly string[], reason: string): void =>
-    rejectOptions(
-      command,
-      Object.keys(flags).filter((name) => ![...names, 'json', 'failOnWarning'].includes(name)),
-      reason,
-    )
   if (driver !== undefined) {
-    acceptOnly([...knownBugOptions, 'driver', 'driverTimeout', 'skipProperty'], 'does not apply to the known bugs on a driver')
+    validateFlags(command, replayModes.knownBugsOnDriver)
     const { replayKnownBugsOnDriver } = await import('./replay-known-bugs.ts')
     return withDriver(flags, io, (process) => replayKnownBugsOnDriver(process, flags, io))
   }
   const target = looksLikeFile(on) ? await loadTarget(on, {}, io.cwd) : null
   if (target !== null && isCluster(target) && replay !== undefined) {
-    acceptOnly(['on', 'replay', 'breakAt', 'html'], 'cannot be combined with --replay')
+    validateFlags(command, replayModes.replayString)
     const { replayStringOnCluster } = await import('./replay-cluster.ts')
     return replayStringOnCluster(target, replay, flags, io)
   }
   if (target !== null && isCluster(target)) {
-    acceptOnly([...knownBugOptions, 'on'], 'requires a trace')
+    validateFlags(command, replayModes.knownBugsOnCluster)
     const { replayKnownBugsOnCluster } = await import('./replay-known-bugs.ts')
     return replayKnownBugsOnCluster(target, flags, io)
   }
-  acceptOnly([...catalogueOptions, 'on', 'level'], 'requires a trace')
+  validateFlags(command, replayModes.catalogue)
   if (!isSystem(target))
     throw badOption(
       "missing required argument 'trace'; give a trace file, or --on with a file that exports the result of defineSystem or the options of checkCluster",
@@ -146,7 +163,7 @@ async function replayWithoutTrace(command: Commander, flags: Flags, io: Io): Pro
 
 /** Starts the driver, and replays the trace in the way that its first line selects. */
 function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {
-  rejectOptions(command, [...Object.keys(targetChoiceOptions), 'keep'], 'cannot be combined with --driver')
+  validateEarly(command, ['nodeDriver', 'implementationDriver'], 'cannot be combined with --driver')
   const trace = readDocument(file, io.cwd)
   const replayOnProcess = async (process: DriverProcess): Promise<number> => {
     if (findDriverKind(process) === 'node') {
@@ -154,7 +171,7 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
         throw badOption(
           `${file} is a trace of the model in ${trace.file}, but a node driver accepts only traces of bundled models, and of those of init --from under their own names; replay it with an implementation driver ("implementation": 1), or test the nodes with ${launcher()} check MODEL --driver CMD`,
         )
-      rejectOptions(command, ['model', ...specificationOptions], 'cannot be combined with a node driver')
+      validateFlags(command, replayModes.nodeDriver)
       const { replayOnNodes } = await import('./replay-nodes.ts')
       return replayOnNodes({ file, trace, process }, flags, io)
     }
@@ -162,11 +179,37 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
       throw badOption(
         `${file} was found on real nodes of ${trace.driver.name}, but the driver is an implementation driver; give that node driver`,
       )
-    rejectOptions(command, [...guidedSearchOptions, 'out'], 'cannot be combined with an implementation driver')
+    validateFlags(command, replayModes.implementationDriver)
     const loaded = await loadTrace(trace, file, io.cwd, flags.model)
-    return runOnTarget({ loaded, flags, json: flags.json === true, process }, textOptionsFor(io), io)
+    return runOnTarget(new DriverTarget(process, modelForTrace(loaded.model, trace)), loaded, flags, io)
   }
   return withDriver(flags, io, replayOnProcess)
+}
+
+/** Loads the target of `--on`, and replays the trace in the way that its kind selects. */
+async function replayOnTarget(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {
+  validateEarly(command, ['target', 'raftCluster', 'driverCluster'], 'cannot be combined with --on')
+  const loaded = await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model)
+  const target = await loadTarget(flags.on as string, toTargetOptions(flags), io.cwd)
+  if (isCluster(target) && (isRaftReplay(target, loaded.trace) || findFamilyDriver(target) !== null)) {
+    validateFlags(command, findFamilyDriver(target) === null ? replayModes.raftCluster : replayModes.driverCluster)
+    return (await import('./replay-cluster.ts')).replayNearTrace(target, loaded, flags, io)
+  }
+  validateFlags(command, replayModes.target)
+  return runOnTarget(target, loaded, flags, io)
+}
+
+/** Rejects the flags that none of the modes accepts, before the user's code runs and decides between them. */
+function validateEarly(command: Commander, modes: readonly (keyof typeof replayModes)[], reason: string): void {
+  validateFlags(command, { flags: modes.flatMap((mode) => replayModes[mode].flags), reason, reasons })
+}
+
+async function replayInModel(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {
+  validateFlags(command, replayModes.model)
+  const replayed = replayLoaded(await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model))
+  if (replayed.trace.endsInError) repeatEvaluation(replayed)
+  io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, textOptionsFor(io)))
+  return exitStatus[verdictOf(replayed)]
 }
 
 /**

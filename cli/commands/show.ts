@@ -23,7 +23,7 @@ import { reproduceCommand } from '../output/reproduce.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 import { addSpecificationOptions, specificationOptions } from './configuration.ts'
-import { rejectOptions } from './driver-options.ts'
+import { rejectOptions } from './modes.ts'
 import { openDrawing, readDocument } from './trace-file.ts'
 
 interface Flags {

@@ -159,19 +159,19 @@ describe('counterpoint check --table', () => {
       expect({ status, stdout }, stderr).toEqual({ status: 2, stdout: '' })
       return stderr
     }
-    const alone = 'cannot be combined with --table: each cell sets its own constants, bugs, property and search\n'
+    const alone = 'cannot be combined with --table: each cell sets its own constants, bugs, property and search'
     for (const flags of [
       ['--bug', 'no-unlock'],
       ['--property', 'x'],
       ['--strategy', 'dfs'],
       ['--seed', '2'],
     ])
-      expect(await refusal('./counter.ts', '--table', ...flags)).toBe(`error: ${flags[0]} ${alone}`)
+      expect(await refusal('./counter.ts', '--table', ...flags)).toBe(`error: ${flags[0]} ${alone}; remove ${flags[0]}\n`)
     for (const flag of ['--no-fairness', '--minimize', '--no-minimize'])
-      expect(await refusal('./counter.ts', '--table', 'locks', flag)).toBe(`error: ${flag} ${alone}`)
-    expect(await refusal('./counter.ts', '--markdown')).toBe('error: --markdown requires --table; add --table, or remove --markdown\n')
+      expect(await refusal('./counter.ts', '--table', 'locks', flag)).toBe(`error: ${flag} ${alone}; remove ${flag}\n`)
+    expect(await refusal('./counter.ts', '--markdown')).toBe('error: --markdown requires --table; remove --markdown\n')
     expect(await refusal('./counter.ts', '--table', '--markdown', '--json')).toContain(
-      'error: --json and --markdown cannot be combined; remove one of them',
+      'error: --markdown cannot be combined with --json; remove it',
     )
     expect(await refusal('./counter.ts', '--table', 'lock')).toBe('error: model counter: unknown table "lock"; did you mean "locks"?\n')
     expect(await refusal('raft', '--table', 'none')).toContain('unknown table "none"')

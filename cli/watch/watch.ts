@@ -13,7 +13,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command as Commander } from 'commander'
 import { badOption, UserError } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
-import { rejectOptions } from '../commands/driver-options.ts'
 import { exitStatus, type Io } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { parseSpecificationName } from '../loading/specification-name.ts'
@@ -32,7 +31,6 @@ export async function watchModel(name: string, command: Commander, io: Io): Prom
     reportModelFiles(name, io.cwd)
     return null
   }
-  rejectOptions(command, ['json', 'disk', 'resume', 'queue', 'driver'], 'cannot be combined with --watch')
   for (const output of ['out', 'html'])
     if (command.getOptionValue(output) === '-') throw badOption(`--${output} - cannot be combined with --watch; name a file`)
   const file = parseSpecificationName(name)?.path ?? name
