@@ -1,7 +1,7 @@
 /** The options of `check` that affect its result. */
 
-import type { CheckOptions } from '../checker/index.ts'
-import { swarmDefaults, walkDefaults } from '../checker/internal.ts'
+import type { CheckOptions, Model } from '../checker/index.ts'
+import { findIneffectiveOptions, swarmDefaults, walkDefaults } from '../checker/internal.ts'
 import { integer, type OptionTable, type OptionValue, oneOf, optionGroup, repeated, text } from './options.ts'
 import { parseBytes, parseDuration, validatedText } from './quantities.ts'
 
@@ -101,4 +101,12 @@ export const searchOptions: OptionTable<SearchFlags> = {
     ...search('--minimize', 'remove unnecessary steps from counterexamples (default, unless bfs found them)'),
     negation: 'do not minimize counterexamples',
   },
+}
+
+/** Returns the warnings about the values of `--set` that later ones replace. */
+export function warnOfReplacedConstants(
+  { set = [] }: Pick<SearchFlags, 'set'>,
+  deprecated?: Model['spec']['deprecatedConstants'],
+): string[] {
+  return findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set, deprecated })
 }

@@ -1,6 +1,10 @@
 /** Released exports of `counterpoint/traces` that were renamed or moved, or that only Counterpoint needs. They keep working. */
 
 export {
+  /** @deprecated An internal utility. */
+  jsonText,
+} from '../../core/json.ts'
+export {
   /** @deprecated Use `ConsistencyTextOptions` from `counterpoint/histories`. */
   type ConsistencyTextOptions as JudgementOptions,
   /** @deprecated An internal utility. */
@@ -143,8 +147,6 @@ export {
   levelVerdicts,
 } from '../../histories/verdicts/any-verdict.ts'
 export {
-  /** @deprecated An internal utility. */
-  jsonText,
   /** @deprecated An internal utility. */
   verdictDocument,
   /** @deprecated An internal utility. */

@@ -7,20 +7,20 @@ import { badOption, isUserError, type UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import { handleInterrupts } from '../interrupt.ts'
-import { exitStatus, type Io } from '../io.ts'
+import type { Io } from '../io.ts'
 import { QueueOutageError } from '../jobs/connection.ts'
 import { parseSeeds } from '../jobs/expand-sweep.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
 import type { LoadedCampaign } from '../loading/campaign-file.ts'
 import { redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { createCommandProgress, silentProgress } from '../output/progress.ts'
-import { applyFailOnWarning, type WarningFlags } from '../output/warnings.ts'
+import { type ResultFlags, reportResult } from '../output/result.ts'
 import { parseDuration } from '../quantities.ts'
 import { Campaign, type CampaignPlan } from './campaign.ts'
 import { type CampaignViolation, describeRun } from './job.ts'
 import { createLocalCampaignRunner, createQueueCampaignRunner, defaultProcessCount } from './runners.ts'
 
-interface CampaignFlags extends WarningFlags {
+interface CampaignFlags extends ResultFlags {
   readonly runs?: number
   readonly time?: string
   readonly seed?: number
@@ -29,7 +29,6 @@ interface CampaignFlags extends WarningFlags {
   readonly workers?: number
   readonly queue?: string
   readonly html?: string
-  readonly json?: boolean
 }
 
 const defaultRuns = 5000
@@ -90,11 +89,18 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, flags:
     violations: violations.map(({ html: _, failingPlan, ...violation }) => ({ ...violation, isShrunk: failingPlan === undefined })),
     ...result,
   }
-  if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
-  else if (verdict !== 'holds' || !options.quiet) io.stdout.write(`${[...violations.map(formatViolation), result.summary].join('\n\n')}\n`)
-  if (html !== undefined && violations[0]?.html !== undefined) saveText(violations[0].html, html, io, '--html')
-  if (error !== undefined && verdict !== 'violated') throw error
-  return signal.aborted ? exitStatus.interrupted : applyFailOnWarning(exitStatus[verdict], result, { failOnWarning }, io)
+  const formatText = (): string =>
+    verdict === 'holds' && options.quiet ? '' : `${[...violations.map(formatViolation), result.summary].join('\n\n')}\n`
+  const save = (): void => {
+    if (html !== undefined && violations[0]?.html !== undefined) saveText(violations[0].html, html, io, '--html')
+  }
+  const failure = verdict === 'violated' ? undefined : error
+  const { warnings } = result
+  return reportResult(
+    { verdict, warnings, isInterrupted: signal.aborted, document, formatText, save, failure },
+    { json, failOnWarning },
+    io,
+  )
 }
 
 /** @throws UserError `bad-option` for a flag or an option that is invalid or would have no effect */

@@ -7,21 +7,19 @@ import { groupsOf } from '../../core/groups.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { launcher } from '../../core/launcher.ts'
 import { suggest } from '../../core/names.ts'
-import { plural } from '../../core/text/quantities.ts'
-import { shellQuote } from '../../core/text/shell-quote.ts'
 import { loadProduct } from '../../models/by-name.ts'
 import type { Configuration, Product, ProductGuarantee } from '../../models/products/product.ts'
 import { resolveSettings } from '../../models/products/settings.ts'
-import { clock, exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { clock, type Io, type TextOutputOptions } from '../io.ts'
 import { type LoadedModel, loadBundledModel } from '../loading/load-model.ts'
 import { toPortableCommand } from '../output/command-text.ts'
 import { requireWritableFolder } from '../output/files.ts'
 import { formatProductReport, type GuaranteeReport, type ProductReport } from '../output/product-text.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
-import { concludeCheck } from '../output/warnings.ts'
-import type { TableCommandOptions } from './check-table.ts'
-import { runTables } from './run-tables.ts'
+import { reportResult } from '../output/result.ts'
+import { formatSavedTraces, type TableCommandOptions } from './check-table.ts'
+import { runTables, wasInterrupted } from './run-tables.ts'
 import { type SavedTraces, saveTrace } from './trace-file.ts'
 
 interface ProductCommandOptions extends Omit<TableCommandOptions, 'markdown'> {
@@ -68,14 +66,9 @@ export async function checkProduct(request: CheckRequest, options: ProductComman
     distinct: tables.reduce((sum, { distinct }) => sum + distinct, 0),
     ...mergeCaveats([{ warnings: [...options.warnings, ...(configuration.warnings ?? [])] }, ...tables]),
   }
-  io.stdout.write(options.json ? `${JSON.stringify(report, null, 2)}\n` : formatProductReport(report, textOptionsFor(io)))
-  if (!options.json && out !== undefined) {
-    const hint = written[0] === undefined ? '' : `; to view one: ${launcher()} show ${shellQuote(written[0])}`
-    io.stdout.write(`${plural(written.length, 'trace')} in ${out}${hint}\n`)
-  }
-  // Throw only after printing, so that a full disk does not lose the result.
-  if (failure !== undefined) throw failure
-  return tables.some(isInterrupted) ? exitStatus.interrupted : concludeCheck(report, options, io)
+  const saved = out === undefined ? '' : formatSavedTraces(written, out)
+  const formatText = (printing: TextOutputOptions): string => formatProductReport(report, printing) + saved
+  return reportResult({ ...report, isInterrupted: tables.some(wasInterrupted), document: report, formatText, failure }, options, io)
 }
 
 /** Returns the configuration for the user's settings, and the value of each setting that has an effect. */
@@ -109,7 +102,7 @@ function selectGuarantees(product: string, all: readonly ProductGuarantee[], wan
 async function checkGuarantees(
   guarantees: readonly ProductGuarantee[],
   { model: product, constants: _, timeMs = Number.POSITIVE_INFINITY, ...limits }: CheckRequest,
-  { json, parallelOptionsFor }: ProductCommandOptions,
+  { json = false, parallelOptionsFor }: ProductCommandOptions,
   io: Io,
 ): Promise<{ readonly checked: readonly CheckedGuarantee[]; readonly tables: readonly TableResult[] }> {
   const now = clock(io)
@@ -122,17 +115,13 @@ async function checkGuarantees(
     const table: Table = { about: product, rows: { [product]: {} }, columns, expect: {} }
     const model: Model = { ...loaded.model, tables: { [product]: table } }
     // After an interrupt, the remaining tables get no time, so that their cells stay undecided.
-    const request = { ...limits, model: modelName, timeMs: tables.some(isInterrupted) ? 0 : end - now() }
+    const request = { ...limits, model: modelName, timeMs: tables.some(wasInterrupted) ? 0 : end - now() }
     const [result] = await runTables(model, [product], request, createCommandProgress(json, io), io, await parallelOptionsFor(loaded))
     const { cells } = result as TableResult
     tables.push(result as TableResult)
     for (const [i, guarantee] of group.entries()) checked.set(guarantee, { guarantee, loaded, checks: (cells[i] as TableCell).checks })
   }
   return { checked: guarantees.map((guarantee) => checked.get(guarantee) as CheckedGuarantee), tables }
-}
-
-function isInterrupted({ cells }: TableResult): boolean {
-  return cells.some(({ checks }) => checks.some(({ limit }) => limit === 'interrupted'))
 }
 
 /** Returns the check that decides the answer: that of the most favourable situation in which the guarantee is not known to hold. */

@@ -8,26 +8,26 @@ import { UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { requireWritableFolder } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
+import { type ResultFlags, reportResult } from '../output/result.ts'
 import { applyDisplayLabels } from '../output/table-labels.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
-import { caveatsText, concludeCheck, type WarningFlags } from '../output/warnings.ts'
-import { type ParallelRunOptions, runTables } from './run-tables.ts'
+import { caveatsText } from '../output/warnings.ts'
+import { type ParallelRunOptions, runTables, wasInterrupted } from './run-tables.ts'
 import { type SavedTraces, saveTrace } from './trace-file.ts'
 
 /** The output format (text, unless `json` or `markdown` is set), and how to parallelize the searches. */
-export interface TableCommandOptions extends WarningFlags {
-  readonly json: boolean
-  readonly markdown: boolean
+export interface TableCommandOptions extends ResultFlags {
+  readonly markdown?: boolean
   readonly parallelOptionsFor: (loaded: LoadedModel) => Promise<ParallelRunOptions | undefined>
 }
 
 export async function checkTables(request: CheckRequest, options: TableCommandOptions, io: Io): Promise<number> {
-  const { json, markdown, parallelOptionsFor } = options
+  const { json = false, markdown, parallelOptionsFor } = options
   const loaded = await loadModel(request.model, io.cwd)
   const { model } = loaded
   const { out } = request
@@ -37,25 +37,21 @@ export async function checkTables(request: CheckRequest, options: TableCommandOp
   const results = await runTables(model, names, request, progress, io, await parallelOptionsFor(loaded))
   const { written, failure } = out === undefined ? { written: [] } : saveTraces(results, out, io, loaded)
   const definitionOf = ({ table }: TableResult): Table => model.tables[table] as Table
-  if (json) io.stdout.write(`${JSON.stringify(toJsonDocument(model, results), null, 2)}\n`)
-  else if (markdown) {
-    io.stdout.write(results.map((result) => tableMarkdown(applyDisplayLabels(result, definitionOf(result)))).join('\n'))
-    // Warnings go to stderr, because users paste stdout into documents.
-    io.stderr.write(caveatsText(mergeCaveats(results), { ...textOptionsFor(io), colour: false }))
-  } else {
-    const printing = textOptionsFor(io)
+  const formatText = (printing: TextOutputOptions): string => {
+    if (markdown) return results.map((result) => tableMarkdown(applyDisplayLabels(result, definitionOf(result)))).join('\n')
     const texts = results.map((result) => `${tableText(result, definitionOf(result), request, printing)}${caveatsText(result, printing)}`)
-    if (out !== undefined)
-      texts.push(
-        `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to view one: ${launcher()} show ${shellQuote(written[0])}`}\n`,
-      )
-    io.stdout.write(`${texts.join('\n')}\nreproduce: ${reproduceCommand(request)}\n`)
+    if (out !== undefined) texts.push(formatSavedTraces(written, out))
+    return `${texts.join('\n')}\nreproduce: ${reproduceCommand(request)}\n`
   }
-  // Throw only after printing, so that a full disk does not lose the result of a long search.
-  if (failure !== undefined) throw failure
-  return isInterrupted(results)
-    ? exitStatus.interrupted
-    : concludeCheck({ verdict: worstVerdict(results), ...mergeCaveats(results) }, options, io)
+  const outcome = { verdict: worstVerdict(results), ...mergeCaveats(results), isInterrupted: results.some(wasInterrupted) }
+  // Warnings go to stderr, because users paste Markdown into documents.
+  if (markdown) io.stderr.write(caveatsText(outcome, { ...textOptionsFor(io), colour: false }))
+  return reportResult({ ...outcome, document: toJsonDocument(model, results), formatText, failure }, options, io)
+}
+
+export function formatSavedTraces(written: readonly string[], folder: string): string {
+  const hint = written[0] === undefined ? '' : `; to view one: ${launcher()} show ${shellQuote(written[0])}`
+  return `${plural(written.length, 'trace')} in ${folder}${hint}\n`
 }
 
 /** Saves the counterexamples and witnesses of the cells, in files named after their table, row and column. */
@@ -115,8 +111,4 @@ function toJsonDocument({ name }: Model, results: readonly TableResult[]): objec
 function worstVerdict(results: readonly TableResult[]): Verdict {
   const verdicts = results.map(({ verdict }) => verdict)
   return verdicts.find((verdict) => verdict === 'violated') ?? verdicts.find((verdict) => verdict === 'inconclusive') ?? 'holds'
-}
-
-function isInterrupted(results: readonly TableResult[]): boolean {
-  return results.some(({ cells }) => cells.some(({ checks }) => checks.some(({ limit }) => limit === 'interrupted')))
 }

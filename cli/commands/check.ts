@@ -7,6 +7,7 @@ import {
   checkOptionNames,
   findIneffectiveOptions,
   findWorkersConflict,
+  isSuccess,
   planCompanion,
   planWalks,
   prepareWithinLimits,
@@ -24,20 +25,21 @@ import { shellQuote } from '../../core/text/shell-quote.ts'
 import { findModelAlias, findProductName } from '../../models/by-name.ts'
 import { deprecatedConstantsOf } from '../../models/deprecated.ts'
 import type { DriverSession } from '../../traces/drivers/session.ts'
-import { type SearchFlags, searchOptions } from '../check-options.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { type SearchFlags, searchOptions, warnOfReplacedConstants } from '../check-options.ts'
+import { type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { defaultThreadCount, freeCores, usableCores } from '../jobs/cores.ts'
 import type { CheckRunner } from '../jobs/outcome.ts'
 import type { LoadedCampaign } from '../loading/campaign-file.ts'
 import { isSpecificationStem, type LoadedModel, listInputFiles, loadModel, loadScript } from '../loading/load-model.ts'
 import { parseSpecificationName } from '../loading/specification-name.ts'
 import { addOptions } from '../options.ts'
-import { type InputFile, type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { type InputFile, type OutputFile, redirectForOutputs, saveHtml, validateOutputs } from '../output/files.ts'
 import { commandsAfterCheck } from '../output/next-commands.ts'
 import { reportText } from '../output/report.ts'
 import { type CheckRequest, type DriverFlags, reproduceCommand } from '../output/reproduce.ts'
+import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
 import { headerText, strategyNames, verdictText } from '../output/summary.ts'
-import { concludeCheck, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { warningsText } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
 import { formatAnomalies, surveyAnomalies } from './anomalies.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
@@ -49,8 +51,7 @@ import type { ParallelRunOptions } from './run-tables.ts'
 import { createSimulationRunner, search } from './search.ts'
 import type { SavedTraces } from './trace-file.ts'
 
-interface CheckFlags extends SearchFlags, DriverFlags, SpecificationFlags, WarningFlags {
-  readonly json?: boolean
+interface CheckFlags extends SearchFlags, DriverFlags, SpecificationFlags, ResultFlags {
   readonly verbose?: boolean
   readonly sweep?: readonly string[]
   readonly seeds?: string
@@ -68,6 +69,7 @@ interface CheckFlags extends SearchFlags, DriverFlags, SpecificationFlags, Warni
 }
 
 type Flag = keyof CheckFlags
+type ModeName = 'single' | 'sweep' | 'driver' | 'table' | 'product' | 'campaign' | 'campaignSweep'
 
 const commonFlags: readonly Flag[] = ['time', 'workers', 'json', 'failOnWarning']
 const campaignFlags: readonly Flag[] = [...commonFlags, 'runs', 'queue', 'html']
@@ -89,7 +91,7 @@ const conflicts: Partial<Record<Flag, readonly Flag[]>> = {
 }
 
 /** The modes of `check`. `runMode` selects one. */
-export const checkModes = {
+export const checkModes: Record<ModeName, Mode<Flag>> = {
   single: {
     flags: [...searchFlags, ...specificationOptions, 'watch', 'disk', 'resume', 'verbose', 'html', 'graph'],
     reason: 'requires several checks (--sweep or --seeds)',
@@ -119,7 +121,7 @@ export const checkModes = {
     reason: notForCampaigns,
     reasons: { seed: 'cannot be combined with --seeds' },
   },
-} satisfies Record<string, Mode<Flag>>
+}
 
 export const defineCheck: Command = (command, io, end) => {
   addOptions(command, searchOptions).optionsGroup('What to check:')
@@ -176,7 +178,7 @@ An accepted sample also exits with status 0.`
 
 /** Selects the mode, validates the flags against it, and runs it. */
 async function runMode(givenName: string, givenFlags: CheckFlags, command: Commander, io: Io): Promise<number> {
-  const validate = (mode: keyof typeof checkModes): void => validateFlags(command, { ...checkModes[mode], conflicts })
+  const validate = (mode: ModeName): void => validateFlags(command, { ...checkModes[mode], conflicts })
   const product = findProductName(givenName)
   if (product !== null && !isSpecificationStem(givenName, io.cwd)) {
     validate('product')
@@ -201,7 +203,7 @@ async function runMode(givenName: string, givenFlags: CheckFlags, command: Comma
   return mode === 'driver' ? runDriverCheck(single, flags, io) : runCheck(single, flags, io, { script })
 }
 
-function selectModelMode({ driver, table, sweep, seeds, queue }: CheckFlags): 'driver' | 'table' | 'sweep' | 'single' {
+function selectModelMode({ driver, table, sweep, seeds, queue }: CheckFlags): ModeName {
   if (driver !== undefined) return 'driver'
   if (table !== undefined) return 'table'
   return (sweep ?? seeds ?? queue) === undefined ? 'single' : 'sweep'
@@ -226,15 +228,15 @@ function expandAlias(name: string, flags: CheckFlags, io: Io): readonly [name: s
 
 async function runProductCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
   const { checkProduct } = await import('./check-product.ts')
-  const warnings = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
+  const warnings = warnOfReplacedConstants(flags)
   const parallelOptionsFor = await createTableRunnerFactory(request, flags, io)
-  return checkProduct(request, { json: false, ...flags, warnings, parallelOptionsFor }, io)
+  return checkProduct(request, { ...flags, warnings, parallelOptionsFor }, io)
 }
 
 async function runTableCommand(request: CheckRequest, flags: CheckFlags, io: Io): Promise<number> {
   const { checkTables } = await import('./check-table.ts')
   const parallelOptionsFor = await createTableRunnerFactory(request, flags, io)
-  return checkTables(request, { json: false, markdown: false, ...flags, parallelOptionsFor }, io)
+  return checkTables(request, { ...flags, parallelOptionsFor }, io)
 }
 
 function parseGraphPath(file: string): string {
@@ -253,16 +255,11 @@ async function runSweepCommand(request: CheckRequest, flags: CheckFlags, io: Io)
   const [{ expandSweep }, { runSweep }] = await Promise.all([import('../jobs/expand-sweep.ts'), import('../jobs/sweep.ts')])
   const requests = expandSweep(request, flags)
   const warnings = [
-    ...findIneffectiveOptions({
-      kind: 'assignments',
-      flag: '--set',
-      values: flags.set ?? [],
-      deprecated: deprecatedConstantsOf(request.model),
-    }),
+    ...warnOfReplacedConstants(flags, deprecatedConstantsOf(request.model)),
     ...findIneffectiveOptions({ kind: 'assignments', flag: '--sweep', values: flags.sweep ?? [] }),
     ...findIneffectiveOptions({ kind: 'sweep', options: flags, checks: requests.length }),
   ]
-  return runSweep(requests, { json: false, failFast: false, ...flags, warnings, runnerFor: await createRunnerFactory(flags, io) }, io)
+  return runSweep(requests, { ...flags, warnings, runnerFor: await createRunnerFactory(flags, io) }, io)
 }
 
 /** Returns a factory for the job runner: local threads, or a queue. */
@@ -329,7 +326,7 @@ interface ModelSource {
 }
 
 async function runCheck(given: CheckRequest, flags: CheckFlags, baseIo: Io, { script, session }: ModelSource): Promise<number> {
-  const { json = false, verbose = false, html, graph, disk, resume, set = [] } = flags
+  const { json = false, verbose = false, html, graph, disk, resume } = flags
   const writes: readonly OutputFile[] = [
     ['--out', given.out],
     ['--html', html],
@@ -386,41 +383,35 @@ async function runCheck(given: CheckRequest, flags: CheckFlags, baseIo: Io, { sc
     return searched.result
   }
   const confirmed = await (session?.check(searchRequest, runSearch, createSimulationRunner(session, json, io)) ?? runSearch(searchRequest))
-  const replaced = findIneffectiveOptions({
-    kind: 'assignments',
-    flag: '--set',
-    values: set,
-    deprecated: deprecatedConstantsOf(request.model),
-  })
+  const replaced = warnOfReplacedConstants(flags, deprecatedConstantsOf(request.model))
   const result = summarizeCheck({ ...confirmed, warnings: [...confirmed.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] })
   const { written, failure }: SavedTraces = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   const anomalies = surveyAnomalies(instance, request, result)
   const context = { request, written, minimal, verbose, printing, anomalies: anomalies && formatAnomalies(anomalies, printing) }
+  // The report does not wait for the graph, whose export repeats the search.
   if (!json) io.stdout.write(reportText(result, instance, context))
   const exported = await graphs?.saveGraph(graph as string, { instance, result, request, json, protectInputs }, io)
-  if (json) io.stdout.write(`${JSON.stringify({ ...result, anomalies, graph: exported?.graph }, null, 2)}\n`)
-  if (!json && folder !== undefined && result.limit !== null) {
+  const formatText = (): string => {
+    if (folder === undefined || result.limit === null) return ''
     const { maxStates: _, maxDepth: __, time: ___, memory: ____, ...unlimited } = request
     const more = [['--workers', request.workers], ...writes, ['--resume', folder]] as const
-    io.stdout.write(`resume: ${reproduceCommand(unlimited, more)}\n`)
+    return `resume: ${reproduceCommand(unlimited, more)}\n`
   }
-  if (html !== undefined && pages !== null) {
+  const save = (): void => {
+    if (html === undefined || pages === null) return
     const next = commandsAfterCheck({ request, isFound: reportedFindings(result).length > 0, saved: written[0], html })
-    saveText(pages.reportHtml(pages.checkReport(result, instance, reproduceCommand(request), next)), html, io, '--html')
-    if (!json && html !== '-') io.stdout.write(`open ${shellQuote(html)} in a browser\n`)
+    saveHtml(pages.reportHtml(pages.checkReport(result, instance, reproduceCommand(request), next)), html, json, io)
   }
-  // Throw only after printing, so that a full disk does not lose the result of a long search.
-  if (failure !== undefined) throw failure
-  if (exported?.failure !== undefined) throw exported.failure
-  return result.limit === 'interrupted' || exported?.graph === null ? exitStatus.interrupted : concludeCheck(result, flags, io)
+  const outcome = { verdict: isSuccess(result) ? 'holds' : result.verdict, warnings: result.warnings }
+  const isInterrupted = result.limit === 'interrupted' || exported?.graph === null
+  const document = { ...result, anomalies, graph: exported?.graph }
+  return reportResult({ ...outcome, isInterrupted, document, formatText, save, failure: failure ?? exported?.failure }, flags, io)
 }
 
-function reportUnstarted(result: CheckResult, { json, graph }: CheckFlags, io: Io): number {
-  const printing = textOptionsFor(io)
-  if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
-  else io.stdout.write(`${verdictText(result, printing)}${warningsText(result.warnings, printing)}`)
-  if (graph !== undefined) io.stderr.write(`the search did not start, so nothing was written to ${shellQuote(graph)}\n`)
-  return exitStatus.inconclusive
+function reportUnstarted(result: CheckResult, flags: CheckFlags, io: Io): Promise<number> {
+  if (flags.graph !== undefined) io.stderr.write(`the search did not start, so nothing was written to ${shellQuote(flags.graph)}\n`)
+  const formatText = (printing: TextOutputOptions): string => verdictText(result, printing) + warningsText(result.warnings, printing)
+  return reportResult({ verdict: 'inconclusive', warnings: result.warnings, document: result, formatText }, flags, io)
 }
 
 function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, isOnDisk: boolean): number {

@@ -5,26 +5,25 @@ import { groupsOf } from '../../core/groups.ts'
 import { launcher } from '../../core/launcher.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { findProductName } from '../../models/by-name.ts'
 import { editionOf } from '../../models/stores/editions.ts'
 import { stores } from '../../models/stores/stores.ts'
-import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { commandText, toPortableCommand } from '../output/command-text.ts'
-import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { type OutputFile, redirectForOutputs, saveHtml, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { modelOptions } from '../output/reproduce.ts'
+import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
 import { applyDisplayLabels, findCellDefinitions, headingLabel } from '../output/table-labels.ts'
 import { formatGrid } from '../output/table-text.ts'
-import { caveatsText, concludeCheck, failOnWarningOption, type WarningFlags } from '../output/warnings.ts'
+import { caveatsText } from '../output/warnings.ts'
 import type { Command } from './command.ts'
-import { runTables } from './run-tables.ts'
+import { runTables, wasInterrupted } from './run-tables.ts'
 
 const tableName = 'comparison'
 
-interface Flags extends WarningFlags {
-  readonly json?: boolean
+interface Flags extends ResultFlags {
   readonly html?: string
 }
 
@@ -50,16 +49,16 @@ async function compare(names: readonly string[], flags: Flags, baseIo: Io): Prom
   const [checked] = await runTables(model, [tableName], { model: stores.name }, createCommandProgress(json, io), io)
   if (checked === undefined) return exitStatus.inconclusive
   const result = applyDisplayLabels(checked, table)
-  io.stdout.write(json ? `${JSON.stringify(toJsonDocument(checked), null, 2)}\n` : comparisonText(result, textOptionsFor(io)))
-  if (html !== undefined) {
+  const formatText = (printing: TextOutputOptions): string =>
+    comparisonText(result, printing) + (html === undefined || html === '-' ? '' : '\n')
+  const save = async (): Promise<void> => {
+    if (html === undefined) return
     const { tableHtml } = await import('../../reports/html/table-page.ts')
     const command = commandText('compare', names, [['--html', html === '-' ? 'stores.html' : html]])
     const next = [{ what: 'Generate this page', command }]
-    saveText(tableHtml(result, model, { commandOf: commandFor, words: legendEntries(result), next }), html, io, '--html')
-    if (!json && html !== '-') io.stdout.write(`\nopen ${shellQuote(html)} in a browser\n`)
+    saveHtml(tableHtml(result, model, { commandOf: commandFor, words: legendEntries(result), next }), html, json, io)
   }
-  if (result.cells.some(({ checks }) => checks.some(({ limit }) => limit === 'interrupted'))) return exitStatus.interrupted
-  return concludeCheck(result, flags, io)
+  return reportResult({ ...result, isInterrupted: wasInterrupted(result), document: toJsonDocument(checked), formatText, save }, flags, io)
 }
 
 /** With more systems than this, the title gives only their number and the text omits the commands. */

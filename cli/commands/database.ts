@@ -11,25 +11,24 @@ import type { DatabaseGuarantee } from '../../databases/check-database.ts'
 import { checkDatabase, type DatabaseCheckResult } from '../../databases/check-database.ts'
 import type { DatabaseWorkload } from '../../databases/findings.ts'
 import { saveHistory } from '../../histories/recording/save-history.ts'
-import { jsonText } from '../../histories/verdicts/verdict-document.ts'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../../histories/verdicts/verify-transactions.ts'
 import { isolationLevels, levelNames, specs } from '../../properties/index.ts'
 import { strongest } from '../../properties/isolation/lattice.ts'
 import { reportHtml } from '../../reports/html/report.ts'
 import { verdictReport } from '../../reports/html/verdict-report.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import { type Io, textOptionsFor } from '../io.ts'
 import { requireNewFolder, saveText } from '../output/files.ts'
-import { applyFailOnWarning, caveatsText, failOnWarningOption, type WarningFlags } from '../output/warnings.ts'
+import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
+import { caveatsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
 import type { Command } from './command.ts'
 
-interface Flags extends WarningFlags {
+interface Flags extends ResultFlags {
   readonly replica?: string
   readonly transactions?: number
   readonly out?: string
-  readonly json?: boolean
 }
 
 export const defineDatabase: Command = (command, io, end) => {
@@ -55,8 +54,6 @@ Examples:
 Exit status: 0 no broken promise was observed, 1 a promise was broken,
 2 bad usage or an unusable server, 3 inconclusive.`
 
-const statuses = { holds: exitStatus.holds, violated: exitStatus.violated, unknown: exitStatus.inconclusive } as const
-
 async function runCheck(target: string, flags: Flags, io: Io): Promise<number> {
   const { out, json = false, failOnWarning: _, ...options } = flags
   if (out !== undefined) requireNewFolder(out, io.cwd, '--out')
@@ -65,8 +62,9 @@ async function runCheck(target: string, flags: Flags, io: Io): Promise<number> {
   })
   const folder = saveEvidence(result, resolve(io.cwd, out ?? tmpdir()), io)
   const guarantees = result.guarantees.map((one) => ({ ...one, workloads: one.workloads.map(({ history: _, ...rest }) => rest) }))
-  io.stdout.write(json ? jsonText({ ...result, guarantees, folder }) : formatResult(result, folder, io))
-  return isInterrupted ? exitStatus.interrupted : applyFailOnWarning(statuses[result.verdict], result, flags, io)
+  const verdict = result.verdict === 'unknown' ? 'inconclusive' : result.verdict
+  const document = { ...result, guarantees, folder }
+  return reportResult({ ...result, verdict, isInterrupted, document, formatText: () => formatResult(result, folder, io) }, flags, io)
 }
 
 /** Saves the proofs, the history and a report of each workload with an anomaly in a new folder, and returns it. */

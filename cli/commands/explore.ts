@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { Command as Commander } from 'commander'
 import { type ProgramOptions, program } from '../../checker/index.ts'
-import { findIneffectiveOptions, modelForTrace, upgradeConstants } from '../../checker/internal.ts'
+import { modelForTrace, upgradeConstants } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { redactText } from '../../core/redact.ts'
@@ -13,12 +13,14 @@ import { exploreProcess } from '../../reports/explorer/driver-explorer.ts'
 import { type ExplorerOptions, openBrowser, type RunningExplorer, startExplorer } from '../../reports/explorer/index.ts'
 import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import { warnOfReplacedConstants } from '../check-options.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
 import { commandText } from '../output/command-text.ts'
 import { requireWritableFolder, saveText } from '../output/files.ts'
 import { type DriverFlags, driverOptions, modelOptions } from '../output/reproduce.ts'
-import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { chooseExitStatus, failOnWarningOption, type ResultFlags } from '../output/result.ts'
+import { warningsText } from '../output/warnings.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions, isTraceFile, specificationOptions } from './configuration.ts'
@@ -26,7 +28,7 @@ import { addDriverOptions, withDriver } from './driver-options.ts'
 import { rejectOptions } from './modes.ts'
 import { findUnusedName, loadModelOfTrace, readDocument, saveTrace } from './trace-file.ts'
 
-interface Flags extends DriverFlags, WarningFlags {
+interface Flags extends DriverFlags, ResultFlags {
   readonly model?: string
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
@@ -55,9 +57,9 @@ export const defineExplore: Command = (command, io, end) => {
     .addHelpText('after', help)
     .action(async (name: string, flags: Flags) => {
       const request = parseRequest(name, flags, command, io)
-      const warnings = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
+      const warnings = warnOfReplacedConstants(flags)
       io.stderr.write(warningsText(warnings, { ...textOptionsFor(io), colour: false }))
-      const status = applyFailOnWarning(exitStatus.holds, { warnings }, flags, io)
+      const status = chooseExitStatus({ verdict: 'holds', warnings }, flags, io)
       if (status !== exitStatus.holds) return end(status)
       if (flags.driver === undefined) return end(await exploreModel(request, io))
       end(await withDriver(flags, io, (process) => exploreNodes(request, process, io)))

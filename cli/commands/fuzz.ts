@@ -7,14 +7,15 @@ import { describeFuzzProgress, type FuzzOptions, type FuzzProgress, type FuzzRes
 import { showFuzz } from '../../traces/fuzz/show-fuzz.ts'
 import { requireDebuggable } from '../../traces/replay/break-at.ts'
 import { createClusterTarget } from '../../traces/steering/cluster-target.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import type { Io, TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { loadModel } from '../loading/load-model.ts'
 import { addOptions } from '../options.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
 import { type OutputFile, redirectForOutputs, validateOutputs } from '../output/files.ts'
 import type { DriverFlags } from '../output/reproduce.ts'
-import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
+import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { attachDebugger, breakAtOption } from './attach-debugger.ts'
@@ -26,7 +27,7 @@ import { rejectOptions } from './modes.ts'
 import { targetOptions } from './replay-on.ts'
 import { saveTrace } from './trace-file.ts'
 
-interface Flags extends TargetChoice, DriverFlags, WarningFlags {
+interface Flags extends TargetChoice, DriverFlags, ResultFlags {
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
   readonly skipAction?: readonly string[]
@@ -35,10 +36,9 @@ interface Flags extends TargetChoice, DriverFlags, WarningFlags {
   readonly seed?: number
   readonly breakAt?: number
   readonly out?: string
-  readonly json?: boolean
 }
 
-const statuses = { conforms: exitStatus.holds, diverged: exitStatus.violated, inconclusive: exitStatus.inconclusive } as const
+const checkVerdicts = { conforms: 'holds', diverged: 'violated', inconclusive: 'inconclusive' } as const
 
 export const defineFuzz: Command = (command, io, end) => {
   addOptions(command, targetChoiceOptions).optionsGroup('On a driver:')
@@ -110,15 +110,13 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
     target === null
       ? await withDriver(flags, io, (process) => runWalks((all) => fuzzProcess(loaded.model, process, all)))
       : await runWalks((all) => fuzz(loaded.model, target, { ...all, ...(breakAt !== undefined && { breakAt }) }))
-  const { divergence } = result
+  const { divergence, verdict, warnings, interrupted } = result
   if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)
-  if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
-  else {
-    const printing = textOptionsFor(io)
+  const formatText = (printing: TextOutputOptions): string => {
     const shown = showFuzz(result, { width: printing.width, colours: printing.colour })
-    io.stdout.write(`${shown}${warningsText(result.warnings, printing)}\n${followUpCommands(name, flags, result)}`)
+    return `${shown}${warningsText(warnings, printing)}\n${followUpCommands(name, flags, result)}`
   }
-  return result.interrupted ? exitStatus.interrupted : applyFailOnWarning(statuses[result.verdict], result, flags, io)
+  return reportResult({ verdict: checkVerdicts[verdict], warnings, isInterrupted: interrupted, document: result, formatText }, flags, io)
 }
 
 const barWidth = 20

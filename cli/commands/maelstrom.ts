@@ -4,7 +4,6 @@ import { Option } from 'commander'
 import { UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
-import { jsonText } from '../../histories/verdicts/verdict-document.ts'
 import { readSchedule, writeSchedule } from '../../maelstrom/document.ts'
 import { strategies as maelstromStrategies } from '../../maelstrom/explorer.ts'
 import {
@@ -16,14 +15,15 @@ import {
 } from '../../maelstrom/maelstrom.ts'
 import { clocks as maelstromClocks } from '../../maelstrom/program.ts'
 import { showMaelstrom } from '../../maelstrom/show-maelstrom.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import type { Io, TextOutputOptions } from '../io.ts'
 import { type InputFile, type OutputFile, readText, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
-import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
+import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast, parseDuration } from '../quantities.ts'
 import type { Command } from './command.ts'
 
-interface Flags extends WarningFlags {
+interface Flags extends ResultFlags {
   readonly bin?: string
   readonly workload?: string
   readonly nodes?: number
@@ -40,10 +40,7 @@ interface Flags extends WarningFlags {
   readonly timeLimit?: number
   readonly replay?: string
   readonly out?: string
-  readonly json?: boolean
 }
-
-const statuses = { holds: exitStatus.holds, violated: exitStatus.violated, inconclusive: exitStatus.inconclusive } as const
 
 export const defineMaelstrom: Command = (command, io, end) => {
   command
@@ -97,10 +94,9 @@ async function maelstrom(args: readonly string[], flags: Flags, baseIo: Io): Pro
   const hasUnusedArguments = flags.replay !== undefined && args.length > 0
   const unused = hasUnusedArguments ? ['Program arguments have no effect with --replay: the schedule file sets them.'] : []
   const result: MaelstromResult = { ...found, warnings: [...found.warnings, ...unused] }
-  const { document } = result
-  const isSaved = out !== undefined && document !== null && saveSchedule(writeSchedule(document), out, io)
-  io.stdout.write(json ? jsonText(toJsonDocument(result)) : formatResult(result, flags, isSaved, io))
-  return result.interrupted ? exitStatus.interrupted : applyFailOnWarning(statuses[result.verdict], result, flags, io)
+  if (out !== undefined && result.document !== null) saveText(writeSchedule(result.document), out, io)
+  const formatText = (printing: TextOutputOptions): string => formatResult(result, flags, printing)
+  return reportResult({ ...result, isInterrupted: result.interrupted, document: toJsonDocument(result), formatText }, flags, io)
 }
 
 function progressText(kind: 'schedule' | 'shrink', count: number): string {
@@ -134,15 +130,9 @@ function programFiles(bin: string | undefined, args: readonly string[]): readonl
   return [bin, ...args].map((file): InputFile => ['program', file])
 }
 
-function saveSchedule(document: string, out: string, io: Io): true {
-  saveText(document, out, io)
-  return true
-}
-
-function formatResult(result: MaelstromResult, { out, replay }: Flags, isSaved: boolean, io: Io): string {
-  const printing = textOptionsFor(io)
+function formatResult(result: MaelstromResult, { out, replay }: Flags, printing: TextOutputOptions): string {
   const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), warningsText(result.warnings, printing)]
-  if (isSaved && out !== undefined) lines.push(`replay: ${launcher()} maelstrom --replay ${shellQuote(out)}\n`)
+  if (result.document !== null && out !== undefined) lines.push(`replay: ${launcher()} maelstrom --replay ${shellQuote(out)}\n`)
   else if (result.document !== null && replay === undefined) lines.push('to save this schedule and replay it, add --out FILE\n')
   return lines.join('')
 }

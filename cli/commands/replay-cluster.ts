@@ -10,21 +10,21 @@ import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import { describeVerdict } from '../../traces/replay/show-run.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
-import { commandText } from '../output/command-text.ts'
-import { type InputFile, type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { type CommandOption, commandText } from '../output/command-text.ts'
+import { type InputFile, type OutputFile, redirectForOutputs, saveHtml, validateOutputs } from '../output/files.ts'
 import { commandLines } from '../output/next-commands.ts'
+import { type ResultFlags, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { attachDebugger } from './attach-debugger.ts'
 import type { LoadedTrace } from './trace-file.ts'
 
-export interface ClusterReplayFlags extends WarningFlags {
+export interface ClusterReplayFlags extends ResultFlags {
   readonly runs?: number
   readonly seed?: number
   readonly html?: string
   readonly breakAt?: number
-  readonly json?: boolean
 }
 
 /** The result of a search or a repeated run. */
@@ -56,10 +56,9 @@ export async function replayNearTrace(
     import('./replay-nodes.ts'),
   ])
   io.stderr.write(warningsText(driver.warnings, textOptionsFor(io)))
-  const status = await withDriverProcess({ cwd: io.cwd, ...driver.command }, (process) =>
-    replayOnNodes({ file, trace, process }, { ...flags, driver: driver.command.driver }, io),
+  return withDriverProcess({ cwd: io.cwd, ...driver.command }, (process) =>
+    replayOnNodes({ file, trace, process }, { ...flags, driver: driver.command.driver }, io, driver.warnings),
   )
-  return applyFailOnWarning(status, driver, flags, io)
 }
 
 /** Repeats the run of a replay string. Changed code may run differently, so a run without a violation is inconclusive. */
@@ -116,32 +115,18 @@ async function runAndReport(
     width: printing.width,
     indent: 2,
   })
-  io.stdout.write(
-    json
-      ? `${JSON.stringify({ target: name, verdict, reason, property, otherProperty, runs, replay, report, warnings }, null, 2)}\n`
-      : `${report === null ? '' : `${report}\n\n`}${renderLines(headline, printing.colour)}${warningsText(warnings, printing)}`,
-  )
-  const notes = json ? io.stderr : io.stdout
-  if (!json && replay !== null)
-    notes.write(
-      commandLines([
-        {
-          what: 'debug',
-          command: `${commandText(
-            'replay',
-            [],
-            [
-              ['--on', name],
-              ['--replay', replay],
-            ],
-          )} --break-at STEP`,
-        },
-      ]),
-    )
-  if (html !== undefined && failed === undefined) notes.write(`no counterexample, so nothing was written to ${shellQuote(html)}\n`)
-  if (html !== undefined && failed !== undefined) {
-    saveText(await drawHtmlReport(failed), html, io, '--html')
-    if (!json && html !== '-') notes.write(`open ${shellQuote(html)} in a browser\n`)
+  const repeat: readonly CommandOption[] = [
+    ['--on', name],
+    ['--replay', replay ?? undefined],
+  ]
+  const debug = replay === null ? '' : commandLines([{ what: 'debug', command: `${commandText('replay', [], repeat)} --break-at STEP` }])
+  const formatText = (): string =>
+    `${report === null ? '' : `${report}\n\n`}${renderLines(headline, printing.colour)}${warningsText(warnings, printing)}${debug}`
+  const save = async (): Promise<void> => {
+    if (html === undefined) return
+    if (failed === undefined) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(html)}\n`)
+    else saveHtml(await drawHtmlReport(failed), html, json, io)
   }
-  return applyFailOnWarning(exitStatus[checkVerdicts[verdict]], outcome, { failOnWarning }, io)
+  const document = { target: name, verdict, reason, property, otherProperty, runs, replay, report, warnings }
+  return reportResult({ verdict: checkVerdicts[verdict], warnings, document, formatText, save }, { json, failOnWarning }, io)
 }

@@ -15,23 +15,23 @@ import { replayInSession } from '../../traces/drivers/replay-driver.ts'
 import { DriverSession } from '../../traces/drivers/session.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { layOut } from '../../traces/systems/show-system.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import type { Io, TextOutputOptions } from '../io.ts'
 import { loadBundledModel } from '../loading/load-model.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
 import { commandLines } from '../output/next-commands.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
+import { type ResultFlags, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { withoutReport } from './replay-cluster.ts'
 
-export interface KnownBugFlags extends DriverFlags, WarningFlags {
+export interface KnownBugFlags extends DriverFlags, ResultFlags {
   readonly model?: string
   readonly runs?: number
   readonly seed?: number
   readonly only?: readonly string[]
   readonly skip?: readonly string[]
-  readonly json?: boolean
 }
 
 /** The result of replaying one trace. */
@@ -128,14 +128,10 @@ async function replayKnownBugs(modelName: string, target: KnownBugTarget, flags:
   const has = (verdict: KnownBugRow['verdict']): boolean => rows.some((row) => row.verdict === verdict)
   const verdict = has('reproduced') ? 'violated' : has('not-reached') || isInterrupted ? 'inconclusive' : 'holds'
   const warnings = [...new Set(rows.flatMap((row) => row.warnings))]
-  if (flags.json) {
-    const bugs = rows.map(({ warnings: _, ...row }) => row)
-    io.stdout.write(`${JSON.stringify({ model: model.name, target: target.name, verdict, bugs, warnings }, null, 2)}\n`)
-  } else
-    io.stdout.write(
-      `${formatRows(model, target, rows, verdict, io)}${warningsText(warnings, textOptionsFor(io))}${formatCommands(model, target, rows, flags)}`,
-    )
-  return isInterrupted ? exitStatus.interrupted : applyFailOnWarning(exitStatus[verdict], { warnings }, flags, io)
+  const document = { model: model.name, target: target.name, verdict, bugs: rows.map(({ warnings: _, ...row }) => row), warnings }
+  const formatText = (printing: TextOutputOptions): string =>
+    `${formatRows(model, target, rows, verdict, printing)}${warningsText(warnings, printing)}${formatCommands(model, target, rows, flags)}`
+  return reportResult({ verdict, warnings, isInterrupted, document, formatText }, flags, io)
 }
 
 function selectBugs({ name: model, bugs }: Model, { only, skip = [] }: KnownBugFlags): string[] {
@@ -165,9 +161,8 @@ function formatRows(
   target: KnownBugTarget,
   rows: readonly KnownBugRow[],
   verdict: keyof typeof verdictMarks,
-  io: Io,
+  { width, colour }: TextOutputOptions,
 ): string {
-  const { width, colour } = textOptionsFor(io)
   const nameWidth = Math.max(0, ...rows.map(({ name }) => name.length))
   const table = rows.flatMap((row) => {
     const { mark, style } = verdictMarks[checkVerdicts[row.verdict]]

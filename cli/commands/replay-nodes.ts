@@ -1,5 +1,3 @@
-/** `counterpoint replay --driver` with a node driver: searches near a trace on real nodes, and prints their counterexample. */
-import { findIneffectiveOptions } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -14,20 +12,22 @@ import type { GuidedSearchOptions } from '../../traces/drivers/nearby/search.ts'
 import { type DriverReplay, replayOrSimulate, type SearchRunner } from '../../traces/drivers/replay-driver.ts'
 import { DriverSession } from '../../traces/drivers/session.ts'
 import { translateEditableTrace } from '../../traces/replay/editable/translate-trace.ts'
+import { warnOfReplacedConstants } from '../check-options.ts'
 import { handleInterrupts } from '../interrupt.ts'
-import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import type { Io, TextOutputOptions } from '../io.ts'
 import { commandText } from '../output/command-text.ts'
-import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { type OutputFile, redirectForOutputs, saveHtml, saveText, validateOutputs } from '../output/files.ts'
 import { commandLines } from '../output/next-commands.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions, modelOptions } from '../output/reproduce.ts'
+import { type ResultFlags, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { warningsText } from '../output/warnings.ts'
 import { parseBytes, parseDuration } from '../quantities.ts'
 import { parseAssignments } from './command.ts'
 import { createSimulationRunner } from './search.ts'
 
-export interface NodeReplayFlags extends DriverFlags, WarningFlags {
+export interface NodeReplayFlags extends DriverFlags, ResultFlags {
   readonly set?: readonly string[]
   readonly property?: readonly string[]
   readonly seed?: number
@@ -38,18 +38,21 @@ export interface NodeReplayFlags extends DriverFlags, WarningFlags {
   readonly out?: string
   readonly record?: string
   readonly html?: string
-  readonly json?: boolean
 }
 
 const checkVerdicts = { reproduced: 'violated', prevented: 'holds', 'not-reproduced': 'inconclusive', conforms: 'holds' } as const
 
-/** @param file the path of the trace, as the user wrote it */
+/**
+ * @param file the path of the trace, as the user wrote it
+ * @param printedWarnings the caller's warnings, which count for `--fail-on-warning`
+ */
 export async function replayOnNodes(
   { file, trace, process }: { readonly file: string; readonly trace: TraceDocument; readonly process: DriverProcess },
   flags: NodeReplayFlags,
   baseIo: Io,
+  printedWarnings: readonly string[] = [],
 ): Promise<number> {
-  const { json = false, set = [], html } = flags
+  const { json = false } = flags
   const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [['trace', file]], io.cwd)
@@ -57,16 +60,9 @@ export async function replayOnNodes(
   const schedule = translateEditableTrace(trace)
   const session = new DriverSession(process, schedule.model)
   const found = await replayOrSimulate(session, schedule, options, createSearchRunner(json, io), createSimulationRunner(session, json, io))
-  const replaced = findIneffectiveOptions({
-    kind: 'assignments',
-    flag: '--set',
-    values: set,
-    deprecated: session.model.spec.deprecatedConstants,
-  })
+  const replaced = warnOfReplacedConstants(flags, session.model.spec.deprecatedConstants)
   const result = { ...found, warnings: [...found.warnings, ...replaced] }
   const drawing = result.trace === null ? null : (storedDrawable(result.trace) as Drawable)
-  const printing = textOptionsFor(io)
-  io.stdout.write(json ? `${JSON.stringify(result, null, 2)}\n` : formatResult(result, drawing, printing))
 
   const limits = [
     ['--seed', flags.seed],
@@ -83,23 +79,22 @@ export async function replayOnNodes(
     saved === undefined || saved === '-'
       ? [{ what: 'save', command: `${command} --out real.json` }, explore]
       : [{ what: 'debug', command: commandText('explore', [saved], driver) }]
-  for (const [flag, to] of writes) {
-    if (to === undefined) continue
-    if (drawing === null) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(to)}\n`)
-    else if (flag !== '--html') saveText(writeTrace(drawing.trace), to, io, flag)
-    else {
-      const report = traceReport(drawing, { command, next: [{ what: 'Rerun the replay', command }] })
-      saveText(reportHtml({ ...report, header: { ...report.header, warnings: result.warnings } }), to, io, flag)
+  const formatText = (printing: TextOutputOptions): string =>
+    formatResult(result, drawing, printing) +
+    (drawing !== null ? commandLines(next) : result.divergence !== null ? commandLines([explore]) : '')
+  const save = (): void => {
+    for (const [flag, to] of writes) {
+      if (to === undefined) continue
+      if (drawing === null) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(to)}\n`)
+      else if (flag !== '--html') saveText(writeTrace(drawing.trace), to, io, flag)
+      else {
+        const report = traceReport(drawing, { command, next: [{ what: 'Rerun the replay', command }] })
+        saveHtml(reportHtml({ ...report, header: { ...report.header, warnings: result.warnings } }), to, json, io)
+      }
     }
   }
-  if (!json && drawing !== null) {
-    io.stdout.write(commandLines(next))
-    if (html !== undefined && html !== '-') io.stdout.write(`open ${shellQuote(html)} in a browser\n`)
-  }
-  if (!json && drawing === null && result.divergence !== null) io.stdout.write(commandLines([explore]))
-  return result.limit === 'interrupted'
-    ? exitStatus.interrupted
-    : applyFailOnWarning(exitStatus[checkVerdicts[result.verdict]], result, flags, io)
+  const outcome = { verdict: checkVerdicts[result.verdict], warnings: [...printedWarnings, ...result.warnings] }
+  return reportResult({ ...outcome, isInterrupted: result.limit === 'interrupted', document: result, formatText, save }, flags, io)
 }
 
 /** Returns a function that runs a search with a progress line, and stops it on Ctrl-C. */

@@ -1,6 +1,7 @@
 /** `counterpoint replay --on`, or with an implementation driver: executes the steps of a trace on a real system. */
 
 import { dirname, resolve } from 'node:path'
+import type { Verdict } from '../../checker/index.ts'
 import { countBy } from '../../core/collections.ts'
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
@@ -35,7 +36,7 @@ import { type ClusterDescription, createClusterTarget } from '../../traces/steer
 import type { DefinedSystem } from '../../traces/systems/define-system.ts'
 import { adaptToEditable } from '../../traces/targets/editable-targets.ts'
 import { handleInterrupts } from '../interrupt.ts'
-import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { formatOptions } from '../options.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
@@ -43,13 +44,14 @@ import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '
 import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
-import { applyFailOnWarning, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { type ResultFlags, reportResult } from '../output/result.ts'
+import { warningsText } from '../output/warnings.ts'
 import { attachDebugger } from './attach-debugger.ts'
 import { isCluster, isSystem, type TargetChoice, targetChoiceOptions, toTargetOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
 import { type LoadedTrace, linkModel, type OpenedTrace, replayLoaded, saveTrace } from './trace-file.ts'
 
-export interface TargetFlags extends TargetChoice, DriverFlags, WarningFlags {
+export interface TargetFlags extends TargetChoice, DriverFlags, ResultFlags {
   readonly model?: string
   readonly keep?: boolean
   readonly out?: string
@@ -58,15 +60,14 @@ export interface TargetFlags extends TargetChoice, DriverFlags, WarningFlags {
   readonly runs?: number
   readonly seed?: number
   readonly breakAt?: number
-  readonly json?: boolean
 }
 
-const statuses: Readonly<Record<RealVerdict, number>> = {
-  reproduced: exitStatus.violated,
-  prevented: exitStatus.holds,
-  conforms: exitStatus.holds,
-  diverged: exitStatus.inconclusive,
-  inconclusive: exitStatus.inconclusive,
+const checkVerdicts: Readonly<Record<RealVerdict, Verdict>> = {
+  reproduced: 'violated',
+  prevented: 'holds',
+  conforms: 'holds',
+  diverged: 'inconclusive',
+  inconclusive: 'inconclusive',
 }
 
 interface TargetReplayRequest {
@@ -118,10 +119,7 @@ export async function runOnTarget(
   }
   const interrupted = handleInterrupts(io, silentProgress(), 'after this step', looksLikeFile(on))
   const { signal } = interrupted
-  const finish = (outcome: ReplayOutcome): number => {
-    const status = reportRuns(request, outcome, textOptionsFor(baseIo), io)
-    return signal.aborted ? exitStatus.interrupted : applyFailOnWarning(status, outcome, flags, io)
-  }
+  const finish = (outcome: ReplayOutcome): Promise<number> => reportRuns(request, outcome, signal.aborted, io)
   if (isSystem(target)) return finish(await replayOnSystem(target, request, signal).finally(() => interrupted.end()))
   // A step that waits in the debugger is not slow.
   const supervise = (adapter: Adapter): Adapter =>
@@ -133,7 +131,7 @@ export async function runOnTarget(
     // Ctrl-C also reaches a server that is still starting, and stops it.
     if (runs.length === 0) return exitStatus.interrupted
     const { warnings = [], ...details } = driver?.conclude() ?? {}
-    return finish({
+    return await finish({
       runs,
       // A walk may take a different branch than the trace, so its remaining steps are omitted.
       scenario: replayed.trace.kind === 'path' ? { steps: [] } : scenario,
@@ -175,7 +173,7 @@ async function replayOnSystem(
 }
 
 /** Prints and saves the first run, or the first that disagrees with it. Returns the exit status. */
-function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, printing: TextOutputOptions, io: Io): number {
+function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, isInterrupted: boolean, io: Io): Promise<number> {
   const { runs, scenario, kept, warnings, details } = outcome
   const first = runs[0] as RealRun
   const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
@@ -185,12 +183,11 @@ function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, printi
     ...saveOutputs(request, run, recorded, outcome, io),
     ...(kept === null ? [] : [`kept: ${kept}`]),
   ]
-  io.stdout.write(
-    request.flags.json
-      ? `${JSON.stringify({ ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...details, kept, warnings }, null, 2)}\n`
-      : `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
-  )
-  return run === first ? statuses[run.verdict] : exitStatus.inconclusive
+  const document = { ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...details, kept, warnings }
+  const formatText = (printing: TextOutputOptions): string =>
+    `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`
+  const verdict = run === first ? checkVerdicts[run.verdict] : 'inconclusive'
+  return reportResult({ verdict, warnings, isInterrupted, document, formatText }, request.flags, io)
 }
 
 interface ReplayPlan {

@@ -15,11 +15,11 @@ import { findDriverKind } from '../../traces/drivers/driver-kind.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { findEditableProtocol } from '../../traces/replay/editable/vocabulary.ts'
-import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import type { Io, TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { addOptions } from '../options.ts'
+import { failOnWarningOption, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { failOnWarningOption } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
 import { breakAtOption } from './attach-debugger.ts'
 import { type Command, collect } from './command.ts'
@@ -35,6 +35,8 @@ import { loadTrace, readDocument, replayLoaded } from './trace-file.ts'
 interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags, SpecificationFlags {}
 
 type Flag = keyof Flags
+type ModeWithTrace = 'model' | 'target' | 'raftCluster' | 'driverCluster' | 'nodeDriver' | 'implementationDriver'
+type ModeWithoutTrace = 'knownBugsOnDriver' | 'knownBugsOnCluster' | 'replayString' | 'catalogue'
 
 const commonFlags: readonly Flag[] = ['json', 'failOnWarning']
 const modelFlags: readonly Flag[] = [...commonFlags, 'model', ...specificationOptions]
@@ -52,8 +54,8 @@ const reasons = {
   breakAt: 'requires --on with an adapter or the options of checkCluster',
 }
 
-/** The modes of `replay`. The last four take no trace. */
-export const replayModes = {
+/** The modes of `replay`. A cluster is a file that exports the options of `checkCluster`, which may name a node driver. */
+export const replayModes: Record<ModeWithTrace | ModeWithoutTrace, Mode<Flag>> = {
   model: { flags: modelFlags, reason: 'requires a real system (--on or --driver)', reasons },
   target: {
     flags: [...modelFlags, 'on', 'level', 'target', 'runs', 'keep', 'out', 'record', 'html', 'breakAt'],
@@ -75,7 +77,7 @@ export const replayModes = {
   knownBugsOnCluster: { flags: [...knownBugFlags, 'on'], reason: 'requires a trace' },
   replayString: { flags: [...commonFlags, 'on', 'replay', 'breakAt', 'html'], reason: 'cannot be combined with --replay' },
   catalogue: { flags: [...commonFlags, ...catalogueFlags, 'on', 'level'], reason: 'requires a trace' },
-} satisfies Record<string, Mode<Flag>>
+}
 
 export const defineReplay: Command = (command, io, end) => {
   command
@@ -200,7 +202,7 @@ async function replayOnTarget(command: Commander, file: string, flags: Flags, io
 }
 
 /** Rejects the flags that none of the modes accepts, before the user's code runs and decides between them. */
-function validateEarly(command: Commander, modes: readonly (keyof typeof replayModes)[], reason: string): void {
+function validateEarly(command: Commander, modes: readonly ModeWithTrace[], reason: string): void {
   validateFlags(command, { flags: modes.flatMap((mode) => replayModes[mode].flags), reason, reasons })
 }
 
@@ -208,8 +210,8 @@ async function replayInModel(command: Commander, file: string, flags: Flags, io:
   validateFlags(command, replayModes.model)
   const replayed = replayLoaded(await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model))
   if (replayed.trace.endsInError) repeatEvaluation(replayed)
-  io.stdout.write(flags.json ? `${JSON.stringify(toJsonDocument(replayed), null, 2)}\n` : formatReplay(replayed, file, textOptionsFor(io)))
-  return exitStatus[verdictOf(replayed)]
+  const formatText = (printing: TextOutputOptions): string => formatReplay(replayed, file, printing)
+  return reportResult({ verdict: verdictOf(replayed), warnings: [], document: toJsonDocument(replayed), formatText }, flags, io)
 }
 
 /**

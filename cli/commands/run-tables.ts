@@ -96,3 +96,7 @@ function requireResult(outcome: CheckOutcome, { row, column }: TableSearch) {
   if ('result' in outcome) return outcome.result
   throw new UserError('bad-model', `row "${row}", column "${column}": ${'refused' in outcome ? outcome.refused : outcome.failed}`)
 }
+
+export function wasInterrupted({ cells }: TableResult): boolean {
+  return cells.some(({ checks }) => checks.some(({ limit }) => limit === 'interrupted'))
+}

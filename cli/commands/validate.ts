@@ -2,7 +2,7 @@
 
 import type { LogHeader, ValidateOptions, Validation } from '../../api/drivers.ts'
 import type { Model } from '../../checker/index.ts'
-import { findIneffectiveOptions, upgradeConstants } from '../../checker/internal.ts'
+import { upgradeConstants } from '../../checker/internal.ts'
 import { UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { formatCount } from '../../core/text/quantities.ts'
@@ -10,20 +10,22 @@ import { shellQuote } from '../../core/text/shell-quote.ts'
 import { readLog } from '../../traces/validation/log.ts'
 import { showValidation } from '../../traces/validation/show-validation.ts'
 import { validating } from '../../traces/validation/validate.ts'
+import { warnOfReplacedConstants } from '../check-options.ts'
 import { handleInterrupts, runInSlices } from '../interrupt.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import type { Io, TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { chooseRecordedModel, type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { parseBareOptions } from '../loading/specification-name.ts'
 import { type OutputFile, readText, redirectForOutputs, resolveRelativeTo, validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
-import { applyFailOnWarning, failOnWarningOption, type WarningFlags, warningsText } from '../output/warnings.ts'
+import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
+import { warningsText } from '../output/warnings.ts'
 import { formatSeconds, integerAtLeast, parseBytes, parseDuration } from '../quantities.ts'
 import { type Command, collect, parseAssignments } from './command.ts'
 import { addSpecificationOptions } from './configuration.ts'
 import { saveTrace } from './trace-file.ts'
 
-interface Flags extends WarningFlags {
+interface Flags extends ResultFlags {
   readonly model?: string
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
@@ -32,7 +34,6 @@ interface Flags extends WarningFlags {
   readonly maxStates?: number
   readonly time?: number
   readonly memory?: number
-  readonly json?: boolean
   readonly out?: string
 }
 
@@ -93,30 +94,17 @@ async function runValidate(file: string, flags: Flags, baseIo: Io): Promise<numb
     progress.clear()
     interruption.end()
   }
-  const replaced = findIneffectiveOptions({
-    kind: 'assignments',
-    flag: '--set',
-    values: flags.set ?? [],
-    deprecated: loaded.model.spec.deprecatedConstants,
-  })
+  const replaced = warnOfReplacedConstants(flags, loaded.model.spec.deprecatedConstants)
   const warnings = [...validation.warnings, ...replaced]
   if (flags.out !== undefined) saveTrace(validation.trace, flags.out, io, loaded)
-  if (json) io.stdout.write(`${JSON.stringify({ file, ...validation, warnings }, null, 2)}\n`)
-  else {
-    const printing = { where: file, ...textOptionsFor(io) }
-    const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndiagram: ${launcher()} show ${shellQuote(flags.out)}\n`
-    io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${showHint}`)
-  }
-  return validation.limit === 'interrupted'
-    ? exitStatus.interrupted
-    : applyFailOnWarning(statuses[validation.verdict], { warnings }, flags, io)
+  const showHint = flags.out === undefined || flags.out === '-' ? '' : `\ndiagram: ${launcher()} show ${shellQuote(flags.out)}\n`
+  const formatText = (printing: TextOutputOptions): string =>
+    `${showValidation(validation, { where: file, ...printing })}${warningsText(warnings, printing)}${showHint}`
+  const outcome = { verdict: checkVerdicts[validation.verdict], warnings, isInterrupted: validation.limit === 'interrupted' }
+  return reportResult({ ...outcome, document: { file, ...validation, warnings }, formatText }, flags, io)
 }
 
-const statuses: Readonly<Record<Validation['verdict'], number>> = {
-  explained: exitStatus.holds,
-  impossible: exitStatus.violated,
-  inconclusive: exitStatus.inconclusive,
-}
+const checkVerdicts = { explained: 'holds', impossible: 'violated', inconclusive: 'inconclusive' } as const
 
 /** Merges the log's header with the flags, which take precedence. */
 function resolveOptions(model: Model, header: LogHeader, flags: Flags, where: string): ValidateOptions {

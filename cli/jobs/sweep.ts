@@ -8,20 +8,19 @@ import { isUserError, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { saveTrace } from '../commands/trace-file.ts'
 import { handleInterrupts } from '../interrupt.ts'
-import { exitStatus, type Io, textOptionsFor } from '../io.ts'
+import type { Io, TextOutputOptions } from '../io.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
 import { validateOutputs } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
-import { applyFailOnWarning, type WarningFlags } from '../output/warnings.ts'
+import { type ResultFlags, reportResult } from '../output/result.ts'
 import { QueueOutageError } from './connection.ts'
 import { type CheckOutcome, type CheckRunner, type CompletedCheck, verdictOf } from './outcome.ts'
 import { findShortestTrace, formatViolationNotice, sweepText } from './sweep-report.ts'
 
-export interface SweepOptions extends WarningFlags {
-  readonly json: boolean
+export interface SweepOptions extends ResultFlags {
   /** Whether the first violation cancels the remaining checks. */
-  readonly failFast: boolean
+  readonly failFast?: boolean
   /** Warnings about the command as a whole. */
   readonly warnings?: readonly string[]
   readonly runnerFor: (loaded: LoadedModel) => Promise<CheckRunner>
@@ -29,7 +28,7 @@ export interface SweepOptions extends WarningFlags {
 
 /** Runs the checks of a sweep, prints the summary and returns the exit status. All requests must name the same model. */
 export async function runSweep(requests: readonly CheckRequest[], options: SweepOptions, io: Io): Promise<number> {
-  const { json, failFast, runnerFor } = options
+  const { json = false, failFast, runnerFor } = options
   const [{ model: name, out } = { model: '' }] = requests
   const loaded = await loadModel(name, io.cwd)
   validateOutputs([['--out', out]], [['model', loaded.file]], io.cwd)
@@ -45,7 +44,7 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
   const failFastStop = new AbortController()
   const signal = AbortSignal.any([interruption.signal, failFastStop.signal])
   let done = 0
-  let outage: QueueOutageError | null = null
+  let outage: QueueOutageError | undefined
   try {
     await runner.run(
       runnable.map((i) => requests[i] as CheckRequest),
@@ -76,12 +75,10 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
   const results = checked.flatMap(({ outcome }) => ('result' in outcome ? [outcome.result] : []))
   const caveats = mergeCaveats([{ warnings: options.warnings ?? [] }, ...results])
   const document = { model: loaded.model.name, verdict, ...caveats, checks: checked.map(toJsonEntry) }
-  if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
-  else io.stdout.write(sweepText(loaded.model, checked, caveats, textOptionsFor(io)))
-  if (outage !== null && verdict !== 'violated') throw outage
-  if (interruption.signal.aborted) return exitStatus.interrupted
+  const formatText = (printing: TextOutputOptions): string => sweepText(loaded.model, checked, caveats, printing)
   const unsuccessful = checked.filter(({ outcome }) => !('result' in outcome && isSuccess(outcome.result)))
-  return applyFailOnWarning(exitStatus[worstVerdict(unsuccessful)], caveats, options, io)
+  const outcome = { verdict: worstVerdict(unsuccessful), ...caveats, isInterrupted: interruption.signal.aborted }
+  return reportResult({ ...outcome, document, formatText, failure: verdict === 'violated' ? undefined : outage }, options, io)
 }
 
 /** Returns the message with which the model rejects this check's constants, or `null`. Rethrows other errors, which end the sweep. */

@@ -115,6 +115,12 @@ export function saveText(text: string, file: string, io: Io, flag = '--out'): vo
   }
 }
 
+/** Writes the file of `--html`, and tells the user to open it unless stdout carries JSON or the page. */
+export function saveHtml(page: string, file: string, json: boolean | undefined, io: Io): void {
+  saveText(page, file, io, '--html')
+  if (!json && file !== '-') io.stdout.write(`open ${shellQuote(file)} in a browser\n`)
+}
+
 export function createWriteError(flag: string, file: string, { message }: Error): UserError {
   return new UserError('bad-file', `${flag} ${shellQuote(file)}: cannot write the file (${message}); choose another location`)
 }

@@ -80,11 +80,6 @@ export function verdictDocument(found: FileVerdict): Readonly<Record<string, unk
   }
 }
 
-/** Serializes a document. Bigints are written as `{"#bigint": "..."}`, as in ITF. */
-export function jsonText(document: unknown): string {
-  return `${JSON.stringify(document, (_, value: unknown) => (typeof value === 'bigint' ? { '#bigint': value.toString() } : value), 2)}\n`
-}
-
 function evidenceDocument(decision: Decision): Readonly<Record<string, unknown>> {
   switch (decision.verdict) {
     case 'holds': {

@@ -13,7 +13,7 @@ import { isolationLevelOf, isolationLevels } from '../../../properties/isolation
 import { levelNames } from '../../../properties/levels/names.ts'
 import { formatOptions, integer, type OptionTable, type OptionValue, oneOf, optionGroup, text } from '../../options.ts'
 import { commandText } from '../../output/command-text.ts'
-import type { WarningFlags } from '../../output/warnings.ts'
+import type { ResultFlags } from '../../output/result.ts'
 import { parseBytes, parseDuration } from '../../quantities.ts'
 
 /** The options that affect a verdict, and are sent to a queue worker. Durations are in milliseconds, sizes in bytes. */
@@ -33,8 +33,7 @@ export interface HistoryFlags
   readonly memory?: number
 }
 
-export interface VerifyFlags extends HistoryFlags, WarningFlags {
-  readonly json?: boolean
+export interface VerifyFlags extends HistoryFlags, ResultFlags {
   readonly out?: string
   readonly graph?: string
   readonly html?: string

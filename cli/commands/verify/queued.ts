@@ -22,7 +22,7 @@ import { packageBuild } from '../../package.ts'
 import { loadSpec } from './load-spec.ts'
 import type { HistoryFlags, VerifyFlags } from './options.ts'
 import type { CheckedHistory, HistoryOutcome } from './remote-job.ts'
-import { exitStatusOf, isReportBrief, reportDocument, reportFiles, toUncheckedFile } from './report.ts'
+import { describeFiles, isReportBrief, reportFiles, toUncheckedFile } from './report.ts'
 import { formatFileLine } from './verdicts.ts'
 
 /** The payload of a queue job: a history's files and the options for checking it. */
@@ -104,7 +104,7 @@ export async function verifyQueued(
       }
   }
   const interruption = handleInterrupts(io, progress)
-  let outage: QueueOutageError | null = null
+  let outage: QueueOutageError | undefined
   try {
     const submission: Submission<HistoryOutcome> = {
       topic: historyTopic(spec),
@@ -126,18 +126,11 @@ export async function verifyQueued(
     interruption.end()
   }
   if (interruption.signal.aborted) return exitStatus.interrupted
+  if (!isSingle) return reportFiles(checked, errors, { ...describeFiles(checked, errors), failure: outage }, flags, io)
   const [only] = checked
-  if (!isSingle) reportFiles(checked, errors, flags, printing, io)
-  else if (only !== undefined) reportDocument(only.document, () => only.text ?? formatFileLine(only.summary, printing, false), flags, io)
-  const status = exitStatusOf(
-    checked.map(({ summary }) => summary),
-    errors,
-    // A warning must not hide an outage.
-    { ...flags, ...(outage !== null && { failOnWarning: false }) },
-    io,
-  )
-  if (outage !== null && status !== exitStatus.violated) throw outage
-  return status
+  if (only === undefined) return exitStatus.badInput
+  const formatText = (): string => only.text ?? formatFileLine(only.summary, printing, false)
+  return reportFiles(checked, errors, { document: only.document, formatText, failure: outage }, flags, io)
 }
 
 /** @throws HistoryError if the file cannot be read or exceeds `maxMegabytes` */

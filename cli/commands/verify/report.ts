@@ -1,13 +1,14 @@
 /** Prints the results of `verify` as text or JSON, and writes the requested output files. */
 
 import type { AnyVerdict } from '../../../api/histories.ts'
+import { jsonText } from '../../../core/json.ts'
 import { shellQuote } from '../../../core/text/shell-quote.ts'
 import { anyDocument, cycleGraph } from '../../../histories/verdicts/any-verdict.ts'
-import { jsonText, worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
+import { worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
 import type { OracleVerdict } from '../../../properties/index.ts'
-import { exitStatus, type Io, type TextOutputOptions } from '../../io.ts'
-import { saveText } from '../../output/files.ts'
-import { applyFailOnWarning } from '../../output/warnings.ts'
+import type { Io, TextOutputOptions } from '../../io.ts'
+import { saveHtml, saveText } from '../../output/files.ts'
+import { type CommandOutput, reportResult } from '../../output/result.ts'
 import { formatBytes } from '../../quantities.ts'
 import type { VerifyFlags } from './options.ts'
 import { verifyCommand } from './options.ts'
@@ -23,33 +24,31 @@ export interface VerifyResults {
   readonly errors: readonly string[]
 }
 
-export async function reportResults(
-  { files, found, stopped, errors }: VerifyResults,
-  flags: VerifyFlags,
-  printing: TextOutputOptions,
-  io: Io,
-): Promise<void> {
+export function reportResults({ files, found, stopped, errors }: VerifyResults, flags: VerifyFlags, io: Io): Promise<number> {
+  const checked = [...found.map(toCheckedFile), ...stopped]
+  if (files.length !== 1 && !flags.merge) return reportFiles(checked, errors, describeFiles(checked, errors), flags, io)
+  const [only] = found
+  const { document, summary } = checked[0] as CheckedFile
+  const formatText = (printing: TextOutputOptions): string =>
+    only === undefined ? formatFileLine(summary, printing, false) : formatFullReport(only, flags, printing)
+  return reportFiles(checked, errors, { document, formatText, save: () => only && saveDrawings(only, files, flags, io) }, flags, io)
+}
+
+/** Writes the files of `--graph` and `--html`. */
+async function saveDrawings(only: AnyVerdict, files: readonly string[], flags: VerifyFlags, io: Io): Promise<void> {
   const { json, graph, html } = flags
-  const [first] = found
-  const isSingle = files.length === 1 || flags.merge
-  const [unread] = stopped
-  if (isSingle && unread) return reportDocument(unread.document, () => formatFileLine(unread.summary, printing, false), flags, io)
-  const only = isSingle ? first : undefined
-  if (only === undefined) return reportFiles([...found.map(toCheckedFile), ...stopped], errors, flags, printing, io)
-  const print = (text: string): void => {
-    if (!json) io.stdout.write(text)
-  }
-  reportDocument(anyDocument(only), () => formatFullReport(only, flags, printing), flags, io)
   if (graph !== undefined) {
     // There is no graph unless a cycle violates a level.
     const graphText = 'kind' in only && only.kind === 'transactions' ? cycleGraph(only, graph.endsWith('.mmd') ? 'mermaid' : 'dot') : null
     if (graphText !== null) saveText(graphText, graph, io, '--graph')
-    print(graphText === null ? 'no graph written: no dependency cycle violates a checked level\n' : `graph: ${shellQuote(graph)}\n`)
+    if (!json)
+      io.stdout.write(
+        graphText === null ? 'no graph written: no dependency cycle violates a checked level\n' : `graph: ${shellQuote(graph)}\n`,
+      )
   }
   if (html !== undefined) {
     const { reportHtml, verdictReport } = await import('../../../reports/html/index.ts')
-    saveText(reportHtml(verdictReport(only, verifyCommand(files, flags))), html, io, '--html')
-    if (html !== '-') print(`open ${shellQuote(html)} in a browser\n`)
+    saveHtml(reportHtml(verdictReport(only, verifyCommand(files, flags))), html, json, io)
   }
 }
 
@@ -70,13 +69,8 @@ export function toUncheckedFile(file: string, why: string): CheckedFile {
   return { summary, document: { file, verdict: result.verdict, warnings: [], failed: why } }
 }
 
-export function reportFiles(
-  results: readonly CheckedFile[],
-  errors: readonly string[],
-  flags: VerifyFlags,
-  printing: TextOutputOptions,
-  io: Io,
-): void {
+/** Returns the output for several histories. */
+export function describeFiles(results: readonly CheckedFile[], errors: readonly string[]): CommandOutput {
   const summaries = results.map(({ summary }) => summary)
   const verdict = worstOf(summaries)
   const document = {
@@ -85,29 +79,32 @@ export function reportFiles(
     errors,
     warnings: summaries.flatMap(({ file, warnings = [] }) => warnings.map((warning) => `${file}: ${warning}`)),
   }
-  reportDocument(document, () => formatTotals(summaries, errors.length, printing), flags, io)
+  return { document, formatText: (printing) => formatTotals(summaries, errors.length, printing) }
 }
 
-/** Prints a result as text or JSON, and saves the JSON to `--out` if that is set. */
-export function reportDocument(document: object, text: () => string, { json, out }: VerifyFlags, io: Io): void {
-  io.stdout.write(json ? jsonText(document) : text())
-  if (out === undefined) return
-  saveText(jsonText(document), out, io)
-  if (out !== '-' && !json) io.stdout.write(`evidence: ${shellQuote(out)}\n`)
+/** Prints the output, and saves its JSON to `--out`. A violation outranks a failure or an unreadable file, which outranks an unknown verdict. */
+export function reportFiles(
+  results: readonly CheckedFile[],
+  errors: readonly string[],
+  output: CommandOutput,
+  flags: VerifyFlags,
+  io: Io,
+): Promise<number> {
+  const { json, out } = flags
+  const worst = worstOf(results.map(({ summary }) => summary))
+  const verdict = worst !== 'violated' && errors.length > 0 ? 'badInput' : worst === 'unknown' ? 'inconclusive' : worst
+  const warnings = results.flatMap(({ summary }) => summary.warnings ?? [])
+  const save = async (): Promise<void> => {
+    if (out !== undefined) saveText(jsonText(output.document), out, io)
+    if (out !== undefined && out !== '-' && !json) io.stdout.write(`evidence: ${shellQuote(out)}\n`)
+    await output.save?.()
+  }
+  return reportResult({ ...output, verdict, warnings, save, failure: verdict === 'violated' ? undefined : output.failure }, flags, io)
 }
 
 /** Formats the full report for one history. */
 export function formatFullReport(found: AnyVerdict, flags: VerifyFlags, printing: TextOutputOptions): string {
   return formatVerdictReport(found, printing, { hint: limitHint(flags), anomalies: flags.anomalies === true })
-}
-
-/** Returns the exit status. A violation outranks an unreadable file, which outranks an unknown verdict. */
-export function exitStatusOf(summaries: readonly FileSummary[], errors: readonly string[], flags: VerifyFlags, io: Io): number {
-  const verdict = worstOf(summaries)
-  if (verdict === 'violated') return exitStatus.violated
-  if (errors.length > 0) return exitStatus.badInput
-  if (verdict === 'unknown') return exitStatus.inconclusive
-  return applyFailOnWarning(exitStatus.holds, { warnings: summaries.flatMap(({ warnings = [] }) => warnings) }, flags, io)
 }
 
 /** Returns the worst verdict. A file to which no level applies counts as unknown. */

@@ -12,7 +12,7 @@ import { type InputFile, inputPath, type OutputFile, redirectForOutputs, validat
 import { progressLine, silentProgress } from '../../output/progress.ts'
 import { checkHistory, loadSpecFromFlags, validateLevelOptions } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'
-import { type CheckedFile, exitStatusOf, isReportBrief, reportResults, toUncheckedFile } from './report.ts'
+import { type CheckedFile, isReportBrief, reportResults, toUncheckedFile } from './report.ts'
 import { formatFileLine, summaryOf } from './verdicts.ts'
 
 export async function runVerify(files: readonly string[], flags: VerifyFlags, baseIo: Io): Promise<number> {
@@ -53,8 +53,7 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, ba
       io.stderr.write(`error: ${visible(error.message)}\n`)
     }
   }
-  await reportResults({ files, found, stopped, errors }, flags, printing, io)
-  return exitStatusOf([...found.map(summaryOf), ...stopped.map(({ summary }) => summary)], errors, flags, io)
+  return reportResults({ files, found, stopped, errors }, flags, io)
 }
 
 /** Validates the output options, and that no output overwrites an input. Returns the `Io` to print with. */
