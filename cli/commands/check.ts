@@ -99,7 +99,7 @@ export const checkModes: Record<ModeName, Mode<Flag>> = {
   },
   sweep: {
     flags: [...searchFlags, ...specificationOptions, 'watch', 'sweep', 'seeds', 'queue', 'failFast'],
-    reason: 'requires a single local check',
+    reason: 'requires a single local check, without --sweep, --seeds or --queue',
     reasons: { ...reasons, html: 'requires a single local check (save the counterexample with --out, and give it to `show`)' },
   },
   driver: {
@@ -110,6 +110,7 @@ export const checkModes: Record<ModeName, Mode<Flag>> = {
   table: {
     flags: [...tableFlags, 'table', 'markdown', 'queue', 'watch'],
     reason: 'cannot be combined with --table: each cell sets its own constants, bugs, property and search',
+    reasons: { verbose: 'requires a single local check (--json has the statistics)' },
   },
   product: {
     flags: [...tableFlags, 'property'],
