@@ -12,6 +12,7 @@ import { delimiter, dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import xor from 'lodash/xor.js'
+import { compilerNotice } from '../checker/wasm/bytes.ts'
 import { readCodeBlocks } from '../docs/testing/code-blocks.ts'
 import { findDeadLinks } from '../docs/testing/links.ts'
 import { assertRecipe } from '../docs/testing/recipes.ts'
@@ -82,6 +83,7 @@ step('the package contains only the build, manual, examples, changelog and licen
       'docs/README.md',
       'dist/cli/main.js',
       'dist/api/checker.d.ts',
+      'dist/cjs/api/checker.js',
       'dist/reports/html/page/page.js',
     ].filter((file) => !files.includes(file)),
   )
@@ -101,11 +103,13 @@ step('the installed pages link only to installed files', () => {
 
 step('the package has the notices of the code that it bundles', () => {
   const notices = readFileSync(join(installed, 'dist/THIRD-PARTY-NOTICES.txt'), 'utf8')
-  const bundled = ['assemblyscript', 'bson', 'csv-parse', 'get-tsconfig', 'preact', 'zod']
+  const bundled = ['bson', 'csv-parse', 'get-tsconfig', 'preact', 'zod']
   expectNone(
     'missing notices',
     bundled.filter((name) => !notices.includes(readLicence(name))),
   )
+  expectText(notices, compilerNotice)
+  expectText(compilerNotice, 'Apache License')
 })
 
 step('the package takes at most 22 MiB without its dependencies', () => {
@@ -181,7 +185,7 @@ step('the binary copies a protocol into the project, and finds its known bug', (
 step('the binary verifies a recorded history', () => counterpoint(['verify', 'examples/stale-read.edn'], 1))
 
 step('the binary reads CSV, runs jobs in threads, and writes a page', () => {
-  writeFileSync(join(project, 'history.csv'), 'client,op,value,start,end\n0,write,1,1,2\n1,read,1,3,4\n')
+  writeFileSync(join(project, 'history.csv'), 'client,op,value,start,end\n0,"write",1,1,2\n1,"read",1,3,4\n')
   counterpoint(['verify', 'history.csv', '--model', 'register'])
   counterpoint(['check', 'my-model.ts', '--sweep', 'clients=1,2'])
   counterpoint(['check', 'my-model.ts', '--bug', 'no-test', '--html', 'report.html'], 1)

@@ -1,19 +1,19 @@
 /**
- * Replaces the compiler's output in dist/ with the published form of the package:
+ * Bundles the sources into the published form of the package:
  *
  * - dist/: ES modules, merged into chunks so that a command loads few files.
  * - dist/cjs/: the library as CommonJS, for Jest and other loaders that cannot `require` an ES module. Node itself always loads the ES
  *   modules, through the `module-sync` condition, so a process has one copy of every class.
  * - dist/THIRD-PARTY-NOTICES.txt: the licences of all bundled code.
  * - The declarations that the entry points refer to. They exist once, in dist/cjs/, so that both module systems see the same types.
- *
- * Usage: npm run build:package
  */
 
-import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
-import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
+import { dirname, isAbsolute, join, posix, resolve, sep } from 'node:path'
 import { type Plugin, type PluginContext, type RolldownOutput, rolldown } from 'rolldown'
+import { compilerNotice } from '../checker/wasm/bytes.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { frameFolders } from '../core/package-folders.ts'
 import { addNotices, formatNoticeComment, formatNotices, locatePackage, packageListFile } from './notices.ts'
@@ -56,38 +56,45 @@ const vendored = [
 /** The dependencies of vendored libraries that serve only functions which we never call. */
 const unusedDependencies = ['@jsonjoy.com/fs-print', '@jsonjoy.com/fs-snapshot', 'glob-to-regex.js']
 
-if (!existsSync(join(dist, 'cli/main.d.ts'))) throw new Error("dist/ is not the compiler's output; run npm run build:package")
+/** The folders of the packages whose code is in the output. */
+const bundledPackages: string[] = vendored.map(({ name }) => locatePackage(name))
 
-/** The folders of the packages whose code is in the output. The WebAssembly modules contain parts of their compiler's standard library. */
-const bundledPackages: string[] = [
-  ...['assemblyscript', ...vendored.map(({ name }) => name)].map(locatePackage),
-  ...JSON.parse(readFileSync(join(dist, page, packageListFile), 'utf8')),
-]
-
-const files: OutputFiles = new Map([
-  ...(await bundle('esm', [...esmEntries, ...programs], '')),
-  ...(await bundle('cjs', cjsEntries, 'cjs/')),
-  ...collectDeclarations(),
-  [lodashWrapper, "const lodash = require('lodash')\nmodule.exports = lodash\n"],
-  ['cjs/package.json', '{ "type": "commonjs" }\n'],
-  ...['page.js', 'page.css'].map((name) => [`${page}/${name}`, readFileSync(join(dist, page, name), 'utf8')] as const),
-])
-for (const { name, build, folder } of vendored) files.set(`${folder}/${name}.cjs`, await vendorLibrary(name, build))
-files.set('THIRD-PARTY-NOTICES.txt', `This package contains the following third-party software.\n\n${formatNotices(bundledPackages)}`)
-rmSync(dist, { recursive: true })
-for (const [path, text] of files) {
-  mkdirSync(dirname(join(dist, path)), { recursive: true })
-  writeFileSync(join(dist, path), text)
+/** Replaces the contents of dist/, where the page must already be built. `esmOnly` omits CommonJS and the declarations. */
+export async function writePackage({ esmOnly }: { readonly esmOnly: boolean }): Promise<void> {
+  const readPageFile = (name: string): string => readFileSync(join(dist, page, name), 'utf8')
+  const files: OutputFiles = new Map([
+    ...(await bundle('esm', [...esmEntries, ...programs], '')),
+    ...(esmOnly ? [] : [...(await bundleCommonJs()), ...compileDeclarations()]),
+    [lodashWrapper, "const lodash = require('lodash')\nmodule.exports = lodash\n"],
+    ...['page.js', 'page.css'].map((name) => [`${page}/${name}`, readPageFile(name)] as const),
+  ])
+  for (const { name, build, folder } of vendored) files.set(`${folder}/${name}.cjs`, await vendorLibrary(name, build))
+  const notices = formatNotices([...bundledPackages, ...JSON.parse(readPageFile(packageListFile))], [compilerNotice])
+  files.set('THIRD-PARTY-NOTICES.txt', `This package contains the following third-party software.\n\n${notices}`)
+  rmSync(dist, { recursive: true })
+  for (const [path, text] of files) {
+    mkdirSync(dirname(join(dist, path)), { recursive: true })
+    writeFileSync(join(dist, path), text)
+  }
+  chmodSync(join(dist, 'cli/main.js'), 0o755)
 }
-cpSync(join(root, 'maelstrom/virtual-clock.cjs'), join(dist, 'cjs/maelstrom/virtual-clock.cjs'))
-chmodSync(join(dist, 'cli/main.js'), 0o755)
+
+async function bundleCommonJs(): Promise<OutputFiles> {
+  return new Map([
+    ...(await bundle('cjs', cjsEntries, 'cjs/')),
+    ['cjs/package.json', '{ "type": "commonjs" }\n'],
+    ['cjs/maelstrom/virtual-clock.cjs', readFileSync(join(root, 'maelstrom/virtual-clock.cjs'), 'utf8')],
+  ])
+}
 
 async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix: string): Promise<OutputFiles> {
   let chunkOf = new Map<string, string>()
   const build = await rolldown({
-    input: Object.fromEntries(entries.map((name) => [name, join(dist, `${name}.js`)])),
+    input: Object.fromEntries(entries.map((name) => [name, join(root, `${name}.ts`)])),
     platform: 'node',
     tsconfig: false,
+    // This matches `verbatimModuleSyntax`, so modules load in the same order as they do from source.
+    transform: { typescript: { onlyRemoveTypeImports: true } },
     preserveEntrySignatures: 'allow-extension',
     external: (id, importer) => isBuiltin(id) || (!/^[.\0]/.test(id) && !isAbsolute(id) && isOwn(importer ?? '') && !inlined.includes(id)),
     // The explorer shows the source text of the bundled models.
@@ -251,9 +258,11 @@ function assignConstantExports(): Plugin {
   }
 }
 
-function collectDeclarations(): OutputFiles {
+function compileDeclarations(): OutputFiles {
+  const options = ['-p', 'tsconfig.build.json', '--noCheck', '--emitDeclarationOnly', '--declarationMap', 'false']
+  execFileSync(process.execPath, [join(locatePackage('typescript'), 'bin/tsc'), ...options], { cwd: root, stdio: 'inherit' })
   const specifiers = /(?<=^(?!\s*\/?\*).* from ['"]|^import ['"]|\bimport\(['"])[^'"]+/gm
-  const read = (name: string): string => readFileSync(join(dist, `${name}.d.ts`), 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, '')
+  const read = (name: string): string => readFileSync(join(dist, `${name}.d.ts`), 'utf8')
   const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier).replace(/\.[jt]s$/, '')
   const locateShared = (from: string, name: string): string => `${posix.relative(posix.dirname(from), `cjs/${name}`)}.js`
   const declarations: OutputFiles = new Map()
@@ -279,9 +288,12 @@ function collectDeclarations(): OutputFiles {
 }
 
 function isOwn(id: string): boolean {
-  return id.startsWith(dist + sep)
+  return id.startsWith(root + sep) && !id.includes('node_modules', root.length)
 }
 
 function toDistPath(id: string): string {
-  return relative(dist, id).replaceAll(sep, '/')
+  return id
+    .slice(root.length + 1)
+    .replaceAll(sep, '/')
+    .replace(/\.ts$/, '.js')
 }

@@ -42,10 +42,11 @@ function listPackages(moduleIds: readonly string[]): string[] {
 
 /**
  * Returns the name, version, licence and NOTICE file of each package.
+ * @param recorded earlier results of this function, for packages that are not installed
  * @throws Error if a package has no licence text
  */
-export function formatNotices(folders: readonly string[]): string {
-  return [...new Set(folders.map(formatNotice))].sort().join(`\n${'-'.repeat(80)}\n\n`)
+export function formatNotices(folders: readonly string[], recorded: readonly string[] = []): string {
+  return [...new Set([...folders.map(formatNotice), ...recorded])].sort().join(`\n${'-'.repeat(80)}\n\n`)
 }
 
 /** Returns the notices as a JavaScript comment of the kind that minifiers keep. */

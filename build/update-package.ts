@@ -14,6 +14,8 @@ function isUpToDate(): boolean {
   // Only the bundler writes the notices, and only the compiler writes source maps, over or instead of the bundles.
   const notices = statSync(join(root, 'dist/THIRD-PARTY-NOTICES.txt'), { throwIfNoEntry: false })
   if (notices === undefined || existsSync(join(root, 'dist/cli/main.js.map'))) return false
+  // `npm ci` builds only the ES modules.
+  if (!existsSync(join(root, 'dist/cjs'))) return false
   const files = [...sourceFolders, 'build'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file)),
   )
