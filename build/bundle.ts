@@ -102,7 +102,7 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     plugins: [
       preserveModuleUrls(),
       addNotices(),
-      assignConstantExports(),
+      format === 'cjs' && assignConstantExports(),
       {
         name: 'locate-vendored',
         // Both module systems use the one copy outside dist/cjs/.
@@ -234,7 +234,10 @@ function areaOf(id: string): string {
 function preserveModuleUrls(): Plugin {
   return {
     name: 'preserve-module-urls',
-    transform: (code, id) => (isOwn(id) ? code.replaceAll('import.meta.url', `__moduleUrl(${JSON.stringify(toDistPath(id))})`) : null),
+    transform: {
+      filter: { code: 'import.meta.url' },
+      handler: (code, id) => (isOwn(id) ? code.replaceAll('import.meta.url', `__moduleUrl(${JSON.stringify(toDistPath(id))})`) : null),
+    },
     renderChunk: (code, { fileName }, { format }) => {
       const base = format === 'cjs' ? 'require("node:url").pathToFileURL(__filename)' : 'import.meta.url'
       const locate = (path: string): string => `new URL("./${posix.relative(posix.dirname(fileName), path)}", ${base}).href`
