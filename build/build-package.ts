@@ -6,7 +6,7 @@
  *
  * Usage: npm run build:package
  */
-await import('../checker/wasm/build/compile.ts')
+await import('./compile-wasm.ts')
 await import('./embed-programs.ts')
 // The bundler imports a generated file, so it is loaded last.
 const { writePackage } = await import('./bundle.ts')
