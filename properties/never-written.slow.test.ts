@@ -1,11 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../core/testing/effort.ts'
+import { withExamples } from '../core/testing/examples.ts'
 import type { HistoryEvent } from './history.ts'
 import type { Problem } from './levels/problem.ts'
 import { operationsOf } from './operation.ts'
 import type { Operation } from './spec.ts'
-import { formatOperations, problemOf, registerHistories, testRegister } from './testing/levels-histories.ts'
+import { formatOperations, parseColumns, problemOf, registerHistories, testRegister } from './testing/levels-histories.ts'
 import * as reference from './testing/levels-reference.ts'
 import { verifyOperations } from './verify.ts'
 
@@ -54,6 +55,7 @@ describe.each([
   it('is violated only if it is still violated with the missing writes added', () => {
     const seen = { holds: 0, violated: 0, unknown: 0, inapplicable: 0 }
     const shape = { operations: 8, processes: 3, keys: 2, cas: true }
+    const staleRead = parseColumns('A: wx1 wx2 rx2 rx1')
     fc.assert(
       fc.property(registerHistories(shape), fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }), (whole, isKept) => {
         const part = whole.filter(({ f }, i) => f === 'read' || isKept[i])
@@ -62,7 +64,7 @@ describe.each([
         seen[verdict]++
         if (verdict === 'violated') expect(`${definition(problemOf(withMissingWrites(part)))}: ${formatOperations(part)}`).toMatch(/^false/)
       }),
-      { numRuns: effort(300) },
+      withExamples(effort(300), [[staleRead, staleRead.map(() => true)]]),
     )
     expect(Math.min(seen.holds, seen.violated)).toBeGreaterThan(0)
   })

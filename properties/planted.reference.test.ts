@@ -8,6 +8,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Budget } from '../core/budget.ts'
 import { effort } from '../core/testing/effort.ts'
+import { withExamples } from '../core/testing/examples.ts'
 import type { Value } from '../core/value.ts'
 import type { Decision, Violated } from './decision.ts'
 import { findMinimalCore } from './linearizability/minimize.ts'
@@ -15,12 +16,11 @@ import { LinearizabilityStream } from './linearizability/stream.ts'
 import { witnessError } from './linearizability/witness.ts'
 import type { Operation } from './spec.ts'
 import { eventsOf } from './testing/histories.ts'
-import { type PlantedHistory, planted, type Workload } from './testing/planted.ts'
+import { generateLongHistory, listViolations, type PlantedHistory, planted, type Workload } from './testing/planted.ts'
 import { workloads } from './testing/workloads.ts'
 import { type VerifyOperationsOptions, verifyOperations } from './verify.ts'
 
 const numRuns = effort(70)
-const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
 
 /** The number of histories of each kind whose evidence is checked. For the rest, only the verdict is. */
 const thoroughRuns = Math.min(10, effort(6))
@@ -69,17 +69,21 @@ describe.each(workloads.map((workload) => [workload.name, workload] as const))('
   })
 })
 
-/** Checks the property on `numRuns` histories, and returns the length of the longest. */
+/** Checks the property on the examples and `numRuns` random histories, and returns the length of the longest. */
 function check(workload: Workload, isViolated: boolean, property: (history: PlantedHistory, isThorough: boolean) => void): number {
   let longest = 0
   let runs = 0
+  const examples = isViolated ? listViolations(workload) : [generateLongHistory(workload)]
   fc.assert(
     fc.property(planted(workload, isViolated), (history) => {
       fc.pre(!isViolated || history.violation !== null)
       longest = Math.max(longest, history.operations.length)
-      property(history, ++runs <= thoroughRuns)
+      property(history, ++runs <= examples.length + thoroughRuns)
     }),
-    { numRuns, seed },
+    withExamples(
+      numRuns,
+      examples.map((history) => [history]),
+    ),
   )
   return longest
 }

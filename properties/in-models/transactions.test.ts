@@ -4,6 +4,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
+import { withExamples } from '../../core/testing/examples.ts'
 import { keyOf, type Value } from '../../core/value.ts'
 import type { HistoryEvent } from '../history.ts'
 import type { IsolationLevel } from '../isolation/level.ts'
@@ -14,7 +15,6 @@ import type { Plain } from './monitor.ts'
 import { type TransactionsValue, transactions } from './transactions.ts'
 
 const numRuns = effort(150)
-const parameters = { numRuns, seed: Number(process.env['FUZZ_SEED'] ?? 2026) }
 
 const levels: readonly IsolationLevel[] = [
   'serializable',
@@ -31,6 +31,17 @@ describe('the transactions monitor', () => {
   it.each(levels)('agrees with the isolation checker on %s after every transaction', { tags: 'slow' }, (level) => {
     const monitor = transactions(level)
     const verdicts = { holds: 0, violated: 0 }
+    // Random runs seldom violate the weakest levels, so these begin with a read of an aborted write.
+    const prefix: TransactionEvent[] = [
+      begin(0),
+      write(0, 'z', 1),
+      { is: 'abort', process: 0 },
+      begin(1),
+      read(1, 'z', 1),
+      write(1, 'z', 2),
+      commit(1),
+    ]
+    const abortedReads = fc.sample(runs, Math.floor(numRuns / 20) + 1).map((run): [TransactionEvent[]] => [[...prefix, ...run]])
     fc.assert(
       fc.property(runs, (run) => {
         let value = monitor.initial
@@ -46,7 +57,7 @@ describe('the transactions monitor', () => {
           verdicts[expected]++
         }
       }),
-      parameters,
+      withExamples(numRuns, abortedReads),
     )
     expect(verdicts.holds).toBeGreaterThan(numRuns / 10)
     expect(verdicts.violated).toBeGreaterThan(numRuns / 20)

@@ -14,6 +14,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
+import { withExamples } from '../../core/testing/examples.ts'
 import type { Anomaly, AnomalyName } from './anomaly.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from './edge.ts'
 import { forbids } from './forbids.ts'
@@ -73,26 +74,39 @@ const rare = [
   's1: r p 1, w p 1',
   's1: a p 1\n s2: r p [1 1]',
   's1: a p 1, a p 2\n s2: r p [2 1]',
+  's1: a p 1\n s2: a p 2\n s3: r p [1 2]\n s4: r p [2 1]',
+  's1: w p 1, w p 2\n s2: r p 1',
+  's1: r p nil, w q 1\n s2: r q nil, w p 1',
+  's1 0-9: w p 1, w q 1\n s2 1-2: r p 1\n s3 3-4: r q nil',
+  's1 0-9: w p 1\n s2 0-9: w q 1\n s3 1-2: r p 1\n s4 3-4: r q nil\n s5 0-9: r p nil, r q 1',
+  's1 0-9: r p nil, w q 1\n s2 1-2: w p 1\n s3 3-4: r q nil',
+  's1: w p 1, r p nil',
+  's1: a p 1\n s2: r p [], a p 2, r p [1 2]',
 ].map(parseTransactions)
 
-/** Merges a rare anomaly into the transactions of an unrelated random history. Transactions without times span the whole history. */
-const withRare = fc
-  .record({
-    template: fc.constantFrom(...rare),
-    noise: transactionsArb({ kind: 'mixed', transactionsMax: 6, faults: true, ordersMax: 40 }),
-    cut: fc.nat(4),
-  })
-  .map(({ template, noise, cut }): Transaction[] =>
-    [
-      ...template.map((transaction, i): Transaction => {
-        const steps = noise[i]?.steps ?? []
-        return { ...transaction, steps: [...steps.slice(0, cut), ...transaction.steps, ...steps.slice(cut)] }
-      }),
-      ...noise.slice(template.length),
-    ].map((transaction) =>
-      transaction.began === null ? { ...transaction, began: 0, ended: transaction.status === 'unknown' ? null : 99 } : transaction,
-    ),
-  )
+/** Merges one of the templates into the transactions of an unrelated random history. Transactions without times span the whole history. */
+const mergeWithNoise = (templates: readonly Transaction[][]): fc.Arbitrary<Transaction[]> =>
+  fc
+    .record({
+      template: fc.constantFrom(...templates),
+      noise: transactionsArb({ kind: 'mixed', transactionsMax: 6, faults: true, ordersMax: 40 }),
+      cut: fc.nat(4),
+    })
+    .map(({ template, noise, cut }): Transaction[] =>
+      [
+        ...template.map((transaction, i): Transaction => {
+          const steps = noise[i]?.steps ?? []
+          return { ...transaction, steps: [...steps.slice(0, cut), ...transaction.steps, ...steps.slice(cut)] }
+        }),
+        ...noise.slice(template.length),
+      ].map((transaction) =>
+        transaction.began === null ? { ...transaction, began: 0, ended: transaction.status === 'unknown' ? null : 99 } : transaction,
+      ),
+    )
+
+const withRare = mergeWithNoise(rare)
+/** Fixed histories with each rare anomaly. There are more than the five required, since noise can hide a cycle behind a stronger one. */
+const examples = rare.flatMap((template) => fc.sample(fc.tuple(mergeWithNoise([template])), { seed: 1, numRuns: 8 }))
 
 const found = new Map<AnomalyName, number>()
 
@@ -114,7 +128,7 @@ describe('reported anomalies', () => {
         expectOthers(names, transactions, shared)
         expectViolations(result, transactions)
       }),
-      { numRuns: runs * share, seed },
+      withExamples(runs * share, arbitrary === withRare ? examples : []),
     )
   })
 

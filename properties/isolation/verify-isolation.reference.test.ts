@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { useSteppingClock } from '../../core/testing/clock.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../core/testing/examples.ts'
 import type { Value } from '../../core/value.ts'
 import { collectLevelEvidence } from './evidence/level-evidence.ts'
 import type { InferOptions } from './inference/inference.ts'
@@ -139,13 +140,15 @@ function expectVerdictsOfCompletions(transactions: readonly Transaction[]): bool
 
 describe('isolation levels', () => {
   const seen = new Set<string>()
+  // This violates even read uncommitted, which few random histories do.
+  const writeCycle = parseTransactions('s1 0-3: a x 1, a y 1\n s2 1-2: a x 2, a y 2\n s3 4-5: r x [1 2], r y [2 1]')
 
   it.each(Object.keys(histories) as (keyof typeof histories)[])('match the reference on histories of %s', (kind) => {
     fc.assert(
       fc.property(histories[kind], (transactions) => {
         for (const one of expectAgreement(transactions)) seen.add(one)
       }),
-      { numRuns: kind === 'nonsense' ? 3 * runs : runs },
+      withExamples(kind === 'nonsense' ? 3 * runs : runs, kind === 'lists' ? [[writeCycle]] : []),
     )
   })
 
@@ -173,16 +176,23 @@ describe('isolation levels', () => {
 
   it.each(['sequential', 'real-time', 'linearizable'] as const)('match the reference when registers are assumed to be %s', (versions) => {
     const changed = { refuted: 0, stricter: 0 }
+    const classify = (transactions: readonly Transaction[]): keyof typeof changed | null => {
+      const [plain, assumed] = [referenceLevels(transactions), referenceLevels(transactions, versions)]
+      if (plain['read-uncommitted'] && !assumed['read-uncommitted']) return 'refuted'
+      return isolationLevels.some((level) => plain[level] && !assumed[level]) ? 'stricter' : null
+    }
+    const find = (change: keyof typeof changed, count: number) =>
+      findExamples(fc.tuple(histories.registers, histories.both), count, ([registers]) => classify(registers) === change)
+    const examples = [...find('stricter', 1), ...(versions === 'real-time' ? [] : find('refuted', 6))]
     fc.assert(
       fc.property(histories.registers, histories.both, (registers, both) => {
         for (const transactions of [registers, both]) {
           expectAgreement(transactions, versions)
-          const [plain, assumed] = [referenceLevels(transactions), referenceLevels(transactions, versions)]
-          if (plain['read-uncommitted'] && !assumed['read-uncommitted']) changed.refuted++
-          else if (isolationLevels.some((level) => plain[level] && !assumed[level])) changed.stricter++
+          const change = classify(transactions)
+          if (change !== null) changed[change]++
         }
       }),
-      { numRuns: runs },
+      withExamples(runs, examples),
     )
     // Only a read of a future write can refute the order of real time.
     expect([changed.refuted > 5 || versions === 'real-time', changed.stricter > 0]).toEqual([true, true])

@@ -1,6 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
+import { withExamples } from '../../core/testing/examples.ts'
+import type { Operation } from '../spec.ts'
 import { formatOperations, parseColumns, problemOf, registerHistories } from '../testing/levels-histories.ts'
 import * as reference from '../testing/levels-reference.ts'
 import { boundedStaleness, deltaAtomic, smallestStaleness } from './bounded-staleness.ts'
@@ -17,6 +19,11 @@ const shapes = {
 function untimed(problem: Problem): Problem {
   return { ...problem, operations: problem.operations.map(({ callTime: _, returnTime: __, ...operation }) => operation) }
 }
+
+/** A fresh read, a stale read, and a read of a future write, which no bound allows. */
+const examples = ['A: wx1 rx1', 'A: wx1 wx2 rx1', 'A: rx1 wx1'].map((text): [Operation[]] => [
+  parseColumns(text).map((operation) => ({ ...operation, callTime: operation.call, returnTime: operation.return })),
+])
 
 describe('staleness bounds', () => {
   it.each(Object.entries(shapes))('smallestK and smallestStaleness match the brute-force minimum: %s', (_, shape) => {
@@ -42,7 +49,7 @@ describe('staleness bounds', () => {
             /^false/,
           )
       }),
-      { numRuns: effort(400) },
+      withExamples(effort(400), examples),
     )
     expect([...seen]).toEqual(expect.arrayContaining(['k 1', 'k 2', 'k null', 'delta 0', 'delta > 0', 'delta null']))
   })

@@ -3,10 +3,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Budget } from '../../core/budget.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { withExamples } from '../../core/testing/examples.ts'
 import type { Value } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
 import { isLinearizable } from '../testing/brute-force.ts'
 import { type Clients, eventsOf, histories, prefixAtReturn, relax } from '../testing/histories.ts'
+import { listViolations } from '../testing/planted.ts'
 import { untimed } from '../testing/workloads.ts'
 import { verifyOperations } from '../verify.ts'
 import { DepthFirstLinearizer } from './depth-first.ts'
@@ -15,7 +17,6 @@ import { LinearizabilityStream } from './stream.ts'
 import { witnessError } from './witness.ts'
 
 const numRuns = effort(400)
-const parameters = { numRuns, seed: Number(process.env['FUZZ_SEED'] ?? 2026) }
 
 const named = untimed.map((object) => [object.name, object] as const)
 
@@ -47,7 +48,10 @@ describe.each(named)('the linearizability searches on a %s', (_, object) => {
         expect(streamed(operations, object, initial)).toBe(expected)
         expect(byDepthFirst(operations, object, initial)).toBe(found)
       }),
-      parameters,
+      withExamples(
+        numRuns,
+        listViolations(object).map(({ operations }) => [[...operations]]),
+      ),
     )
     expect(verdicts.holds).toBeGreaterThan(numRuns / 20)
     expect(verdicts.violated).toBeGreaterThan(0)

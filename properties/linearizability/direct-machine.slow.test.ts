@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { Budget } from '../../core/budget.ts'
 import { useSteppingClock } from '../../core/testing/clock.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { withExamples } from '../../core/testing/examples.ts'
 import type { Value } from '../../core/value.ts'
 import { type Apply, defineSpec, type Operation, type Spec } from '../spec.ts'
 import { isLinearizable } from '../testing/brute-force.ts'
@@ -85,7 +86,9 @@ describe.each([
     const reference: Spec = { ...spec, access: () => ({}) }
     const long: Clients = { spec, calls: [(n) => ['append', n], ['last', null]] }
     const verdicts = new Set<string>()
-    for (const operations of fc.sample(histories(long, { processes: 3, ticks: 1300, changes: 1, crashes: 300 }), effort(8))) {
+    const shape = { processes: 3, ticks: 1300, changes: 1, crashes: 300 }
+    const unchanged = fc.sample(histories(long, { ...shape, changes: 0 }), { seed: 1, numRuns: 1 })
+    for (const operations of fc.sample(histories(long, shape), withExamples(effort(8), unchanged))) {
       const [found, expected] = [spec, reference].map((one) => verifyOperations(operations, one, { evidence: 'any' }).decision)
       expect(found).toMatchObject({ verdict: expected?.verdict, ...(expected?.verdict === 'violated' && { failing: expected.failing }) })
       verdicts.add(`${found?.verdict} by ${found?.algorithm}`)

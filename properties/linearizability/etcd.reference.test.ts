@@ -70,7 +70,7 @@ it.each([false, true])('agrees with brute force on etcd histories (abbreviated r
   const found = { holds: 0, violated: 0 }
   fc.assert(
     fc.property(
-      histories({ spec, initial, calls, answer: answering(isShort) }, { processes: 4, ticks: 26, changes: 1, crashes: 5 }),
+      histories({ spec, initial, calls, answer: answering(isShort) }, { processes: 4, ticks: 26, changes: 2, crashes: 5 }),
       (all) => {
         const operations = all.filter(({ completion }) => completion !== 'fail').map((operation, id) => ({ ...operation, id }))
         fc.pre(operations.some(({ completion }) => completion === 'ok'))

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Budget } from '../../core/budget.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../core/testing/examples.ts'
 import { keyOf, type Value } from '../../core/value.ts'
 import type { Operation, Spec } from '../spec.ts'
 import { register } from '../specs/register.ts'
@@ -79,7 +80,9 @@ describe.each([
     (object) => {
       const { spec, initial = spec.initial } = object
       const verdicts = new Set<boolean>()
-      for (const operations of fc.sample(histories(object, shape), effort(60))) {
+      const generated = histories(object, shape)
+      const examples = [true, false].flatMap((holds) => findExamples(generated, 1, (one) => hasLinearization(one, spec, initial) === holds))
+      for (const operations of fc.sample(generated, withExamples(effort(60), examples))) {
         const holds = hasLinearization(operations, spec, initial)
         verdicts.add(holds)
         expect(searchOneTurn(spec, operations, initial, new Budget())?.verdict).toBe(holds ? 'holds' : 'violated')

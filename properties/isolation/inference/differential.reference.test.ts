@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../../core/testing/examples.ts'
 import type { AnomalyName } from '../anomaly.ts'
 import { rw, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
@@ -144,6 +145,9 @@ describe('inferred dependencies', () => {
 
   it('report a fractured read only if no version order satisfies read atomic', () => {
     let fractured = 0
+    const examples = findExamples(fc.tuple(histories({ faults: false })), effort(10) + 1, ([one]) =>
+      infer(tableOf(one)).counts.has('fractured-read'),
+    )
     fc.assert(
       fc.property(histories({ faults: false }), (transactions) => {
         const { counts } = infer(tableOf(transactions))
@@ -156,7 +160,7 @@ describe('inferred dependencies', () => {
         fractured++
         expect([...ordersOf(observations)].some(isAtomicUnder)).toBe(false)
       }),
-      { numRuns: effort(1200) },
+      withExamples(effort(1200), examples),
     )
     expect(fractured).toBeGreaterThan(effort(10))
   })

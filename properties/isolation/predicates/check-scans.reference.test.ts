@@ -58,10 +58,20 @@ function generateHistories(seed: number, count: number): ScanHistory[] {
   )
 }
 
+/** A scan returns an aborted write. This violates even read committed, which few random histories do. */
+const abortedScan: ScanHistory = {
+  initial: new Map(),
+  transactions: [
+    { status: 'aborted', steps: [{ f: 'write', key: 0, value: 1 }], began: 2, ended: 3 },
+    { status: 'committed', steps: [{ f: 'scan', condition: 'all', rows: [[0, 1]] }], began: 4, ended: 5 },
+    { status: 'committed', steps: [{ f: 'write', key: 1, value: 2 }], began: 6, ended: 7 },
+  ],
+}
+
 describe('histories with scans', () => {
   it('get the verdicts of a brute-force search over executions', () => {
     const seen = new Set<string>()
-    for (const history of generateHistories(1, 300)) {
+    for (const history of [abortedScan, ...generateHistories(1, 300)]) {
       const transactions = convertHistory(history)
       const table = tableOf(transactions)
       for (const base of bases)

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isHistoryError } from '../../../core/history-error.ts'
 import { effort } from '../../../core/testing/effort.ts'
+import { withExamples } from '../../../core/testing/examples.ts'
 import type { Value } from '../../../core/value.ts'
 import type { Spec } from '../../spec.ts'
 import { counter } from '../../specs/counter.ts'
@@ -20,6 +21,7 @@ const draft: fc.Arbitrary<Draft> = fc.record({
 describe('the counter checker', () => {
   it('matches brute force over all subset sums of the adds', () => {
     const seen = new Set<string>()
+    const unread = events([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1])
     fc.assert(
       fc.property(histories(draft, 3, 20), (history) => {
         const expected = counterErrors(history)
@@ -29,7 +31,7 @@ describe('the counter checker', () => {
         expect(verdict === 'violated').toBe(expected.tooLow + expected.tooHigh > 0)
         seen.add(verdict)
       }),
-      { numRuns: effort(1000) },
+      withExamples(effort(1000), [[unread]]),
     )
     expect([...seen].sort()).toEqual(['holds', 'unknown', 'violated'])
   })

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
+import { withExamples } from '../../../core/testing/examples.ts'
 import type { Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
 import { verifyKafka } from './kafka.ts'
@@ -58,6 +59,10 @@ describe('the Kafka checker', () => {
 
   it('matches the brute-force reference', { tags: 'slow' }, () => {
     const seen = new Set<string>()
+    const sent = [0, 'send', [['send', 'k', 1]], [['send', 'k', [0, 1]]]] as const
+    const polled = [1, 'poll', [['poll']], [['poll', { k: [[0, 1]] }]]] as const
+    // Few random histories are free of errors.
+    const examples: [HistoryEvent<Value>[]][] = [[calls(sent)], [calls(sent, polled)]]
     fc.assert(
       fc.property(histories(draft, 3, 12), (history) => {
         const { verdict, counts, findings } = verifyKafka(history)
@@ -68,7 +73,7 @@ describe('the Kafka checker', () => {
         if (wrong.length > 0) expect(verdict).toBe('violated')
         for (const name of [verdict, ...Object.keys(expected)]) seen.add(name)
       }),
-      { numRuns: effort(1000) },
+      withExamples(effort(1000), examples),
     )
     expect([...seen].sort()).toEqual([...errors, ...orders, ...counted, 'holds', 'unknown', 'violated'].sort())
   })

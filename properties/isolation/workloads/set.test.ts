@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
+import { withExamples } from '../../../core/testing/examples.ts'
 import type { Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
 import type { Spec } from '../../spec.ts'
@@ -27,6 +28,10 @@ const draft: fc.Arbitrary<Draft> = fc.oneof(
 
 const errors = ['lost-element', 'unexpected-element', 'G1a', 'duplicate-elements']
 
+// Few random histories are free of errors, as these two are.
+const stable = events([0, 'invoke', 'add', 0], [0, 'ok', 'add', 0], [1, 'invoke', 'read', null], [1, 'ok', 'read', [0]])
+const unread = stable.slice(0, 2)
+
 describe('the set checker', () => {
   it('matches the brute-force reference', { tags: 'slow' }, () => {
     const seen = new Set<string>()
@@ -40,7 +45,10 @@ describe('the set checker', () => {
         expect([...new Set(findings.map(({ name }) => name))].sort()).toEqual(wrong.sort())
         for (const name of [verdict, ...Object.keys(expected)]) seen.add(name)
       }),
-      { numRuns: effort(2000) },
+      withExamples(effort(2000), [
+        [unread, true],
+        [stable, true],
+      ]),
     )
     const names = [...errors, 'stale-element', 'flickering-element', 'recovered-element', 'never-read', 'holds', 'unknown', 'violated']
     expect([...seen].sort()).toEqual(names.sort())
@@ -82,7 +90,10 @@ describe('the set checker', () => {
         expect(findings.every((finding) => finding.events.every((event) => event in history))).toBe(true)
         verdicts.add(verdict)
       }),
-      { numRuns: effort(500) },
+      withExamples(effort(500), [
+        [unread, true, []],
+        [stable, true, [0]],
+      ]),
     )
     expect([...verdicts].sort()).toEqual(['holds', 'unknown', 'violated'])
   })

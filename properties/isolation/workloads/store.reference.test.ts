@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../../core/testing/examples.ts'
 import { isRecord, type Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
 import { verifyBank, verifyCounter, verifyLongFork, verifySet, type WorkloadDecision } from './index.ts'
@@ -62,13 +63,14 @@ describe.each(workloads)('checking a simulated $name', ({ bugs, live, verify, ha
 
   it.each(bugs)('detects the bug "%s" exactly when brute force does', (name) => {
     let found = 0
+    const examples = findExamples(fc.tuple(ticks, after), 6, ([numbers, after]) => shows(live(numbers, { name, after }).history))
     fc.assert(
       fc.property(ticks, after, (numbers, operations) => {
         const { history } = live(numbers, { name, after: operations })
         expect(verify(history).verdict === 'violated').toBe(shows(history))
         if (shows(history)) found++
       }),
-      { numRuns: effort(300) },
+      withExamples(effort(300), examples),
     )
     expect(found).toBeGreaterThan(5)
   })

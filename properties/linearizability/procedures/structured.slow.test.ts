@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../../core/testing/examples.ts'
 import { keyValueWithEmptyAsMissing } from '../../empty-as-missing.ts'
 import type { Operation, Spec } from '../../spec.ts'
 import { counter, keyValue, queue } from '../../specs/index.ts'
@@ -44,12 +45,16 @@ function copyResult(operations: readonly Operation[], choice: number): readonly 
 function countVerdicts(object: Clients, shape: HistoryShape, runs: number): Record<'holds' | 'violated' | 'inapplicable', number> {
   const { spec, initial = spec.initial } = object
   const counts = { holds: 0, violated: 0, inapplicable: 0 }
+  const changed = fc
+    .tuple(histories(object, shape), fc.noBias(fc.nat(999)))
+    .map(([generated, choice]) => (shape.changes > 0 && choice % 2 === 0 ? copyResult(generated, choice / 2) : generated))
+  const decide = (operations: readonly Operation[]) =>
+    spec.monitors.map((procedure) => procedure.judge(operations, initial)).find(({ verdict }) => verdict !== 'inapplicable')
+  const violations =
+    shape.changes > 0 ? findExamples(fc.tuple(changed), Math.floor(0.005 * runs) + 1, ([one]) => decide(one)?.verdict === 'violated') : []
   fc.assert(
-    fc.property(histories(object, shape), fc.noBias(fc.nat(999)), (generated, choice) => {
-      const operations = shape.changes > 0 && choice % 2 === 0 ? copyResult(generated, choice / 2) : generated
-      const decision = spec.monitors
-        .map((procedure) => procedure.judge(operations, initial))
-        .find(({ verdict }) => verdict !== 'inapplicable')
+    fc.property(changed, (operations) => {
+      const decision = decide(operations)
       counts[decision?.verdict ?? 'inapplicable']++
       if (decision?.verdict === 'holds') expect(witnessError(decision.order, operations, spec, initial)).toBeNull()
       if (decision?.verdict !== 'violated') return
@@ -58,7 +63,7 @@ function countVerdicts(object: Clients, shape: HistoryShape, runs: number): Reco
       expect(decision.core).toContain(decision.failing)
       expect(decision.core.every((operation) => operations.includes(operation))).toBe(true)
     }),
-    { numRuns: runs },
+    withExamples(runs, violations),
   )
   return counts
 }
@@ -68,7 +73,7 @@ describe.each(Object.entries(workloads))('the procedures for %s', (_, object) =>
     const runs = effort(600)
     const counts = countVerdicts(object, { processes: 3, ticks: 28, changes: 2, crashes: 7 }, runs)
     expect(counts.holds).toBeGreaterThan(0.3 * runs)
-    expect(counts.violated).toBeGreaterThan(0)
+    expect(counts.violated).toBeGreaterThan(0.005 * runs)
     if (object.isExact) expect(counts.inapplicable).toBe(0)
   })
 
