@@ -32,7 +32,7 @@ it.each<[string, string[], string, number]>([
   ],
   [jobs, ['choose(s.x.values()).done = true'], 'always((s) => s.x.size === 2)', 4],
   [`${jobs}, q: set()`, ['s.q.has(s.x.get(1)); s.x.get(1).id = 3'], 'always((s) => s.x.size === 2)', 2],
-])('explores %s with %j', (state, actions, property, distinct) => {
+])('explores %s with %j', { tags: 'slow' }, (state, actions, property, distinct) => {
   const model = compileModel(state, actions, property)
   for (const memoize of [true, false]) expect(check(model, { memoize })).toMatchObject({ verdict: 'holds', distinct, warnings: [] })
   const { states, found } = referenceExplore(program(model))

@@ -100,7 +100,7 @@ describe('an interruption inside a model function', () => {
     }
   })
 
-  it('leaves a checkpoint that resumes to the complete result', () => {
+  it('leaves a checkpoint that resumes to the complete result', { tags: 'slow' }, () => {
     const { distinct, generated, levels, actions, verdict } = check(counters(() => {}))
     for (const call of [20, 60, 120]) {
       const journal = new MemoryJournal(false)

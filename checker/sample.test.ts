@@ -17,7 +17,7 @@ it('accepts a sample whose witness and trigger only walks reach, without saying 
   expect(result.summary).toMatch(/sample accepted, with no violation in a search to \d+ steps and \d+ walks? of/)
 })
 
-it('the sample depends on the seed, and not on the speed of the machine', () => {
+it('the sample depends on the seed, and not on the speed of the machine', { tags: 'slow' }, () => {
   const { distinct, swarm, properties } = sample()
   expect(check(counters, withSettings({ clock: createSteppingClock(3) }, smallSample))).toMatchObject({ distinct, swarm })
   const other = sample({ seed: 2 })

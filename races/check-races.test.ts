@@ -57,7 +57,7 @@ describe('checkRaces', () => {
     expect(samples).toBeGreaterThan(12)
   })
 
-  it('exhausts a correct program', async () => {
+  it('exhausts a correct program', { tags: 'slow' }, async () => {
     expect(await checkRaces(twice((counter) => counter.atomic()))).toMatchObject({ exhausted: true, uncontrolled: [] })
   })
 
@@ -180,7 +180,7 @@ describe('virtual time', () => {
     expect(notes.join()).toContain('after the calls had returned never fired')
   })
 
-  it('schedules a timer that setup started, and leaves neither it nor a patch behind', async () => {
+  it('schedules a timer that setup started, and leaves neither it nor a patch behind', { tags: 'slow' }, async () => {
     const globals = () => [
       setTimeout,
       clearTimeout,

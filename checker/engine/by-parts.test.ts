@@ -14,7 +14,7 @@ function findings(model: Model, memoize: boolean): string[] {
 }
 
 describe('values that no property has distinguished yet', () => {
-  it('are distinguished once a property reads another part of them', () => {
+  it('are distinguished once a property reads another part of them', { tags: 'slow' }, () => {
     const model = defineModel({
       name: 'late',
       about: '',

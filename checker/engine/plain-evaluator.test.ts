@@ -84,7 +84,7 @@ describe('evaluation without labels', () => {
       () => ({ a: Object.fromEntries(hostileKeys.map((key) => [key, 0])), b: JSON.parse('{ "__proto__": 0 }') }),
       [...hostileKeys.map((key) => (s: Any) => s.a[key]++), (s) => Reflect.set(s.b, '__proto__', s.at)],
     ],
-  ])('takes every step with %s', (_, state, effects) => {
+  ])('takes every step with %s', { tags: 'slow' }, (_, state, effects) => {
     expect(comparePlainEvaluator(interleave(state, effects, effects.length > 3 ? 2 : 4, { codecs })).declined).toBe(0)
   })
 
@@ -164,7 +164,7 @@ describe('a step that no sample repeats', () => {
     ['a frozen object', (s) => Object.freeze(s.b), (s) => Object.isFrozen(s.b)],
     ['negative zero', (s) => (s.b.n = -0), (s) => 1 / s.b.n < 0],
     ['the order of keys', (s) => delete s.a.list && Object.assign(s.a, { list: [0] }), (s) => Object.keys(s.a)[0] === 'last'],
-  ])('keeps %s', (_, effect, isViolated) => {
+  ])('keeps %s', { tags: 'slow' }, (_, effect, isViolated) => {
     expect(checkRareStep(effect, isViolated).violations[0]?.trace.steps).toHaveLength(rareStep)
   })
 

@@ -64,7 +64,7 @@ function isFair(set: readonly number[], edges: readonly Edge[]): boolean {
   })
 }
 
-it('finds the largest fair set around each state, as a search of all subsets does', () => {
+it('finds the largest fair set around each state, as a search of all subsets does', { tags: 'slow' }, () => {
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 2026))
   /** The sizes of the fair sets that lie inside a larger, unfair component. */
   const remainderSizes = new Set<number>()

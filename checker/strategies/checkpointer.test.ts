@@ -71,7 +71,7 @@ describe('a search that stops in the middle of a depth', () => {
     expect(comparableResult(check(createCounters(), options))).toEqual(comparableResult(whole))
   })
 
-  it('makes progress in every run that is interrupted', () => {
+  it('makes progress in every run that is interrupted', { tags: 'slow' }, () => {
     const journal = new MemoryJournal()
     let steps = 0
     const signal = {

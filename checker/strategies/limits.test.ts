@@ -59,7 +59,7 @@ describe.each(['bfs', 'dfs'] as const)('limits of %s', (strategy) => {
     ['time', { timeMs: 60 }],
     ['memory', { memoryBytes: 1 }],
     ['interrupted', { signal: aborted() }],
-  ])('reports the limit on %s as inconclusive', (limit, options) => {
+  ])('reports the limit on %s as inconclusive', { tags: 'slow' }, (limit, options) => {
     expectInconclusive(check(large(), withSteppingClock({ strategy, ...options })), limit)
   })
 

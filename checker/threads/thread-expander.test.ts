@@ -147,13 +147,13 @@ describe.each(Object.entries(schedules))('a search with %s', (_, threads) => {
     ['proves liveness', withProperty(`eventually('ends', (s) => s.counts[2].n === 4)`), { verdict: 'holds' }],
     ['refutes liveness', withProperty(`eventually('ends', (s) => s.counts[2].n === 5)`), { verdict: 'violated' }],
     ['respects a boundary', 'boundary: (s) => s.counts[0].n + s.counts[1].n < 7', { distinct: 110, outside: 20 }],
-  ])('%s as one thread does', (_, parts, expected) => {
+  ])('%s as one thread does', { tags: 'slow' }, (_, parts, expected) => {
     const result = expectSameOutcome(() => counters(parts), bfs, threads)
     expect(result).toMatchObject(expected)
     expect(result?.workers).toBeGreaterThan(1)
   })
 
-  it('throws the error of a model with the same trace as one thread', () => {
+  it('throws the error of a model with the same trace as one thread', { tags: 'slow' }, () => {
     const load = () => counters('', `s.counts[i].n++; if (s.counts.every(({ n }) => n === 3)) throw new Error('thrown')`)
     const options = withFakeThreads(load, bfs, threads)
     expect(expectSameOutcome(load, bfs, threads)).toBeUndefined()
@@ -163,7 +163,7 @@ describe.each(Object.entries(schedules))('a search with %s', (_, threads) => {
     })
   })
 
-  it.each([false, true])('resumes from checkpoints with the same result, if spilling is %s', (hasStore) => {
+  it.each([false, true])('resumes from checkpoints with the same result, if spilling is %s', { tags: 'slow' }, (hasStore) => {
     const options = withSettings({ windowStates: 1 }, withFakeThreads(counters, bfs, threads))
     const { outcome, result } = observe(() => checkWithResumes(counters(), options, [25, 50], hasStore))
     expect(outcome).toEqual(observe(() => check(counters(), bfs)).outcome)

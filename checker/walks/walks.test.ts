@@ -86,7 +86,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
     }
   })
 
-  it('reports consistent counts of walks and transitions', () => {
+  it('reports consistent counts of walks and transitions', { tags: 'slow' }, () => {
     const result = run({ maxViolations: 1e6 })
     expect(result.walks).toBe(30)
     const taken = Object.values(result.actions).reduce((sum, action) => sum + action.taken, 0)

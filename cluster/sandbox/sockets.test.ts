@@ -115,7 +115,7 @@ it.each<[string, (socket: net.Socket) => unknown]>([
   ['a heartbeat', (socket) => socket.setTimeout(500).on('timeout', () => socket.write('ping'))],
   ['setKeepAlive', (socket) => socket.setKeepAlive(true, 1000)],
   ['setKeepAlive with its default of two hours', (socket) => socket.setKeepAlive(true)],
-])('recovers from half-open connections with %s', async (_, watch) => {
+])('recovers from half-open connections with %s', { tags: 'slow' }, async (_, watch) => {
   expect((await checkBriefly({ ...subscribe(watch), faults: ['halfOpen', 'crash'] })).faults.halfOpen).toBeGreaterThan(0)
 })
 

@@ -163,7 +163,7 @@ function isExplainable(steps: readonly Step[], level: SessionLevel, isLog: boole
   })
 }
 
-it.each(levels)('%s agrees with a search for what each read saw, unless it is unknown', (level) => {
+it.each(levels)('%s agrees with a search for what each read saw, unless it is unknown', { tags: 'slow' }, (level) => {
   const random = seeded(1)
   const verdicts = new Set<string>()
   for (let run = 0; run < effort(500); run++) {
@@ -219,7 +219,7 @@ const workloads: readonly (readonly [string, Spec<readonly Value[]>, CollectionW
 describe.each(workloads)('simulated replicas of %s', (_, spec, workload, isTransparent) => {
   const runs = designs.flatMap((design) => Array.from({ length: effort(15) }, (_, seed) => simulateCollection(design, workload, seed)))
 
-  it.each(levels)('get no false alarm for %s, and their bugs are found', (level) => {
+  it.each(levels)('get no false alarm for %s, and their bugs are found', { tags: 'slow' }, (level) => {
     for (const versions of orders) {
       const verdictsOf = (isBroken: boolean): string[] =>
         runs.filter(({ broken }) => broken.has(level) === isBroken).map(({ history }) => verify(history, spec, { level, versions }).verdict)

@@ -52,7 +52,7 @@ describe.each<[string, unknown, readonly string[]]>([
     return spend.mock.calls.reduce((sum, [steps]) => sum + steps, 0)
   }
 
-  it.each(names)('cost linear work and little memory under %s', (level) => {
+  it.each(names)('cost linear work and little memory under %s', { tags: 'slow' }, (level) => {
     expect(countSteps(level, 600)).toBeLessThanOrEqual(2.1 * countSteps(level, 300))
   })
 })

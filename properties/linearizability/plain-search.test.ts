@@ -34,7 +34,7 @@ function defineCell(write: Apply): Spec {
 }
 
 describe('the plain search', () => {
-  it.each(untimed)('agrees with brute force on short histories of a $name', (object) => {
+  it.each(untimed)('agrees with brute force on short histories of a $name', { tags: 'slow' }, (object) => {
     const { spec, initial = spec.initial } = object
     for (const operations of fc.sample(histories(object, { processes: 3, ticks: 22, changes: 2 }), { seed, numRuns: effort(200) })) {
       const isFound = findsOrder(operations, spec, initial)

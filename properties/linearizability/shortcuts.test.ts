@@ -44,7 +44,7 @@ describe('the state approximation', () => {
 })
 
 describe('the checks for registers', () => {
-  it('agree with brute force when they reach a verdict', () => {
+  it('agree with brute force when they reach a verdict', { tags: 'slow' }, () => {
     const counts = { stale: 0, found: 0 }
     for (const object of untimed) {
       const { spec, initial = spec.initial } = object

@@ -245,7 +245,7 @@ describe('a correct system passes', () => {
     expect(property.tried.programs).toBe(5)
   })
 
-  it('if it advances fake timers itself', async () => {
+  it('if it advances fake timers itself', { tags: 'slow' }, async () => {
     vi.useFakeTimers()
     const system = () => {
       let n = 0

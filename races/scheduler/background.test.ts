@@ -35,19 +35,23 @@ const signUpTooEarly = (store: Store) => enqueue(store, 'ann').then(() => addUse
 const observe = ({ jobs, welcomed, count }: Store) => ({ jobs, welcomed, count })
 
 describe('a polling worker', () => {
-  it.each([700, 2000, 10_000])('can take a job too early, and otherwise finishes it, with a period of %i ms', async (periodMs) => {
-    const options = { setup: pollEvery(periodMs, welcomeNext), observe }
-    const { replay, message } = await raceOf(checkRaces({ ...options, calls: { ann: signUpTooEarly } }))
-    expect(message).toContain('ann: false')
-    await raceOf(checkRaces({ ...options, calls: { ann: signUpTooEarly }, replay }))
-    const check = ({ welcomed }: Store) => welcomed['ann'] === true
-    const result = await checkRaces({
-      setup: options.setup,
-      calls: { ann: (store) => enqueue(Object.assign(store, { welcomed: { ann: false } }), 'ann') },
-      check,
-    })
-    expect(result.warnings).toEqual([])
-  })
+  it.each([700, 2000, 10_000])(
+    'can take a job too early, and otherwise finishes it, with a period of %i ms',
+    { tags: 'slow' },
+    async (periodMs) => {
+      const options = { setup: pollEvery(periodMs, welcomeNext), observe }
+      const { replay, message } = await raceOf(checkRaces({ ...options, calls: { ann: signUpTooEarly } }))
+      expect(message).toContain('ann: false')
+      await raceOf(checkRaces({ ...options, calls: { ann: signUpTooEarly }, replay }))
+      const check = ({ welcomed }: Store) => welcomed['ann'] === true
+      const result = await checkRaces({
+        setup: options.setup,
+        calls: { ann: (store) => enqueue(Object.assign(store, { welcomed: { ann: false } }), 'ann') },
+        check,
+      })
+      expect(result.warnings).toEqual([])
+    },
+  )
 
   it('passes with several calls, and lets teardown wait for its loop', { tags: 'slow' }, async () => {
     const calls = { ann: signUp('ann'), bob: signUp('bob') }
@@ -107,7 +111,7 @@ describe('a polling worker', () => {
     expect(result.schedules).toBe(1)
   })
 
-  it('is stopped with a warning if it always finds work', async () => {
+  it('is stopped with a warning if it always finds work', { tags: 'slow' }, async () => {
     const tick = controlled(async (store: Store) => ++store.count)
     const { warnings } = await checkRaces({ setup: pollEvery(2000, tick), calls: { ann: signUp('ann') }, observe, schedules: 1 })
     expect(warnings).toContainEqual(expect.stringContaining('still found work after 100 rounds'))

@@ -43,24 +43,28 @@ describe.each([
   ['separate calls', { areCallsSeparate: true }],
   ['no servers', { usesServers: false }],
 ])('a default search with %s', (_, overrides) => {
-  it.each([[[12, 12]], [[5, 4, 6]]])('tries every single switch of calls with %j steps, and ends normally', async (lengths) => {
-    const { orders, remainder } = await search(lengths, overrides)
-    expect(listBounded(lengths, 1).filter((order) => !orders.includes(order))).toEqual([])
-    expect(remainder).toEqual({ isNormal: true, sentence: expect.stringContaining('context switch') })
-  })
+  it.each([[[12, 12]], [[5, 4, 6]]])(
+    'tries every single switch of calls with %j steps, and ends normally',
+    { tags: 'slow' },
+    async (lengths) => {
+      const { orders, remainder } = await search(lengths, overrides)
+      expect(listBounded(lengths, 1).filter((order) => !orders.includes(order))).toEqual([])
+      expect(remainder).toEqual({ isNormal: true, sentence: expect.stringContaining('context switch') })
+    },
+  )
 
-  it('exhausts calls that have up to 200 schedules', async () => {
+  it('exhausts calls that have up to 200 schedules', { tags: 'slow' }, async () => {
     expect((await search([18, 2], overrides)).parts.all).toMatchObject({ isExhausted: true, schedules: 190 })
   })
 })
 
-it('ends a large search of servers early, unless it is unbounded', async () => {
+it('ends a large search of servers early, unless it is unbounded', { tags: 'slow' }, async () => {
   expect((await search([12, 12])).orders.length).toBeLessThan(200)
   const { orders, remainder } = await search([12, 12], { isBounded: false })
   expect([orders.length, remainder.isNormal]).toEqual([1000, false])
 })
 
-it('does not end normally if the single switches exceed the budget', async () => {
+it('does not end normally if the single switches exceed the budget', { tags: 'slow' }, async () => {
   expect((await search([3, 3, 3, 3, 3])).remainder).toEqual({ isNormal: false, sentence: expect.stringContaining('stopped after 1,000') })
 })
 

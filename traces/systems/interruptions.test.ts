@@ -66,7 +66,7 @@ describe.each([
   })
 })
 
-it('interrupts the commit of a store between its validation and its writes', async () => {
+it('interrupts the commit of a store between its validation and its writes', { tags: 'slow' }, async () => {
   type Transaction = Record<'reads' | 'writes', Map<string, number | undefined>>
   const send = controlled(async (command: () => boolean) => command())
   const check = (isAtomic: boolean) =>

@@ -26,7 +26,7 @@ function compileModel({ state = '', event = '', effect = '', property = 'true' }
 }
 
 describe('a message in a quantifier', () => {
-  it.each(['s.family', 's.list', '[...s.queue]', 'ids(2)', '[1, 2]'])('warns once, with the line, on %s', (list) => {
+  it.each(['s.family', 's.list', '[...s.queue]', 'ids(2)', '[1, 2]'])('warns once, with the line, on %s', { tags: 'slow' }, (list) => {
     for (const quantifier of ['every', 'some'])
       expect(check(compileModel({ property: `${list}.${quantifier}(() => s.n < 277 || 'overdrawn')` }))).toMatchObject({
         verdict: 'holds',
@@ -65,7 +65,7 @@ describe('the clock and random numbers', () => {
     'crypto.getRandomValues(new Uint8Array(1))',
     'nodeCrypto.randomUUID()',
     'nodeCrypto.getRandomValues(new Uint8Array(1))',
-  ])('rejects %s even if the error is caught', (call) => {
+  ])('rejects %s even if the error is caught', { tags: 'slow' }, (call) => {
     for (const [i, part] of ['state', 'event', 'effect'].entries())
       expect(() => check(compileModel({ [part]: `try { ${call} } catch {}` }))).toThrow(new RegExp(`model.js:${i + 2}:.* is impure`))
   })

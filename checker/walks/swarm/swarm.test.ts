@@ -292,7 +292,7 @@ describe('a walk whose state explodes', () => {
     ['an array', '[0]', '[...s.log, ...s.log, ...s.log]'],
     ['a string', "'a'", 's.log + s.log'],
     ['a cell', 'cell([])', '[s.log, s.log]'],
-  ])('ends, and the result names the field, if it is %s', (_, initial, grown) => {
+  ])('ends, and the result names the field, if it is %s', { tags: 'slow' }, (_, initial, grown) => {
     const model = compileDefinition(`state: () => ({ n: 0, log: ${initial} }), properties: (on) => ({ p: on.always(() => true) }),
       actions: (on) => ({ merge: on.action({ then: (s) => { if (++s.n > 100) s.log = ${grown} } }) })`)
     expect(walk(model, { walks: 4 })).toMatchObject({ verdict: 'inconclusive', limit: 'walks', growing: ['log'] })

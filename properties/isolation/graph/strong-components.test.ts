@@ -48,7 +48,7 @@ function ring(nodes: number): Csr {
 }
 
 describe('strongly connected components', () => {
-  it('group exactly the mutually reachable nodes', () => {
+  it('group exactly the mutually reachable nodes', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(graphs, fc.constantFrom(1, 3, 5, 7), (graph, kinds) => {
         const { component, count } = strongComponents(csrOf(graph), kinds)
