@@ -24,6 +24,15 @@ function generateEdges(random: Random): Edge[] {
   )
 }
 
+/** Links the states up to `last` in both directions. A strongly fair edge leaves from `last`, so only the states before it are fair. */
+function createChain(last: number): Edge[] {
+  const links = range(last).flatMap((from) => [
+    { from, to: from + 1, unit: -1 },
+    { from: from + 1, to: from, unit: -1 },
+  ])
+  return [...links, { from: last, to: last + 1, unit: 1 }]
+}
+
 function createGraph(edges: readonly Edge[]): StateGraph {
   const packEnabled = (state: number, word: number): number =>
     edges.reduce((bits, { from, unit }) => (from === state && unit >> 5 === word ? bits | (1 << unit) : bits), 0)
@@ -68,10 +77,17 @@ it('finds the largest fair set around each state, as a search of all subsets doe
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 2026))
   /** The sizes of the fair sets that lie inside a larger, unfair component. */
   const remainderSizes = new Set<number>()
-  for (let run = 0; run < effort(800); run++) {
-    const edges = generateEdges(random)
-    const region = Uint8Array.from(states, () => Number(random(6) > 0))
-    const isWanted = states.map(() => random(4) > 0)
+  const examples = [1, 2].map((last) => ({
+    edges: createChain(last),
+    region: Uint8Array.from(states, () => 1),
+    isWanted: states.map(() => true),
+  }))
+  const generated = range(effort(800)).map(() => ({
+    edges: generateEdges(random),
+    region: Uint8Array.from(states, () => Number(random(6) > 0)),
+    isWanted: states.map(() => random(4) > 0),
+  }))
+  for (const { edges, region, isWanted } of [...examples, ...generated]) {
     const wanted = (state: number): boolean => isWanted[state] === true
     const search = fairComponents(createGraph(edges), { region, wanted, reserve: () => {} })
     let step = search.next()

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { cell, check, defineModel, type Model, network, type ProgramOptions, type Violation } from '../../checker/index.ts'
 import { finish } from '../../core/generators.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../core/testing/examples.ts'
 import { counters, election } from '../testing/models.ts'
 import { type NamedStep, pathOf, walkTo } from '../testing/paths.ts'
 import { randomModel } from '../testing/random-model.ts'
@@ -28,8 +29,10 @@ function expectMinimal(model: Model, trace: TraceDocument): void {
 /** Minimizes random walks that end in a violation, and asserts that each result is 1-minimal. */
 function expectWalksMinimized(model: Model, options: ProgramOptions & { readonly property: string }, numRuns: number): void {
   let minimized = 0
+  const seeds = fc.integer({ min: 1, max: 1e6 })
+  const violating = findExamples(fc.tuple(seeds), Math.floor(numRuns / 6) + 1, ([seed]) => walkTo(model, options, seed) !== null)
   fc.assert(
-    fc.property(fc.integer({ min: 1, max: 1e6 }), (seed) => {
+    fc.property(seeds, (seed) => {
       const trace = walkTo(model, options, seed)
       if (trace === null) return
       minimized++
@@ -45,8 +48,7 @@ function expectWalksMinimized(model: Model, options: ProgramOptions & { readonly
       expect(minimal.part).toBe(replay(model, trace).finding?.part)
       expectMinimal(model, minimal)
     }),
-    // Use a fixed seed, because the number of violating walks is also asserted.
-    { numRuns, seed: 2026 },
+    withExamples(numRuns, violating),
   )
   expect(minimized, 'enough walks find a violation').toBeGreaterThan(numRuns / 6)
 }

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type Json, type Model, program, simulation } from '../../checker/index.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../core/testing/examples.ts'
 import { replay } from '../document/replay.ts'
 import { actionNames, randomActions } from '../testing/random-model.ts'
 import type { LogEvent } from './log.ts'
@@ -148,18 +149,26 @@ describe('the validation search', () => {
 
   it('never reports impossible because of maxHidden', () => {
     const verdicts = new Set<string>()
-    fc.assert(
-      fc.property(randomActions, choices, hiddenSets, fc.nat(3), (model, numbers, hidden, maxHidden) => {
+    const cases = fc
+      .tuple(randomActions, choices, hiddenSets, fc.nat(3))
+      .map(([model, numbers, hidden, maxHidden]) => {
         const choose = chooser(numbers)
         const rules = program(model).actions.flatMap(({ each }) => each as number[])
         let events: readonly ReferenceEvent[] = logOfWalk(model, choose, hidden)
         if (events.length > 0 && choose(2) === 0) events = mutateLog(events, rules, choose)
-        fc.pre(events.length > 0)
-        const found = validate(
-          model,
-          events.map((event) => encodeEvent(event, choose)),
-          { hidden, maxHidden },
-        )
+        return { model, events, log: events.map((event) => encodeEvent(event, choose)), hidden, maxHidden }
+      })
+      .filter(({ events }) => events.length > 0)
+    const examples = ['impossible', 'inconclusive'].flatMap((verdict) =>
+      findExamples(
+        fc.tuple(cases),
+        1,
+        ([{ model, log, hidden, maxHidden }]) => validate(model, log, { hidden, maxHidden }).verdict === verdict,
+      ),
+    )
+    fc.assert(
+      fc.property(cases, ({ model, events, log, hidden, maxHidden }) => {
+        const found = validate(model, log, { hidden, maxHidden })
         verdicts.add(found.verdict)
         const [within, without] = [validateByDefinition(model, events, hidden, maxHidden), validateByDefinition(model, events, hidden)]
         expect(found.verdict === 'explained').toBe(within.explained === events.length)
@@ -168,7 +177,7 @@ describe('the validation search', () => {
         if (found.verdict === 'inconclusive') expect(found.limit).toBe('hidden')
         requireExplanation(model, events, found, { hidden, maxHidden })
       }),
-      { numRuns },
+      withExamples(numRuns, examples),
     )
     expect([...verdicts].sort()).toEqual(['explained', 'impossible', 'inconclusive'])
   })
