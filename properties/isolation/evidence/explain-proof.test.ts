@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Budget } from '../../../core/budget.ts'
 import { effort } from '../../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../../core/testing/examples.ts'
 import { rw, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { infer } from '../inference/infer.ts'
@@ -151,8 +152,14 @@ describe('the explanation of an order proof', () => {
   it('justifies every edge and lists exactly the transactions that it mentions', { tags: 'slow' }, () => {
     let cases = 0
     for (const base of ['serializable', 'parallel-snapshot-isolation'] as const) {
+      const histories = transactionsArb({ kind: 'register' })
+      const provedByCases = findExamples(
+        fc.tuple(histories),
+        3,
+        ([one]) => prove(infer(tableOf(one)).facts, shapeOf(base), 'session', new Budget())?.kind === 'either',
+      )
       fc.assert(
-        fc.property(transactionsArb({ kind: 'register' }), (transactions) => {
+        fc.property(histories, (transactions) => {
           const { facts } = infer(tableOf(transactions))
           const proof = prove(facts, shapeOf(base), 'session', new Budget())
           if (proof === null) return
@@ -167,7 +174,7 @@ describe('the explanation of an order proof', () => {
           expect(introduced).toEqual([...introduced].sort((a, b) => Number(a.slice(1)) - Number(b.slice(1))))
           expect(new Set(introduced)).toEqual(new Set(whole.match(/\bT\d+\b/g)))
         }),
-        { numRuns: effort(200) },
+        withExamples(effort(200), provedByCases),
       )
     }
     expect(cases).toBeGreaterThan(5)
