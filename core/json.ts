@@ -93,8 +93,3 @@ function freezeDeep(value: object, key: string): void {
   Object.freeze(value)
   keyCache.set(value, key)
 }
-
-/** Serializes a document. Bigints are written as `{"#bigint": "..."}`, as in ITF. */
-export function jsonText(document: unknown): string {
-  return `${JSON.stringify(document, (_, value: unknown) => (typeof value === 'bigint' ? { '#bigint': value.toString() } : value), 2)}\n`
-}

@@ -3,7 +3,7 @@
 export {
   /** @deprecated An internal utility. */
   jsonText,
-} from '../../core/json.ts'
+} from '../../core/json-text.ts'
 export {
   /** @deprecated Use `ConsistencyTextOptions` from `counterpoint/histories`. */
   type ConsistencyTextOptions as JudgementOptions,

@@ -1,5 +1,5 @@
 /** Prints the result of a command, and chooses its exit status. */
-import { jsonText } from '../../core/json.ts'
+import { jsonText } from '../../core/json-text.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 

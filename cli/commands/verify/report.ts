@@ -1,7 +1,7 @@
 /** Prints the results of `verify` as text or JSON, and writes the requested output files. */
 
 import type { AnyVerdict } from '../../../api/histories.ts'
-import { jsonText } from '../../../core/json.ts'
+import { jsonText } from '../../../core/json-text.ts'
 import { shellQuote } from '../../../core/text/shell-quote.ts'
 import { anyDocument, cycleGraph } from '../../../histories/verdicts/any-verdict.ts'
 import { worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
