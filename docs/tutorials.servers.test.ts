@@ -91,12 +91,12 @@ function trimLines(text: string): string {
 const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<void> | void>> = {
   'first-model.md': (project) => {
     project.runSection('Check it', 1)
-    expect(project.runSection('Read the counterexample', 0)).toContain('noLostUpdate is violated')
+    expect(project.runSection('Read the counterexample', 0)).toContain('noLostUpdate requires')
     expect(project.runSection('Fix the bug', 0, 0)).toContain('616 distinct states')
   },
 
   'first-protocol.md': (project) => {
-    expect(project.runSection('Find the bug', 1, 0)).toContain('linearizable is violated')
+    expect(project.runSection('Find the bug', 1, 0)).toContain('linearizable requires')
     const model = project.pathOf('primary-backup.ts')
     applyDiffs(project.listBlocks('Fix it'), model)
     expect(project.runCommand('check ./primary-backup.ts', 0)).toContain(project.readBlock('Fix it', 2))
