@@ -32,7 +32,7 @@ import {
   tsc,
   work,
 } from './tarball-projects.ts'
-import { readReadmeExamples, runners, runReadmeExamples } from './tarball-readme.ts'
+import { readReadmeExample, runners, runReadmeExamples, runReadmeTranscripts } from './tarball-readme.ts'
 import { expectEqual, expectNone, expectText, step, stepConcurrently } from './tarball-steps.ts'
 
 interface Manifest {
@@ -126,17 +126,11 @@ if (postgresSkipNote !== '') throw new Error('the race examples need PostgreSQL;
 const postgres = await startTestPostgres()
 
 step("the binary finds the counterexample of the README's model", () => {
-  writeFileSync(join(project, 'seats.ts'), readReadmeExamples().model)
+  writeFileSync(join(project, 'seats.ts'), readReadmeExample('model'))
   expectText(counterpoint(['check', 'seats.ts'], 1), '4 steps')
 })
 
-step("the README's commands find a bug in Raft, and reproduce it on a library", () => {
-  const commands = readFileSync(join(installed, 'README.md'), 'utf8').match(/(?<=^(?:npm ci && )?npm start -- ).*/gm) ?? []
-  // The README runs them in a clone, which has the library.
-  const environment = `NODE_PATH=${join(root, 'node_modules')}`
-  const printed = commands.map((command) => run('env', [environment, localBinary, ...command.split(' ')], 1))
-  expectText(printed.join(''), 'reproduced: server 0 and server 2 both led term 1')
-})
+step("the README's commands find a bug in Raft, and reproduce it on a library", runReadmeTranscripts)
 
 step("the README's examples work in node:test", () => runReadmeExamples(runners['node:test'], project, process.execPath, postgres.url))
 

@@ -1,8 +1,9 @@
-/** Runs the examples of the installed README in each test runner that it names. */
+/** Runs the examples of the installed README and compares their output with its excerpts. Its tests run in each runner that it names. */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { formatPathVariable, installed, root, run } from './tarball-projects.ts'
-import { expectText } from './tarball-steps.ts'
+import { readCodeBlocks, replaceInFile } from '../docs/testing/code-blocks.ts'
+import { counterpoint, formatPathVariable, installed, project, root, run } from './tarball-projects.ts'
+import { expectEqual, expectText } from './tarball-steps.ts'
 
 interface TestRunner {
   /** The shell command that runs `readme.test.js`. It prints the title of each test. */
@@ -37,28 +38,58 @@ export const runners: Readonly<Record<'node:test' | 'Vitest' | 'Jest' | 'Mocha',
   },
 }
 
-/** Returns the code blocks of the installed README. Throws if it has others, which would go untested. */
-export function readReadmeExamples(): { readonly model: string; readonly race: string } {
-  const blocks = readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/^```[jt]s\b[^\n]*\n(.*?)^```$/gms)
-  const [model, race, ...others] = [...blocks].map(([, code]) => code)
-  if (model === undefined || race === undefined || others.length > 0) throw new Error('expected a model and a race test in README.md')
-  return { model, race }
+/** The README's examples in JavaScript or TypeScript, in order. */
+const exampleNames = ['model', 'object', 'race', 'nodes'] as const
+
+/** Returns the text of the installed README's code blocks whose language matches a pattern. */
+function readBlocks(language: RegExp): string[] {
+  return readCodeBlocks(join(installed, 'README.md')).flatMap((block) => (language.test(block.language) ? [block.text] : []))
 }
 
-/** Runs the README's examples inside the project `parent`. The race test must pass on correct code, and report the race in faulty code. */
+/** Returns the code of an example. Throws if the README has other examples, which would go untested. */
+export function readReadmeExample(name: (typeof exampleNames)[number]): string {
+  const examples = readBlocks(/^[jt]s$/)
+  if (examples.length !== exampleNames.length) throw new Error(`expected these examples in README.md: ${exampleNames.join(', ')}`)
+  return examples[exampleNames.indexOf(name)] as string
+}
+
+/** Throws unless the output contains the text between the ellipses of an excerpt. Indentation is ignored, because test runners add their own. */
+function expectExcerpt(printed: string, excerpt: string): void {
+  const trimLines = (text: string): string => text.replace(/^ +| +$/gm, '')
+  for (const part of excerpt.split('…\n')) expectText(trimLines(printed), trimLines(part))
+}
+
+/** Runs the README's transcripts, each of which reports a violation, on a Raft library that forgets its vote. */
+export function runReadmeTranscripts(): void {
+  cpSync(join(root, 'traces/steering/testing/raft-node.mjs'), join(project, 'raft.mjs'))
+  replaceInFile(join(project, 'raft.mjs'), 'switches })', "switches = ['vote-not-persisted'] })")
+  writeFileSync(join(project, 'nodes.mjs'), readReadmeExample('nodes'))
+  const transcripts = readBlocks(/^console$/)
+  expectEqual('transcripts', transcripts.length, 2)
+  for (const transcript of transcripts) {
+    const [, command = '', excerpt = ''] = /^\$ npx counterpoint (.*?)\n(.*)/s.exec(transcript) ?? []
+    expectExcerpt(counterpoint(command.split(' '), 1), excerpt)
+  }
+}
+
+/** Runs the README's tests inside the project `parent`. They must report the races in faulty code, and the bookings must pass once fixed. */
 export function runReadmeExamples({ command, imports, settings }: TestRunner, parent: string, node: string, databaseUrl: string): void {
   const folder = join(parent, 'readme')
   cpSync(join(root, '.ci/readme'), folder, { recursive: true })
-  const { model, race } = readReadmeExamples()
-  const prelude = readFileSync(join(folder, 'prelude.js'), 'utf8')
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...settings, scripts: { test: `${command} 2>&1` } }))
-  writeFileSync(join(folder, 'seats.js'), model)
-  writeFileSync(join(folder, 'readme.test.js'), [imports, prelude, race].join('\n'))
+  const runTest = (code: string, status: number, ...variables: readonly string[]): string => {
+    writeFileSync(join(folder, 'readme.test.js'), `${imports}\n${code}`)
+    return run('env', [formatPathVariable(node), `DATABASE_URL=${databaseUrl}`, ...variables, 'npm', 'test'], status, folder)
+  }
 
-  const environment = [formatPathVariable(node), `DATABASE_URL=${databaseUrl}`]
-  expectText(run('env', [...environment, 'BOOKING=atomic', 'npm', 'test'], 0, folder), 'no seat is sold twice')
-  const report = run('env', [...environment, 'BOOKING=racy', 'npm', 'test'], 1, folder)
+  writeFileSync(join(folder, 'seats.js'), readReadmeExample('model'))
+  const race = readFileSync(join(folder, 'prelude.js'), 'utf8') + readReadmeExample('race')
+  expectText(runTest(race, 0, 'BOOKING=atomic'), 'no seat is sold twice')
+  const report = runTest(race, 1, 'BOOKING=racy')
   expectText(report, 'no serial order has these results')
   expectText(report, 'bookings.js:')
+
+  writeFileSync(join(folder, 'cache.js'), readCodeBlocks('tutorial/first-object.md')[0]?.text ?? '')
+  expectExcerpt(runTest(readReadmeExample('object'), 1), readBlocks(/^text$/)[0] as string)
   rmSync(folder, { recursive: true })
 }

@@ -1,6 +1,6 @@
 /** Reads the code blocks of the manual, so that tests run the text that readers see. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 
 export interface CodeBlock {
   /** The closest heading above the block. */
@@ -11,9 +11,9 @@ export interface CodeBlock {
   readonly text: string
 }
 
-/** Returns the code blocks of a page, whose path is relative to docs/. */
+/** Returns the code blocks of a page, whose path is absolute or relative to docs/. */
 export function readCodeBlocks(page: string): CodeBlock[] {
-  const markdown = readFileSync(join(import.meta.dirname, '..', page), 'utf8')
+  const markdown = readFileSync(resolve(import.meta.dirname, '..', page), 'utf8')
   const blocks: CodeBlock[] = []
   let heading = ''
   for (const [, title, language = '', file, text = ''] of markdown.matchAll(/^#+ ([^\n]+)|^```(\w*)(?: file=(\S+))?\n(.*?)^```$/gms)) {
