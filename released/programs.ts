@@ -1,10 +1,16 @@
-/** In-memory tests whose replay strings each release records. They must keep their names and operations. */
+/** The tests whose replay strings each release records. They must keep their names and operations. */
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { checkCluster } from '../api/cluster.ts'
-import { defineSystem } from '../api/drivers.ts'
-import { checkRaces, controlled } from '../api/races.ts'
+import { defineSystem, readTrace, replayOnTarget } from '../api/drivers.ts'
+import { abortSignal, checkRaces, controlled, fallible, uniqueNumber } from '../api/races.ts'
 import { protocols } from '../cluster/testing/protocols.ts'
+import { raft } from '../models/index.ts'
+import { createSchema, defineOptions, type RaceProgram } from '../races/programs/testing/program.ts'
+import { racePrograms } from '../races/programs/testing/programs.ts'
+import { describeRaftObjects, describeRaftPrograms } from '../traces/steering/testing/raft-clusters.ts'
 
+/** A test that runs in memory. */
 export interface FailingProgram {
   readonly name: string
   /** Rejects with an error that has a `replay` string, and searches for one unless it is given. */
@@ -143,6 +149,92 @@ const interruptedRelease: FailingProgram = {
   symptom: /late-release/,
 }
 
+interface Room {
+  inside: number
+  most: number
+  readonly waiters: (() => void)[]
+}
+
+/** Enters a room that is meant for one caller. A woken waiter does not check again whether it is free. */
+async function enterRoom(room: Room): Promise<void> {
+  if (room.inside > 0) await new Promise<void>((wake) => room.waiters.push(wake))
+  room.most = Math.max(room.most, ++room.inside)
+  await roundTrip()
+  room.inside--
+  room.waiters.shift()?.()
+}
+
+/** Fails only if a call starts within the tick of another step, so its replay string has a capital letter. */
+const sameTickStart: FailingProgram = {
+  name: 'races same-tick start',
+  check: (options) =>
+    checkRaces({
+      setup: (): Room => ({ inside: 0, most: 0, waiters: [] }),
+      calls: { ann: enterRoom, bob: enterRoom, cid: enterRoom },
+      check: ({ most }) => assert(most === 1, 'two callers were inside'),
+      ...options,
+    }),
+  symptom: /two callers were inside/,
+}
+
+const load = fallible(async () => 0, 'load')
+
+/** Covers the arguments and the parallel clients in a replay string of operations. */
+const lateLoad: FailingProgram = {
+  name: 'operations late load',
+  check: (options) =>
+    checkRaces({
+      setup: () => new Map<string, number>(),
+      operations: {
+        get: [['a', 'b'], async (cache, key) => cache.get(key) ?? cache.set(key, await load()).get(key)],
+        set: [['a', 'b'], uniqueNumber, (cache, key, value) => void cache.set(key, value)],
+      },
+      ...options,
+    }),
+  symptom: /get \| set/,
+}
+
+/** Covers an injected failure in a replay string of operations. */
+const cachedFailure: FailingProgram = {
+  name: 'operations cached failure',
+  check: (options) =>
+    checkRaces({ setup: (): { value?: Promise<number> } => ({}), operations: { get: (cache) => (cache.value ??= load()) }, ...options }),
+  symptom: /when load fails/,
+}
+
+async function useSlot(pool: { used: number }, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted()
+  pool.used++
+  await roundTrip()
+  signal.throwIfAborted()
+  pool.used--
+}
+
+/** Covers an abort in a replay string of operations. */
+const leakOnAbort: FailingProgram = {
+  name: 'operations leak on abort',
+  check: (options) =>
+    checkRaces({ setup: () => ({ used: 0 }), operations: { use: [abortSignal, useSlot] }, observe: ({ used }) => used, ...options }),
+  symptom: /abort/,
+}
+
+/** These cover the replay strings of steered runs, which hold a schedule instead of timed steps. */
+const steeredClusters = Object.entries({
+  objects: describeRaftObjects('vote-not-persisted'),
+  programs: describeRaftPrograms('tcp', 'vote-not-persisted'),
+}).map(
+  ([kind, nodes]): FailingProgram => ({
+    name: `cluster steered ${kind}`,
+    async check(options) {
+      if (options.replay !== undefined) return checkCluster({ ...nodes, quiet: true, ...options })
+      const trace = readTrace(readFileSync(new URL('0.4.0/traces/raft.vote-not-persisted.json', import.meta.url), 'utf8'))
+      const { reason, replay } = await replayOnTarget(raft, trace, nodes)
+      throw Object.assign(new Error(reason), { replay })
+    },
+    symptom: /electionSafety/,
+  }),
+)
+
 export const failingPrograms: readonly FailingProgram[] = [
   ...clusterPrograms,
   ledgerService,
@@ -151,4 +243,25 @@ export const failingPrograms: readonly FailingProgram[] = [
   movingTime,
   backgroundRounds,
   interruptedRelease,
+  sameTickStart,
+  lateLoad,
+  cachedFailure,
+  leakOnAbort,
+  ...steeredClusters,
 ]
+
+/** Fails only if the commit of a schema change is a step, so its replay string has the mark `%`. Only its racy variant exists. */
+const schemaChange: RaceProgram = {
+  name: 'schema change',
+  servers: ['postgres'],
+  symptom: /duplicate key/,
+  async open(_, urls) {
+    const pool = await createSchema(urls.postgres, 'migration', '')
+    const migrate = async (): Promise<void> => void (await pool.query('create table if not exists users (id serial primary key)'))
+    const options = defineOptions({ setup: () => pool.query('drop table if exists users'), calls: { ann: migrate, bob: migrate } })
+    return { options, close: () => pool.end() }
+  },
+}
+
+/** The race tests that may need servers. */
+export const serverPrograms: readonly RaceProgram[] = [...racePrograms, schemaChange]

@@ -12,10 +12,9 @@ import { checkRaces } from '../api/races.ts'
 import { runCli } from '../cli/testing/io.ts'
 import { type ProcessResult, start } from '../cli/testing/process.ts'
 import { models } from '../models/index.ts'
-import { racePrograms } from '../races/programs/testing/programs.ts'
 import { ProgramServers } from '../races/programs/testing/servers.ts'
 import { removeSharedInputs } from './inputs.ts'
-import { failingPrograms } from './programs.ts'
+import { failingPrograms, serverPrograms } from './programs.ts'
 import {
   type CommandRun,
   collectFieldTypes,
@@ -39,6 +38,7 @@ for (const name of [
   'stale-read.edn',
   'write-skew.edn',
   'lost-update.ts',
+  'protocols/raft-model.ts',
   'trace-validation/wrong.jsonl',
   'maelstrom',
   'model-based-testing',
@@ -53,6 +53,7 @@ for (const name of [
   })
 for (const name of ['election-driver.mjs', 'election-node.mjs'])
   cpSync(join(root, 'traces/drivers/testing', name), join(folder, 'inputs/drivers/raft', name))
+cpSync(join(root, 'traces/steering/testing/raft-node.mjs'), join(folder, 'inputs/raft-node.mjs'))
 cpSync(join(import.meta.dirname, 'fixtures'), join(folder, 'inputs'), { recursive: true })
 
 // The file that the command `translate` rewrites.
@@ -133,6 +134,12 @@ const commands = [
   'check raft --preset thorough --max-states 1000 --json',
   "check transactions --table controls --set 'workload=r[x] w[y] c | r[y] w[x] c' --json",
   'compare dynamo --json',
+  'check etcd --json',
+  'check two-phase-commit --set resourceManagers=3 --no-require-exhaustive --json',
+  'check raft --no-require-exhaustive --max-states 1000 --json',
+  'check inputs/protocols/raft-model.ts --bug vote-not-persisted --out edited-raft.json --json',
+  'show edited-raft.json --verbose',
+  'replay edited-raft.json --json',
   'list --json',
   'list raft --json',
   'show traces/raft.vote-not-persisted.json',
@@ -191,6 +198,8 @@ const serverCommands = [
   'database redis --transactions 50 --json',
   'check inputs/campaign.mjs --runs 100 --seed 1 --workers 1 --json',
   'check inputs/campaign-without-faults.mjs --runs 20 --workers 1 --json',
+  'replay edited-raft.json --on inputs/raft-nodes.mjs --json',
+  'replay --on inputs/raft-nodes.mjs --only vote-not-persisted --json',
 ]
 const serverRuns = await recordRuns(serverCommands, (argv) => start(argv, folder))
 
@@ -205,7 +214,7 @@ for (const trace of readdirSync(join(folder, 'traces')).map((name) => `traces/${
 const races: Record<string, string> = {}
 const servers = new ProgramServers()
 try {
-  for (const program of racePrograms) races[program.name] = await findReplay(program.name, servers.run(program, 'racy', checkRaces))
+  for (const program of serverPrograms) races[program.name] = await findReplay(program.name, servers.run(program, 'racy', checkRaces))
 } finally {
   await servers.stop()
 }

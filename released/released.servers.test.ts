@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { afterAll, assert, expect, it, onTestFinished } from 'vitest'
 import { checkRaces } from '../api/races.ts'
 import { start } from '../cli/testing/process.ts'
-import { racePrograms } from '../races/programs/testing/programs.ts'
 import { formatSkipNote, ProgramServers } from '../races/programs/testing/servers.ts'
 import { redisSkipNote } from '../races/testing/redis.ts'
 import { copyRelease } from './inputs.ts'
+import { serverPrograms } from './programs.ts'
 import { collectFieldTypes, findBrokenFields, readReleases, splitCommand } from './surface.ts'
 
 const servers = new ProgramServers()
@@ -16,7 +16,7 @@ afterAll(() => servers.stop())
 
 for (const { version, surface } of readReleases())
   for (const [name, replay] of Object.entries(surface.races ?? {})) {
-    const program = racePrograms.find((candidate) => candidate.name === name)
+    const program = serverPrograms.find((candidate) => candidate.name === name)
     assert(program, `${version} recorded the program ${name}, which no longer exists`)
     const skipNote = formatSkipNote(program)
 
