@@ -4,6 +4,7 @@
  *
  * - `bugs`: the time until the default search reports each model's bug, with a limit of a minute.
  * - `walks`: the speed of swarm walks on the correct models, relative to `simulate`.
+ * - `rates`: the states per second of breadth-first search on the correct models, relative to the built release in the folder `RELEASE`.
  * - `overhead`: the CPU time of complete default searches, relative to `bfs`.
  *
  * `--part NAME` and `--only MODEL` select parts and models, and can be repeated. `--jobs N` runs N checks of the part `bugs` at once. Each
@@ -23,6 +24,8 @@ interface Subject {
   readonly isBundled?: true
   readonly constants?: Readonly<Record<string, number>>
   readonly flags?: readonly string[]
+  /** The folder of the built package that checks it. By default, it is this repository. */
+  readonly root?: string
 }
 
 /** One table of the benchmark, with a row per subject. */
@@ -72,9 +75,9 @@ async function measureCheck(
   moreFlags: readonly string[],
   expected: readonly Verdict[],
 ): Promise<CheckUsage & { readonly result: CheckResult }> {
-  const { name, constants, flags = [] } = subject
+  const { name, flags = [] } = subject
   process.stderr.write(`${[name, ...flags, ...moreFlags].join(' ')} ...\n`)
-  const { result, ...usage } = await measurePackagedCheck({ source: bundleModel(subject), constants, flags: [...flags, ...moreFlags] })
+  const { result, ...usage } = await measurePackagedCheck({ ...subject, source: bundleModel(subject), flags: [...flags, ...moreFlags] })
   if (result === null || !expected.includes(result.verdict))
     throw new Error(`${name}: expected the verdict ${expected.join(' or ')}, but got ${result?.verdict ?? 'none'}`)
   return { ...usage, result }
@@ -98,6 +101,19 @@ async function measureWalks(subject: Subject): Promise<string[]> {
   const swarm = await measureRate('swarm')
   const simulate = await measureRate('simulate')
   return [subject.name, formatCount(swarm), formatCount(simulate), (swarm / simulate).toFixed(1)]
+}
+
+async function measureStateRates(subject: Subject): Promise<string[]> {
+  const flags = ['--strategy', 'bfs', '--workers', '1', '--max-states', smoke ? '100' : '300000']
+  const measureRate = async (checked: Subject): Promise<number> => {
+    const { result, cpuSeconds } = await measureCheck(checked, flags, ['inconclusive'])
+    return result.distinct / cpuSeconds
+  }
+  const rate = await measureRate(subject)
+  const root = process.env['RELEASE']
+  if (root === undefined) return [subject.name, formatCount(rate), '', '']
+  const released = await measureRate({ ...subject, root })
+  return [subject.name, formatCount(rate), formatCount(released), (rate / released).toFixed(1)]
 }
 
 async function measureOverhead(subject: Subject): Promise<string[]> {
@@ -124,6 +140,13 @@ const parts: Readonly<Record<string, Part>> = {
     defaultCount: smoke ? 1 : 4,
     jobs: 1,
     measureRow: measureWalks,
+  },
+  rates: {
+    header: ['model', 'states per CPU second', 'release', 'ratio'],
+    subjects: deepModels,
+    defaultCount: smoke ? 1 : 6,
+    jobs: 1,
+    measureRow: measureStateRates,
   },
   overhead: {
     header: ['search', 'states', 'steps of walks', 'default, CPU seconds', 'bfs', 'ratio'],
