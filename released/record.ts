@@ -9,6 +9,8 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { recorder, transactionRecorder } from '../api/histories.ts'
 import { checkRaces } from '../api/races.ts'
+import { program } from '../checker/index.ts'
+import { identifySearch } from '../cli/checkpoint/identity.ts'
 import { runCli } from '../cli/testing/io.ts'
 import { type ProcessResult, start } from '../cli/testing/process.ts'
 import { models } from '../models/index.ts'
@@ -253,6 +255,10 @@ const checkpoints = Object.entries(searches).map(([name, [command, limit]]) => {
 })
 cpSync(join(outside, 'checkpoints'), join(folder, 'checkpoints'), { recursive: true })
 rmSync(outside, { recursive: true })
+
+// A checkpoint of a bundled model continues only while the model still accepts this digest.
+const digests = models.map((model) => [model.name, identifySearch(program(model), { model: model.name }, {}).modelDigest])
+writeFileSync(join(folder, 'model-digests.json'), `${JSON.stringify(Object.fromEntries(digests), null, 2)}\n`)
 
 const surface: Surface = {
   options: await listOptions(runCli),
