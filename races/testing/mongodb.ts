@@ -38,7 +38,7 @@ export async function startTestMongodb(twinCollection: string): Promise<TestServ
   }
 }
 
-/** Starts a member of the replica set `races` on loopback, and returns its host and port. */
+/** Starts a member of the replica set `races` on loopback and a Unix socket, and returns its host and port. */
 export async function startMember(
   sandbox: ServerSandbox,
   args: readonly string[],
@@ -50,8 +50,8 @@ export async function startMember(
     name: `mongod-${port}`,
     command: requireInstalled(program, addedRemedy),
     args: [
-      ...['--bind_ip', '127.0.0.1', '--port', String(port), '--nounixsocket', '--dbpath', folder, '--wiredTigerCacheSizeGB', '0.25'],
-      ...['--replSet', 'races', ...args],
+      ...['--bind_ip', `127.0.0.1,${join(folder, 'm.sock')}`, '--port', String(port), '--nounixsocket', '--dbpath', folder],
+      ...['--wiredTigerCacheSizeGB', '0.25', '--replSet', 'races', ...args],
     ],
     isReady: () => isReady(host),
   })

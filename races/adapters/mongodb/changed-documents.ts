@@ -29,6 +29,9 @@ interface TrackedCollection {
 /** The number of documents to request in each batch of a cursor. The server also limits a batch to 16 MB. */
 const batchSize = 1_000_000
 
+/** Caches the result of `identifyServer` for each connection. */
+const serverIds = new WeakMap<Wire, string>()
+
 export class ChangedDocuments {
   readonly #collections: Map<string, TrackedCollection> = new Map()
   /** The writes that the snapshot lacks, as noun phrases. */
@@ -37,6 +40,7 @@ export class ChangedDocuments {
   /** Calls `send`, which performs a command and resolves to its reply, and notes what the command can have changed. */
   async track(wire: Wire, command: MongoCommand, send: () => Promise<MongoDocument>): Promise<void> {
     const failures: string[] = command.kind === 'unknown' ? [`the effects of the MongoDB command ${command.name}`] : []
+    if (command.writes.length > 0 && !serverIds.has(wire)) serverIds.set(wire, await identifyServer(wire, command))
     const targets = command.writes.map((write) => [write, this.#findCollection(wire, command, write)] as const)
     for (const [write, tracked] of targets)
       await saveInitialContents(wire, tracked, write).catch((error: unknown) => failures.push(describeFailure(tracked, error)))
@@ -61,7 +65,7 @@ export class ChangedDocuments {
   }
 
   #findCollection(wire: Wire, command: MongoCommand, { database, collection }: MongoWrite): TrackedCollection {
-    const tracked = getOrMake(this.#collections, JSON.stringify([wire.address, database, collection]), () => ({
+    const tracked = getOrMake(this.#collections, JSON.stringify([serverIds.get(wire), database, collection]), () => ({
       name: `collection ${database}.${collection}`,
       collection,
       envelope: { ...copyEnvelope(command), $db: database },
@@ -72,6 +76,15 @@ export class ChangedDocuments {
     tracked.wires.add(wire)
     return tracked
   }
+}
+
+/**
+ * Returns a text that all connections to one server share. The address is only a fallback, because a server can have several, and a Unix
+ * socket that is older than the search has none.
+ */
+async function identifyServer(wire: Wire, command: MongoCommand): Promise<string> {
+  const hello = await runCommand(wire, { hello: 1, ...copyEnvelope(command) }).catch(() => null)
+  return encodeValue(pick(hello, 'topologyVersion', 'processId') ?? wire.address)
 }
 
 async function saveInitialContents(wire: Wire, tracked: TrackedCollection, { query, insertedIds }: MongoWrite): Promise<void> {

@@ -225,6 +225,17 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
     await expect(search(add)).rejects.toThrow('collection test.wallets')
   })
 
+  it('compares a document once if calls reach it over TCP, and over Unix sockets from before and during the search', async () => {
+    const { parsed } = await client.db('admin').command({ getCmdLineOpts: 1 })
+    const [, path] = parsed.net.bindIp.split(',')
+    const local = new MongoClient(server.url.replace(new URL(server.url).host, encodeURIComponent(path)), { directConnection: true })
+    clients.push(local)
+    const collection = (await local.connect()).db().collection('wallets')
+    const add = async () => void (await collection.updateOne(ann, { $inc: { credits: 1 } }))
+    expect(await checkRaces({ setup, calls: { a: add, b: add, c: () => increment() }, separate: true })).toMatchObject(passed)
+    await expect(search(() => readAndWrite({}, collection))).rejects.toThrow('collection test.wallets')
+  })
+
   it('names change streams and compression as uncontrolled', async () => {
     const compressed = (await connect({ compressors: ['zlib'] }).connect()).db().collection('wallets')
     async function watch(): Promise<void> {

@@ -1,8 +1,11 @@
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { createClient, WatchError } from 'redis'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
+import { RedisServer, redisProgram } from '../../../servers/redis/redis-server.ts'
+import { ServerSandbox } from '../../../servers/server-sandbox.ts'
 import { redisSkipNote, startTestRedis } from '../../testing/redis.ts'
 import { expectNoTimeout, shortTimeoutMs } from '../../testing/slow-proxy.ts'
 
@@ -55,6 +58,28 @@ describe.skipIf(redisSkipNote !== '').each([2, 3] as const)(`races in node-redis
     }
     await expect(checkRaces({ setup, calls: { a: add, b: () => increment(ioredis) } })).rejects.toThrow('key n')
     await expect(checkRaces({ setup: () => ioredis.flushdb(), calls: { a: add, b: add } })).rejects.toThrow('key n')
+  })
+
+  it('takes the Unix sockets from before and during the search for one server', async () => {
+    const sandbox = new ServerSandbox('races-redis')
+    onTestFinished(() => sandbox.close())
+    const path = join(sandbox.makeFolder('socket'), 'redis')
+    await RedisServer.start(sandbox, redisProgram() as string, ['--unixsocket', path])
+    const early = await createClient({ RESP, socket: { path, tls: false } }).connect()
+    const late = early.duplicate()
+    onTestFinished(() => {
+      for (const client of [early, late]) client.destroy()
+    })
+    async function reset(): Promise<void> {
+      if (!late.isOpen) await late.connect()
+      await early.mSet({ n: '0', loans: '0' })
+    }
+    const borrow = (client: typeof early) => async () => {
+      await client.incr('n')
+      await client.decr('n')
+      await client.incr('loans')
+    }
+    expect(await checkRaces({ setup: reset, calls: { a: borrow(early), b: borrow(late) }, separate: true })).toMatchObject(passed)
   })
 
   it('passes WATCH with retries on separate connections', async () => {

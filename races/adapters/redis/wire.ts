@@ -73,6 +73,8 @@ class RespConnection implements WireHandler {
    */
   #inspection: Promise<KeySpecs | string> | undefined
   #databaseIndex: number | undefined
+  /** The server's name for its Unix socket. A connection that is older than the search does not reveal its path. */
+  #socketPath = 'a Unix socket'
   #version = 2
   /** Identifies the commands since a MULTI of the current tick. */
   #transaction: object | undefined
@@ -155,6 +157,7 @@ class RespConnection implements WireHandler {
     const [, flags = '', index, version] = / flags=(\w+) db=(\d+) .* resp=(\d)/.exec(info) ?? []
     if (index === undefined) return 'a connection to Redis older than 7, or whose user may not run CLIENT INFO'
     this.#version = Number(version)
+    this.#socketPath = / laddr=(.+?):0 fd=/.exec(info)?.[1] ?? this.#socketPath
     if (flags.includes('t')) return 'a Redis connection with client-side caching'
     const loadSpecs = async (): Promise<KeySpecs | string> => {
       const [cluster, entries] = await Promise.all([this.#send('info', ['cluster']), this.#send('command', [])])
@@ -177,7 +180,7 @@ class RespConnection implements WireHandler {
 
   #findDatabase(): RedisDatabase {
     const index = this.#databaseIndex as number
-    return this.#protocol.scheduler.findDatabase(this.wire.address ?? { path: 'a Unix socket' }, index, () => this.#connectBeside(index))
+    return this.#protocol.scheduler.findDatabase(this.wire.address ?? { path: this.#socketPath }, index, () => this.#connectBeside(index))
   }
 
   /**
