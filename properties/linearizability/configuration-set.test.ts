@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ConfigurationSet } from './configuration-set.ts'
+import { useCollidingHashes } from './testing/fixtures.ts'
 
 /** A configuration: its state, the mask of linearized operations, and the counts of used crashed operations in two classes. */
 interface Row {
@@ -56,6 +57,51 @@ describe('ConfigurationSet', () => {
         expect(living(insertAll(second, set))).toEqual(living(insertAll(second, new ConfigurationSet(1, 2))))
       }),
     )
+  })
+
+  it.each([
+    [0, 'differ'],
+    [1, 'differ'],
+    [1, 'collide'],
+  ])('orders every pair of rows with a free write in word %i, if hashes %s', (word, hashes) => {
+    if (hashes === 'collide') useCollidingHashes()
+    // Operation 0 is a blind write. If it is free, the row stands for both the one that has linearized it and the one that has not.
+    const all = [0, 1].flatMap((state) =>
+      [0, 1, 2, 3, 4, 5, 6, 7].flatMap((mask) => (mask & 1 ? [0] : [0, 1]).map((free) => ({ state, mask, free, used: [0, 0] as const }))),
+    )
+    type FreeRow = (typeof all)[number]
+    const subsumes = (a: FreeRow, b: FreeRow): boolean => a.free >= b.free && covers(a, { ...b, mask: b.mask & ~a.free })
+    const toWords = (bits: number): Int32Array => new Int32Array(2).with(word, bits)
+    for (const first of all)
+      for (const second of all) {
+        const set = new ConfigurationSet(2, 2, 1, true)
+        const [, , index] = [{ ...first, state: 2 }, first, second].map(({ state, mask, used, free }) =>
+          set.insert(Int32Array.of(state, 0, ...toWords(mask), ...used, ...toWords(free)), toWords(mutators), toWords(1)),
+        )
+        expect([index, set.isDead(1)]).toEqual(subsumes(first, second) ? [-1, false] : [2, subsumes(second, first)])
+      }
+  })
+
+  it.each([false, true])('compares no rows that differ in the state or in a mutator that cannot be free (canBeFree: %s)', (canBeFree) => {
+    const set = new ConfigurationSet(2, 0, 512, canBeFree)
+    let reads = 0
+    set.rows = new Proxy(set.rows, {
+      get(target, name): unknown {
+        reads++
+        return Reflect.get(target, name)
+      },
+      set: (target, name, value) => Reflect.set(target, name, value),
+    })
+    for (let i = 0; i < 512; i++)
+      set.insert(Int32Array.of(i & 7, 0, (i >> 3) & 7, i >> 6, 0, 0), Int32Array.of(7, 7), canBeFree ? Int32Array.of(0, 0) : undefined)
+    expect([set.count, reads]).toEqual([512, 0])
+  })
+
+  it('doubles its memory only when it is full', () => {
+    const set = new ConfigurationSet(1, 2, 2)
+    const bytes = [0, 1, 2, 3, 4].map((state) => insertAll([{ state, mask: 0, used: [0, 0] }], set).bytes)
+    // A row has five columns, a hash, a link and two buckets.
+    expect(bytes).toEqual([2, 2, 4, 4, 8].map((capacity) => 4 * 9 * capacity))
   })
 
   it('distinguishes 5,000 states with multi-word masks', () => {

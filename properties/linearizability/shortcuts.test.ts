@@ -4,26 +4,22 @@ import { describe, expect, it } from 'vitest'
 import { Budget } from '../../core/budget.ts'
 import { effort } from '../../core/testing/effort.ts'
 import type { Value } from '../../core/value.ts'
-import { defineSpec, type Operation, type Spec } from '../spec.ts'
+import { defineSpec, type Spec } from '../spec.ts'
 import { casRegister } from '../specs/register.ts'
 import { isLinearizable } from '../testing/brute-force.ts'
 import { simulateRegister } from '../testing/busy-register.ts'
 import { histories, relax } from '../testing/histories.ts'
 import { untimed } from '../testing/workloads.ts'
 import { verify } from '../verify.ts'
-import type { CallEntry } from './depth-first.ts'
 import { GuidedSearch } from './guided.ts'
 import { SpecMachine } from './machine.ts'
 import { isRefutedByBounds } from './search.ts'
 import { findStaleRead } from './stale-read.ts'
+import { entriesOf } from './testing/fixtures.ts'
 import { witnessError } from './witness.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
 const shape = { processes: 3, ticks: 22, changes: 2 }
-
-function entriesOf(machine: SpecMachine, operations: readonly Operation[]): CallEntry[] {
-  return operations.map((operation) => ({ classId: machine.classId(operation), call: operation.call, return: operation.return }))
-}
 
 describe('the state approximation', () => {
   it('refutes only histories that brute force refutes, for every specification', { tags: 'slow' }, () => {
