@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 
 /** The code that decides verdicts, and the tests nearest to it. */
 export interface MutationArea {
@@ -8,13 +8,22 @@ export interface MutationArea {
   readonly tests: readonly string[]
 }
 
-const listFiles = (folder: string, names: string, suffix: string): string[] => names.split(' ').map((name) => `${folder}/${name}${suffix}`)
+const root = new URL('../../', import.meta.url)
+
+/** Lists the named files of a folder. It throws if one is missing, because Vitest would silently run the others. */
+function listFiles(folder: string, names: string, suffix: string): string[] {
+  const files = names.split(' ').map((name) => `${folder}/${name}${suffix}`)
+  const missing = files.find((file) => !existsSync(new URL(file, root)))
+  if (missing !== undefined) throw new Error(`${missing} does not exist; update .ci/mutation/areas.ts`)
+  return files
+}
+
 const listSources = (folder: string, names: string): string[] => listFiles(folder, names, '.ts')
 const listTests = (folder: string, names: string): string[] => listFiles(folder, names, '.test.ts')
 
 /** Lists the files directly in a folder whose names match a pattern. */
 function findFiles(folder: string, pattern: RegExp): string[] {
-  const names = readdirSync(new URL(`../../${folder}`, import.meta.url)).filter((name) => pattern.test(name))
+  const names = readdirSync(new URL(folder, root)).filter((name) => pattern.test(name))
   return names.sort().map((name) => `${folder}/${name}`)
 }
 
@@ -51,7 +60,10 @@ export const areas: Readonly<Record<string, MutationArea>> = {
   linearizability: {
     sampleSize: 50,
     sources: listSources('properties/linearizability', 'configuration-set depth-first just-in-time machine search'),
-    tests: listTests('properties/linearizability', 'configuration-set machine search'),
+    tests: [
+      ...listTests('properties/linearizability', 'machine configuration-set depth-first just-in-time turns search'),
+      ...listTests('properties/specs', 'tagged'),
+    ],
   },
   'cluster-programs': describeFolder('cluster/programs'),
   'cluster-files': describeFolder('cluster/files'),
