@@ -20,6 +20,7 @@ import type { Operation, Spec } from './spec.ts'
 import { resolveLockExpiry } from './specs/lock.ts'
 import { checkWithUnknownArguments } from './unknown-arguments.ts'
 
+/** The options of `verifyOperations`: the level to check, its parameters and the limits. */
 export interface VerifyOperationsOptions extends LevelOptions, LimitOptions {
   /** One of `levelNames`; `linearizable` by default. */
   readonly level?: LevelName

@@ -80,7 +80,7 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
    * can be missed or invented.
    */
   readonly separate?: boolean
-  /** The path of an HTML file to which the timeline of a race is written. Nothing is written if no race is found. */
+  /** The path of an HTML file to which the report of a race is written. Nothing is written if no race is found. */
   readonly html?: string
 }
 

@@ -38,6 +38,7 @@ export interface AssertionOutcome {
   readonly message: () => string
 }
 
+/** The options of the assertions and matchers for models. */
 export interface ModelAssertionOptions extends CheckOptions {
   /** Whether any warning fails the assertion, negated or not. By default, warnings are printed. */
   readonly failOnWarning?: boolean

@@ -62,6 +62,7 @@ export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
   readonly codec?: SetCodec
 }
 
+/** A fixed list of slots, which the model reads by index. */
 export interface FamilySlot<View, Draft> extends Slot<View, Draft> {
   readonly kind: 'family'
   readonly members: readonly Slot<unknown, unknown>[]
@@ -201,6 +202,7 @@ export interface SetView<T> extends Iterable<T>, Searchable<T> {
   readonly size: number
   has(element: T): boolean
 }
+/** A set in `then`, where it can be changed. Elements are compared by value. */
 export interface SetDraft<T> extends SetView<T> {
   add(element: T): this
   /** Returns whether the element was in the set. */

@@ -99,6 +99,7 @@ export interface OpenHistory {
   readonly warnings: readonly string[]
 }
 
+/** A history that has been read to its end. */
 export interface ReadHistory extends OpenHistory {
   readonly history: History<Value>
   /** Whether the events had to be sorted by time. */

@@ -16,6 +16,7 @@ import type { HistoryRepairs } from '../reading/repairs.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 import { reviewUserTransactions } from './review-isolation.ts'
 
+/** How to read a history of transactions, and which isolation levels to check. */
 export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {
   /** Overrides the model, which is otherwise inferred from the steps. */
   readonly model?: TransactionModel

@@ -35,6 +35,7 @@ import { aborted, committed, type TransactionTable } from './table/transaction-t
 import { vacuityReason } from './vacuity.ts'
 import { decideWeak, type WeakBase, weakBases } from './weak-levels/weak-levels.ts'
 
+/** The options of `verifyIsolation`: the levels to check, how to infer dependencies, and the limits. */
 export interface IsolationOptions extends Omit<InferOptions, 'fracturedReads'>, LimitOptions {
   /** The levels to check. Defaults to `serializable` only. They share the time and memory limits. */
   readonly levels?: readonly IsolationLevel[]

@@ -5,6 +5,7 @@ import { type EdgeJustification, justifyEdge } from './explain-edges.ts'
 import type { ExplanationContext } from './explain-orders.ts'
 import type { TransactionLabels } from './transaction-labels.ts'
 
+/** A dependency between two transactions, with the reason for it. */
 export interface ExplainedEdge extends Edge, EdgeJustification {}
 
 /** Returns the edges of a cycle, including the closing edge, each with its justification. */
