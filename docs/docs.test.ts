@@ -93,6 +93,18 @@ describe('the manual', () => {
     expect(names).toEqual([...new Set(names)])
   })
 
+  it('lists every page in its index', () => {
+    const index = readFileSync(join(root, 'docs/README.md'), 'utf8')
+    const listed = [...pages, ...readdirSync(join(root, 'docs/api')).map((name) => `docs/api/${name}`)]
+    expect(listed.filter((page) => !page.endsWith('README.md') && !index.includes(`(${page.replace('docs/', '')})`))).toEqual([])
+  })
+
+  it.each(pages.filter((page) => /reference\/(?!commands|glossary)/.test(page)))('%s has the order of a reference page', (page) => {
+    const headings = readFileSync(join(root, page), 'utf8').match(/(?<=^## ).*/gm) ?? []
+    const kinds = headings.map((heading) => (['Example', 'Options', 'Limits'].includes(heading) ? heading : 'contract'))
+    expect(kinds.join(' ')).toMatch(/^Example( contract)+( Options)?( Limits)?$/)
+  })
+
   it.each(models)('$page: $file is a model that can be checked', { tags: 'slow' }, async ({ file }) => {
     const lines: string[] = []
     const status = await run(['check', `./${file}`], io(folder, lines))

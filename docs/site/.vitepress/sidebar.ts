@@ -1,29 +1,26 @@
-import { posix } from 'node:path'
 import type { DefaultTheme } from 'vitepress'
 
 type Item = DefaultTheme.SidebarItem
 
-const folderLabels: Readonly<Record<string, string>> = { api: 'API reference', models: 'Bundled models' }
-
 /**
- * Derives the sidebar from the manual's index: a group for each section, and within it one for each table row with several links. The
- * pages that the index omits, such as those of the models, are grouped by folder.
+ * Derives the sidebar from the manual's index: a group for each part, within it one for each section, and within that one for each table
+ * row. The index omits the pages of the bundled models, which join its last part.
  */
 export function createSidebar(pages: ReadonlyMap<string, string>): Item[] {
-  const index = pages.get('docs/index.md') ?? ''
-  const sections = index.split(/^## /m).slice(1)
-  const groups = sections.map((section): Item => {
-    const [text = '', ...lines] = section.split('\n')
-    return { text, collapsed: true, items: lines.flatMap(listItems) }
-  })
-  const omitted = [...pages].filter(([path]) => /^docs\/.+\//.test(path) && !index.includes(`(/${path}`))
-  const folders = [...new Set(omitted.map(([path]) => posix.dirname(path)))].map((folder): Item => {
-    const name = posix.basename(folder)
-    const items = omitted.filter(([path]) => posix.dirname(path) === folder).map(([path, text]) => toItem(titleOf(text), `/${path}`))
-    items.sort((a, b) => String(a.text).localeCompare(String(b.text), 'en'))
-    return { text: folderLabels[name] ?? name, collapsed: true, items }
-  })
-  return [...groups, ...folders]
+  const [, ...parts] = (pages.get('docs/index.md') ?? '').split(/^## /m)
+  const groups = parts.map(createGroup)
+  const models = [...pages].filter(([path]) => /^docs\/models\/(?!index\.md)/.test(path))
+  const items = models.map(([path, text]) => toItem(titleOf(text), `/${path}`))
+  items.sort((a, b) => String(a.text).localeCompare(String(b.text), 'en'))
+  groups.at(-1)?.items?.push({ text: 'Bundled models', collapsed: true, items })
+  return groups
+}
+
+/** Returns the group of a part or section, whose first line is its title. */
+function createGroup(markdown: string): Item {
+  const [introduction = '', ...sections] = markdown.split(/^### /m)
+  const [text = '', ...lines] = introduction.split('\n')
+  return { text, items: [...lines.flatMap(listItems), ...sections.map((section) => ({ ...createGroup(section), collapsed: true }))] }
 }
 
 function listItems(line: string): Item[] {
