@@ -81,6 +81,13 @@ describe('the choice of a search', () => {
     expect(createSearch(cell, operations).run()).toMatchObject({ order: operations.toSpliced(200, 1) })
   })
 
+  it('passes each operation to just-in-time linearization once, as either a call or a crash', () => {
+    const [call, crash] = [vi.spyOn(JustInTimeLinearizer.prototype, 'call'), vi.spyOn(JustInTimeLinearizer.prototype, 'crash')]
+    const operations = parseRounds('read = 0', 'crashed write 1', 'read = 0')
+    expect(createSearch(plainRegister, operations).run()).toMatchObject({ order: [operations[0], operations[2]] })
+    expect([call, crash].map(({ mock }) => mock.calls.map(([index]) => index))).toEqual([[0, 2], [1]])
+  })
+
   it('simplifies only crashed operations', () => {
     const spec: Spec = { ...cell, simplified: () => (operation) => ({ ...operation, input: -1 }) }
     const search = createSearch(spec, parseRounds(...repeat(5, 'crashed write #'), 'write 7', 'read = 7'))
