@@ -6,13 +6,12 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { recorder, transactionRecorder } from '../api/histories.ts'
 import { checkRaces } from '../api/races.ts'
 import { program } from '../checker/index.ts'
 import { identifySearch } from '../cli/checkpoint/identity.ts'
 import { runCli } from '../cli/testing/io.ts'
-import { type ProcessResult, start } from '../cli/testing/process.ts'
+import { binary, createPreloadFlag, locateExport, type ProcessResult, start } from '../cli/testing/process.ts'
 import { models } from '../models/index.ts'
 import { ProgramServers } from '../races/programs/testing/servers.ts'
 import { removeSharedInputs } from './inputs.ts'
@@ -239,12 +238,9 @@ const searches: Readonly<Record<string, readonly [command: string, limit?: strin
 const outside = mkdtempSync(join(tmpdir(), 'counterpoint-record-'))
 cpSync(join(folder, 'inputs'), join(outside, 'inputs'), { recursive: true })
 mkdirSync(join(outside, 'checkpoints'))
-const journal = pathToFileURL(join(root, 'dist/checker/strategies/checkpointer.js'))
-const node = [
-  '--import',
-  `data:text/javascript,import { Checkpointer } from '${journal}'; Object.defineProperty(Checkpointer.prototype, 'isDue', { value: true })`,
-  join(root, 'dist/cli/main.js'),
-]
+const checkpointer = locateExport('checker/strategies/checkpointer.ts', 'Checkpointer')
+const saveAlways = `import { Checkpointer } from '${checkpointer}'; Object.defineProperty(Checkpointer.prototype, 'isDue', { value: true })`
+const node = [createPreloadFlag(saveAlways), binary]
 const checkpoints = Object.entries(searches).map(([name, [command, limit]]) => {
   const directory = `checkpoints/${name}`
   const args = `${command} ${limit ?? ''} --disk ${directory}`.split(/ +/)

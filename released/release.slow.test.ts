@@ -21,7 +21,7 @@ function git(cwd: string, ...args: string[]): string {
 function createRepository(changes: Readonly<Record<string, string>> = {}): string {
   const cwd = mkdtempSync(join(work, 'repository-'))
   const identity = { name: 'counterpoint', version: '0.9.0' }
-  const scripts = { build: 'node --version', release: `tsx '${join(import.meta.dirname, 'release.ts')}'` }
+  const scripts = { 'build:package': 'node --version', release: `tsx '${join(import.meta.dirname, 'release.ts')}'` }
   const files = {
     'package.json': JSON.stringify({ ...identity, type: 'module', scripts }),
     'package-lock.json': JSON.stringify({ ...identity, lockfileVersion: 3, packages: { '': identity } }),

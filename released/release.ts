@@ -49,7 +49,7 @@ function writeReleasePatch(current: string, version: string, patch: string): voi
   run(work, 'git', 'clone', '--quiet', root, clone)
   symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
   raiseVersion(clone, current, version)
-  run(clone, 'npm', 'run', 'build')
+  run(clone, 'npm', 'run', 'build:package')
   run(clone, 'tsx', 'released/record.ts', version)
   rmSync(join(clone, 'node_modules'))
   run(clone, 'git', 'add', '--all')
