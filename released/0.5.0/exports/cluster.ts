@@ -1,0 +1,8 @@
+export {
+  type ClusterNodeContext,
+  type ClusterOptions,
+  type ClusterProgramOptions,
+  type ClusterResult,
+  ClusterError,
+  checkCluster,
+} from 'counterpoint/cluster'
