@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runCli } from '../cli/testing/io.ts'
 import { connectTo as connectToInnodb, mariadbPrograms, mariadbRemedy, startInnodb } from '../servers/innodb/innodb-server.ts'
@@ -8,12 +9,17 @@ import { connectTo, makeTemplate, postgresPrograms, postgresRemedy, startPostgre
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../servers/redis/redis-server.ts'
 import { requireInstalled } from '../servers/require-installed.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
+import type { SqlTables } from '../servers/sql/scratch-schema.ts'
 import { addedRemedy, findFaultyPostgres } from '../servers/testing/added-servers.ts'
 import { anomalies as hermitageAnomalies, published } from '../traces/replay/transactions/testing/hermitage.ts'
 import { checkDatabase, type DatabaseOutcome, testGuarantees } from './check-database.ts'
+import { withClient } from './clients.ts'
 import type { DatabaseSetup, ScratchDatabase } from './database.ts'
+import { checkTransactions } from './findings.ts'
 import { openRedis } from './open-redis.ts'
-import { openPostgres } from './open-sql.ts'
+import { openInnodb, openPostgres } from './open-sql.ts'
+import { TransactionLog } from './transaction-log.ts'
+import { runBookings } from './transaction-workloads.ts'
 
 const describeIfInstalled = (name: string, programs: unknown, remedy: string, body: () => void) =>
   describe.skipIf(programs === null)(programs === null ? `${name} (skipped: ${remedy})` : name, body)
@@ -197,6 +203,34 @@ describeIfInstalled('checking MariaDB', mariadbPrograms(), mariadbRemedy, () => 
     expect(result.verdict).toBe('holds')
     expect(listVerdicts(result)).toMatchObject({ atomicity: 'holds', durability: 'holds' })
     expectHermitage(result, 'InnoDB')
+  })
+
+  it('finds G2 at read uncommitted if transactions begin so slowly that they do not overlap by chance', async () => {
+    const database = await openPrivate((setup) => openInnodb('mariadb', setup))
+    const begin = database.statements.begin('read uncommitted')
+    let lastBegin = Promise.resolve()
+    const connect = async () => {
+      const connection = await database.connect()
+      const run = async (statement: string) => {
+        if (statement === begin) {
+          lastBegin = lastBegin.then(() => delay(50))
+          await lastBegin
+        }
+        return connection.run(statement)
+      }
+      return { ...connection, run }
+    }
+    const log = new TransactionLog(database.statements, 'read uncommitted')
+    // One overlap shows that no pool is in the way, so the workload waits for a slow server.
+    const nest = (id: number): Promise<'commit'> =>
+      withClient(id, database.connect, async (client) => {
+        await log.transact(client, async () => (id === 0 ? nest(1) : 'commit'))
+        return 'commit'
+      })
+    await nest(0)
+    await runBookings({ database: { ...database, connect }, count: 20, onStart: () => {} }, log, database.sql?.tables as SqlTables)
+    const { completed, anomalies } = checkTransactions('predicate', log, ['read-uncommitted'], 'read-uncommitted')
+    expect([completed, anomalies.map(({ name }) => name)]).toEqual([22, expect.arrayContaining(['G2'])])
   })
 
   it('reads from a replica with rights on only one database, on servers whose default level is read uncommitted', async () => {

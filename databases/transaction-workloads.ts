@@ -19,6 +19,8 @@ const transactionsPerGroup = 20
  */
 const keysPerGroup = 6
 const accountCount = 3
+/** How long a transaction waits for others until transactions are known to overlap. Behind a pool of one connection, the others cannot start. */
+const initialWaitMs = 2000
 
 /** Runs the list-append workload. Transactions read and append to lists, whose contents reveal the order of the writes. Some roll back. */
 export async function runAppends(context: WorkloadContext, log: TransactionLog): Promise<void> {
@@ -75,26 +77,60 @@ export async function runTransfers(context: WorkloadContext, log: TransactionLog
   )
 }
 
-/** Runs a workload whose transactions book a room if a query finds it free, or repeat the query. */
+/** The number of transactions that end the workload of bookings on a fixed schedule. */
+const rivalCount = 2
+
+/**
+ * Runs a workload whose transactions book a room if a query finds it free, or repeat the query. Whether clients that run freely book a room
+ * twice depends on timing, above all at read uncommitted, where a query sees an uncommitted booking. The workload therefore ends with two
+ * rivals that both query one room before either books it, which shows G2 at every level that allows it.
+ */
 export async function runBookings(context: WorkloadContext, log: TransactionLog, { rows }: SqlTables): Promise<void> {
   // Keys are never reused, so their numbers can also serve as rooms.
   const keys = await context.database.createKeys(context.count)
-  await runClients(context, (client, index) =>
-    log.transact(client, async (recorded, send) => {
-      const [key = '', room] = [keys[index], Number(keys[index - (index % clientCount)]?.slice(1))]
+  const freeCount = context.count - rivalCount
+
+  /**
+   * @param roomIndex the index of the key that numbers the room
+   * @param decide called after the first query, and returns whether to book the room if it is free
+   */
+  function visitRoom(client: DatabaseClient, index: number, roomIndex: number, decide: () => Promise<boolean>): Promise<void> {
+    return log.transact(client, async (recorded, send) => {
+      const [key = '', room] = [keys[index], Number(keys[roomIndex]?.slice(1))]
       const scan = async (): Promise<number> => {
         const found = (await send(`select k, v from ${rows} where v = ${room}`)) as readonly (readonly [string, number])[]
         recorded.scan(['=', room], found)
         return found.length
       }
       const isFree = (await scan()) === 0
-      if (isFree && seeded(index)(2) === 0) {
+      if ((await decide()) && isFree) {
         recorded.write(key, room)
         await send(`insert into ${rows} (k, v) values ('${key}', ${room})`)
       } else for (let repetition = 0; repetition < 2; repetition++) await scan()
       return 'commit'
-    }),
+    })
+  }
+
+  await runClients({ ...context, count: freeCount }, (client, index) =>
+    visitRoom(client, index, index - (index % clientCount), async () => seeded(index)(2) === 0),
   )
+
+  // Once transactions are known to overlap, a slow server must not change the schedule.
+  const waitMs = log.overlapCount > 0 ? targetTimeoutMs : initialWaitMs
+  const arrivals: (() => void)[] = []
+  const haveQueried = Promise.all(Array.from({ length: rivalCount }, () => new Promise<void>((resolve) => arrivals.push(resolve))))
+  const onStart = (started: number): void => context.onStart(freeCount + started)
+  await runClients({ ...context, count: rivalCount, onStart }, (client, rival) => {
+    const arrive = arrivals[rival] as () => void
+    const waitForRival = async (): Promise<boolean> => {
+      arrive()
+      // After a timeout, the booking goes ahead alone, which frees the connection for which the rival may be waiting.
+      await withTimeout(haveQueried, waitMs).catch(() => {})
+      return true
+    }
+    // A transaction that fails before its query must not keep its rival waiting.
+    return visitRoom(client, freeCount + rival, freeCount, waitForRival).finally(arrive)
+  })
 }
 
 /** The steps of a transaction on the rows `x` and `y`. */
@@ -110,8 +146,6 @@ const shortPrograms: readonly UpsertProgram[] = [['read x', 'upsert y'], ['upser
 /** Every combination of one long transaction and two short ones. */
 const rounds = longPrograms.flatMap((long) => shortPrograms.flatMap((first) => shortPrograms.map((second) => ({ long, first, second }))))
 const transactionsPerRound = 3
-/** How long a long transaction first waits for the short ones. Behind a pool of one connection they cannot start, so each timeout halves it. */
-const initialWaitMs = 2000
 
 /**
  * Runs the workload of concurrent upserts. In each round, a long transaction takes its snapshot, waits while two short ones run, and then
@@ -160,6 +194,7 @@ export async function runUpserts(
           mayBlockOthers = false
         } catch (error) {
           if (!(error instanceof ResponseTimeoutError)) throw error
+          // The later rounds are likely to wait in vain too.
           waitMs /= 2
         }
         return createBody(long, prefix)(recorded, send)
