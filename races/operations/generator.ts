@@ -60,6 +60,12 @@ export class ScenarioGenerator {
     return [...sequences, ...parallel, ...this.#listUnequalUpdates()]
   }
 
+  /** Lists each pair in parallel without a suffix, which may overwrite what a race has done to the final state. */
+  listBarePairs(): ObjectScenario[] {
+    if (!this.#profile.hasFinalState) return []
+    return this.#pairs.map((pair) => createScenario({ clients: pair.map((operation) => [createCall(operation)]) }))
+  }
+
   /** Lists the scenarios in which clients compete through one operation, those with its first arguments first. */
   listContended(): ObjectScenario[] {
     return Array.from({ length: maxContendedValues }, (_, choice) =>

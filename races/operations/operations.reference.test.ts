@@ -147,7 +147,7 @@ function compareObjectRuns(programs: Programs, outlines: readonly Outline[], see
 async function compareSearch(programs: Programs): Promise<boolean> {
   const isViolated = (phases: Phases): boolean => hasViolation({ ...programs, observe }, [...phases, [['observe']]])
   const names = Object.keys(programs)
-  const findings = await checkRaces({ ...(createObject(programs) as GivenOperationsOptions), schedules: 200 }).then(
+  const findings = await checkRaces({ ...(createObject(programs) as GivenOperationsOptions), schedules: 400 }).then(
     ({ warnings }) => {
       expect(warnings).toEqual([])
       return []

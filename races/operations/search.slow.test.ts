@@ -41,6 +41,24 @@ describe('findings', () => {
     expect(await listFindings({ ...createAccount(false), seed })).toEqual([balance, deposits])
   })
 
+  it('include a wrong final state that any further call repairs', async () => {
+    type Cell = { isOpen: boolean; value: number }
+    const reset = async (cell: Cell) => {
+      cell.isOpen = true
+      await wait()
+      cell.value = 1
+      return 'done'
+    }
+    const derive = async (cell: Cell) => {
+      const { isOpen } = cell
+      await wait()
+      cell.value = isOpen ? 2 : 1
+      return isOpen
+    }
+    const subject = { setup: () => ({ isOpen: false, value: 0 }), operations: { reset, derive }, observe: ({ value }: Cell) => value }
+    expect(await listFindings({ ...subject, schedules: 200 })).toEqual([expect.stringMatching(/^derive \| reset: observe/)])
+  })
+
   it('can be accepted without hiding another between the same operations', async () => {
     expect(await listFindings({ ...createAccount(false), accept: [deposits] })).toEqual([balance])
     const result = await checkRaces({ ...createAccount(true), accept: [/deposits$/, balance], schedules: 100 })

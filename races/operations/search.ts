@@ -113,11 +113,12 @@ class OperationsSearch {
 
   async #searchAll(): Promise<void> {
     const { schedules, operations } = this.#plan
-    let hasAllPairs = true
-    for (const scenario of this.#generator.listBasic()) {
-      hasAllPairs &&= !this.#isOver()
-      await this.#searchWithFaults(scenario, 'basic')
-    }
+    const basic = this.#generator.listBasic()
+    for (const scenario of basic) await this.#searchWithFaults(scenario, 'basic')
+    const searched = new Set(basic.map((scenario) => encodeReplay(scenario)))
+    for (const scenario of this.#generator.listBarePairs())
+      if (!searched.has(encodeReplay(scenario))) await this.#searchScenario(scenario, 'basic')
+    const hasAllPairs = !this.#isOver()
     if (schedules === undefined) this.#maxWork = this.#executor.work + defaultWork.base + defaultWork.perOperation * operations.length
     const halfwayWork = (this.#executor.work + this.#maxWork) / 2
     for (const scenario of this.#generator.listContended())
