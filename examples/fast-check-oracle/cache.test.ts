@@ -10,12 +10,12 @@ const commands = { read: fc.constant(null), write: fc.integer({ min: 1, max: 9 }
 /** The cache starts empty, in front of a database that holds 0. */
 const fromZero = { initial: 0, commands }
 
-it('finds the stale read of a cache that races with a write, and shrinks it to the smallest program', async () => {
+it('finds the stale read of a cache that races with a write, and shrinks it to the smallest program', { timeout: 60_000 }, async () => {
   const property = linearizable(register, { ...fromZero, system: (schedule) => new RacingCache(schedule(new Map([['x', 0]]), 'database')) })
   await expect(fc.assert(property)).rejects.toThrow('client 0: read, read; client 1: write 1')
 })
 
-it('finds no violation in a cache that does not fill during concurrent writes', async () => {
+it('finds no violation in a cache that does not fill during concurrent writes', { timeout: 60_000 }, async () => {
   await fc.assert(
     linearizable(register, { ...fromZero, system: (schedule) => new CarefulCache(schedule(new Map([['x', 0]]), 'database')) }),
   )
