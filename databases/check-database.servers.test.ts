@@ -223,7 +223,7 @@ describeIfInstalled('checking MariaDB', mariadbPrograms(), mariadbRemedy, () => 
     const log = new TransactionLog(database.statements, 'read uncommitted')
     // One overlap shows that no pool is in the way, so the workload waits for a slow server.
     const nest = (id: number): Promise<'commit'> =>
-      withClient(id, database.connect, async (client) => {
+      withClient(id, database.connect, async (client): Promise<'commit'> => {
         await log.transact(client, async () => (id === 0 ? nest(1) : 'commit'))
         return 'commit'
       })
