@@ -15,7 +15,7 @@ export function findExamples<T>(arbitrary: fc.Arbitrary<T>, count: number, predi
   const found: T[] = []
   for (let seed = 0; found.length < count; seed++) {
     if (seed >= 50 * count) throw new Error(`the generator produced only ${found.length} of ${count} examples`)
-    found.push(...fc.sample(arbitrary, { seed, numRuns: 10 }).filter(predicate))
+    for (const value of fc.sample(arbitrary, { seed, numRuns: 10 })) if (found.length < count && predicate(value)) found.push(value)
   }
-  return found.slice(0, count)
+  return found
 }
