@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import { effort } from '../core/testing/effort.ts'
+import { withExamples } from '../core/testing/examples.ts'
 import { isHistoryError, type Spec, specs } from '../properties/index.ts'
 import { type FieldMap, parseFieldMap } from './formats/field-map.ts'
 import { isLinearizable, type SimulatedOperation, simulatedRuns } from './testing/simulated-run.ts'
@@ -93,6 +94,8 @@ it('gets the right verdict in every layout, after at most one option that an err
   const counts = { holds: 0, violated: 0, questions: 0 }
   const path = join(folder, 'table')
   const runs = simulatedRuns.filter((run) => run.some(({ f, value }) => f === 'get' && value !== null))
+  // These cases are the same with every seed, which steadies the share of questions.
+  const examples = fc.sample(fc.tuple(runs, layouts), { seed: 1, numRuns: 200 })
   fc.assert(
     fc.property(runs, layouts, (run, layout) => {
       const text = writeTable(run, layout)
@@ -106,7 +109,7 @@ it('gets the right verdict in every layout, after at most one option that an err
         }
         const [result] = verifyFile(path, options).results
         // A violation may depend on the assumption that keys start without a value.
-        if (result?.verdict !== 'unknown' || !JSON.stringify(result).includes('started with')) return result?.verdict
+        if (result?.decision.verdict !== 'unknown' || result.decision.limit !== 'initial') return result?.verdict
         counts.questions++
         return verifyFile(path, { initial: null, ...options }).results[0]?.verdict
       }
@@ -117,7 +120,7 @@ it('gets the right verdict in every layout, after at most one option that an err
       expect(hasTies ? [right, 'unknown'] : [right], text).toContain(verdict)
       counts[verdict === right ? right : 'questions']++
     }),
-    { numRuns: effort(400) },
+    withExamples(effort(400), examples),
   )
   expect(Math.min(counts.holds, counts.violated)).toBeGreaterThan(0)
   expect(counts.questions).toBeLessThan((counts.holds + counts.violated) / 4)
