@@ -1,11 +1,14 @@
 /** Tests of symmetries that hold only up to orbits, and of SYMMETRY together with VIEW, checkpoints and `trustSymmetry`. */
 
+import fc from 'fast-check'
+import memoize from 'lodash/memoize.js'
 import { describe, expect, it } from 'vitest'
-import { check, type Model, type Trace } from '../checker/index.ts'
+import { type CheckResult, check, type Model, type Trace } from '../checker/index.ts'
 import { withSettings } from '../checker/settings.ts'
 import { checkWithResumes, comparableResult, MemoryJournal } from '../checker/testing/memory-journal.ts'
-import { seeded } from '../core/random.ts'
+import { type Random, seeded } from '../core/random.ts'
 import { effort } from '../core/testing/effort.ts'
+import { findExamples } from '../core/testing/examples.ts'
 import { replay } from '../traces/document/replay.ts'
 import { specification } from './testing/specification.ts'
 
@@ -106,13 +109,11 @@ describe.each([false, true])('SYMMETRY with checkpoints (states on disk: %s)', (
   })
 })
 
-it('gives the verdict and counterexample length of the unreduced search on generated specifications', { tags: 'slow' }, () => {
-  const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
+/** Generates a specification that may or may not have the symmetry that it declares. */
+function generateSpecification(random: Random): { readonly model: Model; readonly text: string } {
   const pick = (options: readonly string[]): string => options[random(options.length)] as string
   const node = (): string => pick(['n', 'n', 'n', 'Largest', 'Largest', 'Smallest', 'Smallest', 'a', String.raw`(CHOOSE o \in N : o # n)`])
-  const outcomes = { reduced: 0, dropped: 0, violated: 0 }
-  for (let i = 0; i < effort(60); i++) {
-    const body = String.raw`CONSTANTS N, None, a, b, c
+  const body = String.raw`CONSTANTS N, None, a, b, c
 VARIABLES size, donor
 Init == size = [n \in N |-> ${pick(['0', '0', 'IF n = b THEN 1 ELSE 0'])}] /\ donor = None
 Largest == CHOOSE n \in N : \A o \in N : size[o] <= size[n]
@@ -126,11 +127,27 @@ Small == \A n \in N : size[${node()}] < 2 \/ donor # None
 Whole == <<donor, size>>
 All == Permutations(N)
 Rotations == {a :> b @@ b :> c @@ c :> a}`
-    const extra = `${pick(['INVARIANT Safe', 'PROPERTY Steady'])} ${pick(['', '', 'VIEW Whole', 'CONSTRAINT Small'])}`
-    const model = specification(body, `${constants} NEXT Next SYMMETRY ${pick(['All', 'All', 'Rotations'])} ${extra}`)
+  const extra = `${pick(['INVARIANT Safe', 'PROPERTY Steady'])} ${pick(['', '', 'VIEW Whole', 'CONSTRAINT Small'])}`
+  const model = specification(body, `${constants} NEXT Next SYMMETRY ${pick(['All', 'All', 'Rotations'])} ${extra}`)
+  return { model, text: `${body}\n${extra}` }
+}
+
+it('gives the verdict and counterexample length of the unreduced search on generated specifications', { tags: 'slow' }, () => {
+  const checkSeed = memoize((seed: number) => check(generateSpecification(seeded(seed)).model))
+  const findSeeds = (predicate: (result: CheckResult) => boolean): number[] =>
+    findExamples(fc.noBias(fc.integer()), 6, (seed) => predicate(checkSeed(seed)))
+  const seeds = new Set([
+    ...findSeeds(({ symmetry }) => symmetry !== null),
+    ...findSeeds(({ symmetry }) => symmetry === null),
+    ...findSeeds(({ violations }) => violations.length > 0),
+  ])
+  const examples = [...seeds].map((seed) => generateSpecification(seeded(seed)))
+  const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
+  const outcomes = { reduced: 0, dropped: 0, violated: 0 }
+  for (const { model, text } of [...examples, ...Array.from({ length: effort(60) }, () => generateSpecification(random))]) {
     const [reduced, whole] = [check(model), check(model, { symmetry: false })]
     const summarize = ({ verdict, violations }: typeof whole) => [verdict, violations[0]?.depth]
-    expect(summarize(reduced), `${body}\n${extra}`).toEqual(summarize(whole))
+    expect(summarize(reduced), text).toEqual(summarize(whole))
     if (whole.verdict === 'holds') expect(reduced.symmetry?.states ?? 0).toBeLessThanOrEqual(whole.distinct)
     for (const { property, trace } of reduced.violations) expect(replay(model, trace).finding).toMatchObject({ property })
     outcomes[reduced.symmetry === null ? 'dropped' : 'reduced']++

@@ -1,8 +1,10 @@
+import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { canonicalKey } from '../../core/json.ts'
-import { seeded } from '../../core/random.ts'
+import { type Random, seeded } from '../../core/random.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { findExamples } from '../../core/testing/examples.ts'
 import { type CheckOptions, cell, check, defineModel, disk, network } from '../index.ts'
 import { type State, simulation, type Transition } from '../interpreter/simulation.ts'
 import type { Model } from '../language/model.ts'
@@ -317,8 +319,8 @@ describe.each([{}, { field: 0 }])('beside the plain fields %j', (fields) => {
   })
 })
 
-it('warns of most random programs that differ from plain JavaScript, and of no others', () => {
-  const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
+/** Generates the bodies of three actions. */
+function generateBodies(random: Random): string[] {
   const pick = (choices: readonly string[]): string => choices[random(choices.length)] as string
   const place = (): string => pick(['s.x', 's.y', 's.l[0]', 's.l[1]'])
   const object = (): string => pick([place(), place(), place(), 'A', '({ id: 1, n: 0 })', `({ ...${place()} })`, '(s.q[0] ?? s.x)'])
@@ -334,6 +336,10 @@ it('warns of most random programs that differ from plain JavaScript, and of no o
       pick([`s.r[${key()}] = 1`, `delete s.r[${key()}]`, `s.r = { ...s.r, ${key()}: 2 }`, `s.k.add(${key()})`]),
       `s.out = ${pick(['Object.keys(s.r)', '[...s.k]', `Object.keys(${place()})`])}${pick(['[0]', '[1]', '.length'])} ?? 0`,
     ])
+  return [0, 1, 2].map(() => `s.t++; ${statement()}; ${random(2) === 0 ? statement() : ''}`)
+}
+
+it('warns of most random programs that differ from plain JavaScript, and of no others', () => {
   const cells = Object.entries({
     t: '0',
     out: '0',
@@ -344,36 +350,49 @@ it('warns of most random programs that differ from plain JavaScript, and of no o
   })
   const paths: number[][] = [[]]
   for (const path of paths) if (path.length < 3) paths.push(...[0, 1, 2].map((action) => [...path, action]))
-  const counts = { differing: 0, missed: 0, agreeing: 0 }
-  for (let i = 0; i < effort(80); i++) {
-    const bodies = [0, 1, 2].map(() => `s.t++; ${statement()}; ${random(2) === 0 ? statement() : ''}`)
+  const create = (bodies: readonly string[]): Model =>
+    compileModel(
+      `${cells.map(([name, value]) => `${name}: cell(${value})`)}, q: fifo(), k: set(['b'])`,
+      bodies.map((body) => `{ when: (s) => s.t < 3, then(s) { ${body} } }`),
+    )
+  const agrees = (bodies: readonly string[]): boolean => {
     const replay = new Function(
       'path',
       `${prelude} const s = { ${cells.map((entry) => entry.join(':'))}, q: [], k: new Set(['b']) }
       for (const action of path) [${bodies.map((body) => `() => { ${body} }`)}][action]()
       return Object.values({ ...s, k: [...s.k].sort() })`,
     )
-    const create = (): Model =>
-      compileModel(
-        `${cells.map(([name, value]) => `${name}: cell(${value})`)}, q: fifo(), k: set(['b'])`,
-        bodies.map((body) => `{ when: (s) => s.t < 3, then(s) { ${body} } }`),
-      )
-    try {
-      const result = check(create(), { memoize: i % 3 > 0 })
-      const { initialStates, take } = simulation(program(create()))
-      const follow = (path: readonly number[]): State =>
-        path.reduce((state, action) => (take(state, { action: `a${action}`, args: [] }) as Transition).after, initialStates()[0] as State)
-      if (paths.every((path) => canonicalKey(follow(path)) === canonicalKey(replay(path)))) {
+    const { initialStates, take } = simulation(program(create(bodies)))
+    const follow = (path: readonly number[]): State =>
+      path.reduce((state, action) => (take(state, { action: `a${action}`, args: [] }) as Transition).after, initialStates()[0] as State)
+    return paths.every((path) => canonicalKey(follow(path)) === canonicalKey(replay(path)))
+  }
+  // About one program in ten differs. The examples are not selected by their warnings, so the audit misses its usual share of them.
+  const programs = fc.noBias(fc.integer()).map((seed) => generateBodies(seeded(seed)))
+  const differing = findExamples(programs, effort(2) + 6, (bodies) => ignoreUserError(() => agrees(bodies)) === false)
+  const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))
+  const counts = { differing: 0, missed: 0, agreeing: 0 }
+  for (const [i, bodies] of [...differing, ...Array.from({ length: effort(80) }, () => generateBodies(random))].entries())
+    ignoreUserError(() => {
+      const result = check(create(bodies), { memoize: i % 3 > 0 })
+      if (agrees(bodies)) {
         counts.agreeing++
         expect.soft(listDifferences(result), bodies.join(' | ')).toEqual([])
       } else {
         counts.differing++
         if (listDifferences(result).length === 0) counts.missed++
       }
-    } catch (error) {
-      if (!isUserError(error)) throw error
-    }
-  }
+    })
   expect(Math.min(counts.differing, counts.agreeing)).toBeGreaterThan(effort(2))
   expect(counts.missed).toBeLessThan(counts.differing / 2)
 })
+
+/** Returns the result of `run`, or `undefined` if the model has an error. */
+function ignoreUserError<T>(run: () => T): T | undefined {
+  try {
+    return run()
+  } catch (error) {
+    if (isUserError(error)) return undefined
+    throw error
+  }
+}

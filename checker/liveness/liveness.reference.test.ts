@@ -7,6 +7,7 @@ import fc from 'fast-check'
 import sum from 'lodash/sum.js'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
+import { withExamples } from '../../core/testing/examples.ts'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { checkLasso } from '../interpreter/check-lasso.ts'
@@ -168,7 +169,7 @@ describe('on random graphs', () => {
           counts[expected]++
         }
       }
-    })
+    }, sampleFixedGraphs())
     // Each verdict must be common, or the test would prove little.
     expect(Math.min(...Object.values(counts)) / sum(Object.values(counts))).toBeGreaterThan(0.1)
   })
@@ -190,7 +191,7 @@ describe('on random graphs', () => {
 
   it('swarm walks report no false violation, and find nearly all of the others', () => {
     const tally = { expected: 0, found: 0, loops: 0 }
-    forRandomGraphs((model) => compareSwarmWalks(model, spaceOf(model, true), tally))
+    forRandomGraphs((model) => compareSwarmWalks(model, spaceOf(model, true), tally), sampleFixedGraphs())
     expect(tally.found / tally.expected).toBeGreaterThan(0.9)
     expect(tally.loops).toBeGreaterThan(tally.found / 10)
   })
@@ -277,10 +278,18 @@ function compareSwarmWalks(model: Model, space: PlainSpace, tally: Record<'expec
   }
 }
 
-function forRandomGraphs(test: (model: Model, graph: RandomGraph) => void): void {
+/**
+ * Returns graphs that are the same with every seed. The properties of one graph tend to have the same outcome, so the share of an outcome
+ * varies widely in a small random sample. These graphs are not selected by their outcomes, so they steady a share without inflating it.
+ */
+function sampleFixedGraphs(): [RandomGraph][] {
+  return fc.sample(fc.tuple(randomGraph), { seed: 1, numRuns: 60 })
+}
+
+function forRandomGraphs(test: (model: Model, graph: RandomGraph) => void, examples: readonly [RandomGraph][] = []): void {
   fc.assert(
     fc.property(randomGraph, (graph) => test(graphModel(graph), graph)),
-    { seed, numRuns },
+    { seed, ...withExamples(numRuns, examples) },
   )
 }
 

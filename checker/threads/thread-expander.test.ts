@@ -4,6 +4,7 @@ import pick from 'lodash/pick.js'
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../core/testing/examples.ts'
 import { type CheckOptions, type CheckResult, check, type Model, program } from '../index.ts'
 import { traceOfError } from '../search/error-trace.ts'
 import { withSettings } from '../settings.ts'
@@ -61,7 +62,11 @@ describe('threads change no count, verdict or trace', () => {
       const counts = ['distinct', 'generated', 'levels', 'terminal', 'outside', 'actions', 'ineffective']
       expect(pick(result, counts)).toEqual(pick(referenceExplore(program(load())), counts))
     })
-    fc.assert(property, { seed, numRuns })
+    const examples = findExamples(fc.tuple(loaders, randomSchedule), Math.floor(numRuns / 10) + 1, ([load, threads]) => {
+      const { result } = observe(() => check(load(), withFakeThreads(load, options, threads)))
+      return result !== undefined && result.workers > 1
+    })
+    fc.assert(property, { seed, ...withExamples(numRuns, examples) })
     expect(shared).toBeGreaterThan(numRuns / 10)
   }
 

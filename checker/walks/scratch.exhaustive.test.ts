@@ -3,7 +3,9 @@ import omit from 'lodash/omit.js'
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../core/testing/examples.ts'
 import { check } from '../check.ts'
+import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import type { CheckResult } from '../search/result.ts'
 import { type EngineSettings, withSettings } from '../settings.ts'
@@ -14,18 +16,22 @@ import { machinePerWalk } from '../testing/settings.ts'
 describe.each(['random', 'pct', 'simulate'] as const)('%s on scratch machines', (strategy) => {
   it('finds only violations that replay, never reports holds, and takes the same walks with a new machine for each', () => {
     let violations = 0
+    const walk = (model: Model, seed: number, settings: Partial<EngineSettings> = {}): CheckResult | string => {
+      try {
+        return check(model, withSettings(settings, { strategy, seed, walks: 6, maxDepth: 10, maxViolations: 5 }))
+      } catch (error) {
+        if (isUserError(error)) return error.message
+        throw error
+      }
+    }
+    const violating = findExamples(fc.tuple(randomModel, fc.nat()), 1, ([{ model }, seed]) => {
+      const result = walk(model, seed)
+      return typeof result !== 'string' && result.violations.some(({ trace }) => trace.loop === undefined)
+    })
     fc.assert(
       fc.property(randomModel, fc.nat(), ({ model }, seed) => {
-        const run = (settings: Partial<EngineSettings>): CheckResult | string => {
-          try {
-            return check(model, withSettings(settings, { strategy, seed, walks: 6, maxDepth: 10, maxViolations: 5 }))
-          } catch (error) {
-            if (isUserError(error)) return error.message
-            throw error
-          }
-        }
-        const result = run({})
-        const renewed = run(machinePerWalk)
+        const result = walk(model, seed)
+        const renewed = walk(model, seed, machinePerWalk)
         if (typeof result === 'string') return void expect(renewed).toBe(result)
         const measured = ['seconds', 'statesPerSecond', 'modelRuns', 'memoBytes', 'memoryBytes', 'stateBytes', 'bytesPerState', 'slots']
         expect(omit(renewed as CheckResult, measured)).toEqual(omit(result, measured))
@@ -35,7 +41,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('%s on scratch machines', 
           violations++
         }
       }),
-      { numRuns: effort(15) },
+      withExamples(effort(15), violating),
     )
     expect(violations).toBeGreaterThan(0)
   })

@@ -31,9 +31,11 @@ async function explore(program: SimulatedProgram, isReduced: boolean, declareFoo
   return { ...result, replays, outcomes: [...replays.keys()].sort() }
 }
 
+/** Returns random programs after a small one that the reduction shortens, since few random ones can be searched in full without it. */
 function generatePrograms(count: number, areCallsSeparate: boolean, isSequential: boolean): SimulatedProgram[] {
   const random = seeded(seed)
-  return Array.from({ length: effort(count) }, () => generateProgram(random, areCallsSeparate, isSequential))
+  const small: SimulatedProgram = { calls: [[{ kind: 'set', key: 0 }], [{ kind: 'get', key: 1 }]], connections: [0, 1], areCallsSeparate }
+  return [small, ...Array.from({ length: effort(count) }, () => generateProgram(random, areCallsSeparate, isSequential))]
 }
 
 describe.each([false, true])('the search of random programs (areCallsSeparate: %s)', (areCallsSeparate) => {

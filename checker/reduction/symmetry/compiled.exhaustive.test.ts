@@ -8,6 +8,7 @@ import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../../core/testing/examples.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
 import { withSettings } from '../../settings.ts'
@@ -32,13 +33,19 @@ it.each([
   { ...inWebAssembly, roundStates: 256, hasSleepSets: false },
   { ...inWebAssembly, wasmFrom: 10, roundStates: 7 },
 ])('matches JavaScript on random models: from $wasmFrom states, $roundStates per round', (setting) => {
+  // The search of a small model can end before WebAssembly takes over.
+  const large = findExamples(
+    fc.tuple(randomSymmetricModel(false)),
+    1,
+    ([{ model }]) => (check(model, withSettings(inJavaScript, options)).symmetry?.orbits ?? 0) > 50,
+  )
   const expanded = vi.spyOn(WasmExternalSet.prototype, 'reach')
   fc.assert(
     fc.property(randomSymmetricModel(false), ({ model }) => {
       const found = check(model, withSettings(setting, options))
       expect(comparable(found)).toEqual(comparable(check(model, withSettings(inJavaScript, options))))
     }),
-    { numRuns: effort(15) },
+    withExamples(effort(15), large),
   )
   expect(expanded).toHaveBeenCalled()
 })

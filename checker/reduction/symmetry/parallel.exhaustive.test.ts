@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../../core/testing/examples.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
 import { withSettings } from '../../settings.ts'
@@ -47,12 +48,18 @@ function counters(flaw: 'action raise' | 'boundary' | null) {
 it('gives the counts and traces of one thread on random models', () => {
   const explored = vi.spyOn(SearchWorkerPool.prototype, 'explore')
   const options = { symmetry: true, maxViolations: 3, maxStates: 300 }
+  // The search of a small model can end before the workers start.
+  const large = findExamples(
+    fc.tuple(randomSymmetricModel(false)),
+    1,
+    ([{ model }]) => (check(model, withSettings(inJavaScript, options)).symmetry?.orbits ?? 0) > 50,
+  )
   fc.assert(
     fc.property(randomSymmetricModel(false), ({ model }) => {
       const found = check(model, withSettings(inParallel, { ...options, workers: 2 }))
       expect(comparable(found)).toEqual(comparable(check(model, withSettings(inJavaScript, options))))
     }),
-    { numRuns: effort(10) },
+    withExamples(effort(10), large),
   )
   expect(explored).toHaveBeenCalled()
 })

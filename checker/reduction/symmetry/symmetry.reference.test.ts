@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../../core/errors.ts'
 import { effort } from '../../../core/testing/effort.ts'
+import { findExamples, withExamples } from '../../../core/testing/examples.ts'
 import { check } from '../../check.ts'
 import { program } from '../../language/program.ts'
 import type { CheckResult } from '../../search/result.ts'
@@ -25,12 +26,20 @@ describe.each([
   const options = withSettings({ ...setting, mergePartsFrom: 3 }, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })
 
   it('finds the brute-force orbits and the verdicts of the reference explorer', () => {
-    forRandomModels(false, (drawn, reference) => expectMatchesReference(drawn, reference, check(drawn.model, options)))
+    forRandomModels(false, [], (drawn, reference) => expectMatchesReference(drawn, reference, check(drawn.model, options)))
   })
 
   it('either rejects a model that singles out a process, or gives the correct result', () => {
     const seen = { refused: 0, right: 0 }
-    forRandomModels(true, (drawn, reference) => {
+    const examples = [true, false].flatMap((isRefused) =>
+      findExamples(
+        fc.tuple(randomSymmetricModel(true)),
+        1,
+        ([drawn]) =>
+          referenceExplore(program(drawn.model), statesMax).complete && (checkIfSymmetric(drawn, options) === null) === isRefused,
+      ),
+    )
+    forRandomModels(true, examples, (drawn, reference) => {
       const result = checkIfSymmetric(drawn, options)
       if (result === null) seen.refused++
       else {
@@ -42,14 +51,18 @@ describe.each([
   })
 })
 
-function forRandomModels(slips: boolean, test: (drawn: RandomSymmetricModel, reference: ReferenceResult) => void): void {
+function forRandomModels(
+  slips: boolean,
+  examples: readonly [RandomSymmetricModel][],
+  test: (drawn: RandomSymmetricModel, reference: ReferenceResult) => void,
+): void {
   fc.assert(
     fc.property(randomSymmetricModel(slips), (drawn) => {
       const reference = referenceExplore(program(drawn.model), statesMax)
       fc.pre(reference.complete)
       test(drawn, reference)
     }),
-    { seed, numRuns: effort(50) },
+    { seed, ...withExamples(effort(50), examples) },
   )
 }
 
