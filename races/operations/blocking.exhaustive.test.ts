@@ -147,7 +147,7 @@ it('gives virtual timers to a pool that database clients also use', async () => 
     return task().finally(() => pool.release(resource))
   }
   const setup = () => new Pool<object>({ create, destroy: () => {}, min: 0, max: 1, acquireTimeoutMillis: 500 })
-  expect(await listFindings({ setup, operations: { use }, teardown: (pool) => pool.destroy(), schedules: 150 })).toEqual([])
+  expect(await listFindings({ setup, operations: { use }, teardown: (pool) => pool.destroy(), schedules: 300 })).toEqual([])
   expect(timeouts).toBeGreaterThan(0)
 })
 
