@@ -21,7 +21,7 @@ describe.skipIf(postgresSkipNote)(`operations on PostgreSQL${postgresSkipNote}`,
       const ensure = async (_: unknown, name: string) =>
         void ((await find(_, name)) ?? (await query(`insert into ${table} (name) values ('${name}') on conflict do nothing`)))
       const setup = () => query(`delete from ${table}`)
-      return listFindings({ setup, operations: { ensure: [['a', 'b'], ensure], find: [['a', 'b'], find] }, schedules: 140 })
+      return listFindings({ setup, operations: { ensure: [['a', 'b'], ensure], find: [['a', 'b'], find] }, schedules: 300 })
     }
     expect(await check('tags')).toContain('ensure | ensure: table tags differs at the end')
     expect(await check('unique_tags')).toEqual([])

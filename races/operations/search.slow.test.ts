@@ -156,7 +156,7 @@ it('lets a call overtake a load that setup has not awaited', async () => {
 
 it('fails an acknowledged write whose failure was swallowed', async () => {
   const save = fallible(async (cell: { count: number }) => void cell.count++, 'save')
-  const options = { setup: () => ({ count: 0 }), observe: ({ count }: { count: number }) => count, schedules: 60 }
+  const options = { setup: () => ({ count: 0 }), observe: ({ count }: { count: number }) => count, schedules: 200 }
   expect(await listFindings({ ...options, operations: { save } })).toEqual([])
   const findings = await listFindings({ ...options, operations: { save: (cell) => save(cell).catch(() => {}) } })
   expect(findings).toEqual(['save, when save fails: observe returns too little'])
