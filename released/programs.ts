@@ -1,7 +1,7 @@
 /** The tests whose replay strings each release records. They must keep their names and operations. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { checkCluster } from '../api/cluster.ts'
+import { type ClusterOptions, checkCluster } from '../api/cluster.ts'
 import { defineSystem, readTrace, replayOnTarget } from '../api/drivers.ts'
 import { abortSignal, checkRaces, controlled, fallible, uniqueNumber } from '../api/races.ts'
 import { protocols } from '../cluster/testing/protocols.ts'
@@ -226,8 +226,10 @@ const steeredClusters = Object.entries({
   ([kind, nodes]): FailingProgram => ({
     name: `cluster steered ${kind}`,
     async check(options) {
-      if (options.replay !== undefined) return checkCluster({ ...nodes, quiet: true, ...options })
-      const trace = readTrace(readFileSync(new URL('0.4.0/traces/raft.vote-not-persisted.json', import.meta.url), 'utf8'))
+      // Each kind of nodes has its own overload, and none accepts their union.
+      if (options.replay !== undefined) return checkCluster({ ...(nodes as ClusterOptions<unknown>), quiet: true, ...options })
+      const file = '0.4.0/traces/raft.vote-not-persisted.json'
+      const trace = readTrace(readFileSync(new URL(file, import.meta.url), 'utf8'), file)
       const { reason, replay } = await replayOnTarget(raft, trace, nodes)
       throw Object.assign(new Error(reason), { replay })
     },
