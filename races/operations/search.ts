@@ -42,6 +42,12 @@ const runsPerScenario = {
 const maxSingleSwitches = 150
 type SearchDepth = keyof typeof runsPerScenario
 type RunLimits = Pick<FailureSearch<ScenarioFailure>, 'maxRuns' | 'maxSingleSwitches'>
+/** A scenario's place in the search, which selects its schedules and their number. */
+interface SearchTurn {
+  readonly seed: number
+  /** The number of searches of the same clients and faults, including this one. */
+  readonly repetition: number
+}
 /** The number of variants of one scenario that have a fault. */
 const variantsPerScenario = { basic: 6, larger: 2 } as const
 /** The numbers of unaccepted triggers and findings at which the search ends. */
@@ -76,6 +82,8 @@ class OperationsSearch {
   readonly #deadlineMs: number
   /** The number of searches of the same clients and faults so far. An object with few operations repeats them, and gets deeper searches. */
   readonly #repetitions: Map<string, number> = new Map()
+  /** The number of turns taken so far. */
+  #turns: number = 0
   /** The value of the executor's `work` at which the search ends. */
   #maxWork: number = Number.POSITIVE_INFINITY
 
@@ -116,8 +124,9 @@ class OperationsSearch {
     const basic = this.#generator.listBasic()
     for (const scenario of basic) await this.#searchWithFaults(scenario, 'basic')
     const searched = new Set(basic.map((scenario) => encodeReplay(scenario)))
-    for (const scenario of this.#generator.listBarePairs())
-      if (!searched.has(encodeReplay(scenario))) await this.#searchScenario(scenario, 'basic')
+    // These pairs take no turn, so they only add finds: later scenarios get the same schedules with or without them.
+    for (const [seed, scenario] of this.#generator.listBarePairs().entries())
+      if (!searched.has(encodeReplay(scenario))) await this.#searchScenario(scenario, 'basic', { seed, repetition: 1 })
     const hasAllPairs = !this.#isOver()
     if (schedules === undefined) this.#maxWork = this.#executor.work + defaultWork.base + defaultWork.perOperation * operations.length
     const halfwayWork = (this.#executor.work + this.#maxWork) / 2
@@ -143,15 +152,20 @@ class OperationsSearch {
     }
   }
 
-  /** Searches a scenario until it shows no new failure, and returns the faults that it could have. */
-  async #searchScenario(scenario: ObjectScenario, depth: SearchDepth): Promise<FaultOffers> {
-    const offers: FaultOffers = { failures: [], hasTimer: false }
-    if (this.#isOver()) return offers
-    this.#announce(scenario)
-    const seed = this.#coverage.scenarios++
+  #takeTurn(scenario: ObjectScenario): SearchTurn {
     const key = encodeReplay({ ...scenario, prefix: [], suffix: [] })
     const repetition = (this.#repetitions.get(key) ?? 0) + 1
     this.#repetitions.set(key, repetition)
+    return { seed: this.#turns++, repetition }
+  }
+
+  /** Searches a scenario until it shows no new failure, and returns the faults that it could have. */
+  async #searchScenario(scenario: ObjectScenario, depth: SearchDepth, turn?: SearchTurn): Promise<FaultOffers> {
+    const offers: FaultOffers = { failures: [], hasTimer: false }
+    if (this.#isOver()) return offers
+    this.#announce(scenario)
+    this.#coverage.scenarios++
+    const { seed, repetition } = turn ?? this.#takeTurn(scenario)
     const examined = new Set<string>()
     const attempt = async (strategy: SchedulingStrategy): Promise<ScenarioFailure | null> => {
       const execution = await this.#executor.runScenario(scenario, strategy)
