@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { binary, locateExport, runSequentially, shell, start } from './testing/process.ts'
+import { binary, createPreloadFlag, locateExport, runSequentially, shell, start } from './testing/process.ts'
 import { lockModel } from './testing/user-model.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-user-'))
@@ -221,9 +221,12 @@ describe('the process', () => {
   })
 
   it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('prints a partial summary and exits with 130 on %s', async (signalName) => {
-    const { status, signal, stdout, stderr } = await start([...long, '--time', '60s'], folder, (text, kill) => {
-      if (text.includes('strategy')) setTimeout(() => kill(signalName), 500)
-    })
+    // The header is printed before the search listens for signals, so the delay starts with the listener instead.
+    const sender = createPreloadFlag(`import { isMainThread } from 'node:worker_threads'
+process.on('newListener', (name) => {
+  if (isMainThread && name === '${signalName}') setTimeout(() => process.kill(process.pid, name), 500)
+})`)
+    const { status, signal, stdout, stderr } = await start([...long, '--time', '60s'], folder, undefined, { NODE_OPTIONS: sender })
     expect({ status, signal }).toEqual({ status: 130, signal: null })
     expect(stderr).toContain('interrupted; stopping the search')
     expect(stdout).toMatch(/^[\d,]+ distinct states, [\d,]+ generated/m)
