@@ -58,6 +58,8 @@ export class WasmExpander implements Expander {
   readonly #backoff: ParallelBackoff
   /** Whether sleep sets are encoded as bitmasks. */
   #hasBitmasks = false
+  /** The ID of the first state of a parallel phase that the property checker has not counted. It is infinite outside of a phase. */
+  #firstUncounted: number = Number.POSITIVE_INFINITY
 
   constructor(check: WasmExpanderOptions) {
     this.#options = check
@@ -127,6 +129,7 @@ export class WasmExpander implements Expander {
     const expanded = module.expand(from, Math.min(states.reach(from, to), from + this.#settings.roundStates))
     const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
     if (done !== null) this.#commitRounds(states, { expanded: done, first: size, parentsAt: module.parents.value })
+    this.#options.checker.countMemoized(states.size - size)
     states.checkSymmetry(from, done ?? 0)
     return done
   }
@@ -135,8 +138,10 @@ export class WasmExpander implements Expander {
   #runParallel(helpers: SearchWorkerPool, states: WasmVisitedSet, from: number, to: number, sizeMax: number): number {
     const failures: unknown[] = []
     let verified = from
+    this.#firstUncounted = states.size
     const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (report) => {
       this.#commitRounds(states, report)
+      this.#countStatesBefore(states.size)
       this.#sleep?.updateLimit()
       // The rounds in flight are still reported after a failure, so it is thrown when the phase has ended.
       try {
@@ -147,6 +152,7 @@ export class WasmExpander implements Expander {
       verified += report.expanded
       return failures.length === 0 && this.#cache?.isOutdated === false
     })
+    this.#firstUncounted = Number.POSITIVE_INFINITY
     if (failures.length > 0) throw failures[0]
     this.#backoff.recordPhase(run)
     this.sharedStates += run.reached - from
@@ -159,8 +165,17 @@ export class WasmExpander implements Expander {
     this.#collectCounts(states)
     const at = parentsAt >>> 2
     if (size > first) this.#options.discovered(first, memory.words.subarray(at, at + size - first))
-    this.#options.checker.countMemoized(size - first)
     this.#options.space.machine.successors.expansions += expanded
+  }
+
+  /**
+   * Tells the property checker how many states a parallel phase has checked. This must precede each cache miss, because rounds are numbered
+   * long before they are reported. Otherwise the checker would see the misses without the hits, and abandon a cache that works well.
+   */
+  #countStatesBefore(id: number): void {
+    if (id <= this.#firstUncounted) return
+    this.#options.checker.countMemoized(id - this.#firstUncounted)
+    this.#firstUncounted = id
   }
 
   /** Advances past a state that the JavaScript expander has handled, which added `found` new states. */
@@ -270,6 +285,7 @@ export class WasmExpander implements Expander {
       askMayEnd: (state) => answerUnlessHalted(0, () => cache().askMayEnd(state >>> 0)),
       askCommute: (a, b) => cache().askCommute(a, b),
       askVerdict: (state, id, place) => {
+        this.#countStatesBefore(id >>> 0)
         const answer = answerUnlessHalted(1, () => cache().askVerdict(state >>> 0, id >>> 0, place))
         if (answer > 0) this.#hasFound = true
         return answer
