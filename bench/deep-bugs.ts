@@ -51,12 +51,13 @@ if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error(`--jobs must be a positive 
 
 const deepModels: readonly Subject[] = deepModelNames.map((name) => ({ name }))
 
-/** These searches finish, but take long enough for the default strategy to start its walks. */
+/** These searches finish. The shortest end before the default strategy starts its walks, and the longest gives them half of the work. */
 const completeSearches: readonly Subject[] = [
   { name: 'chain-repair', constants: { writes: 1, reads: 1, crashes: 1 } },
   { name: 'kafka-epoch', constants: { epochs: 1, writes: 2, fetches: 3 } },
   { name: 'raft-commit', constants: { terms: 2, writes: 1, crashes: 1, appends: 1 }, flags: ['--reduce'] },
   { name: 'two-phase-commit', isBundled: true, constants: { resourceManagers: 8 } },
+  { name: 'two-phase-commit', isBundled: true, constants: { resourceManagers: 9 } },
   { name: 'raft', isBundled: true },
 ]
 
