@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { twoPhaseCommit } from '../../models/two-phase-commit/two-phase-commit.ts'
-import { check } from '../check.ts'
-import { withSettings } from '../settings.ts'
+import { check } from '../../checker/index.ts'
+import { withSettings } from '../../checker/settings.ts'
+import { twoPhaseCommit } from './two-phase-commit.ts'
 
 // The invariant of this model misses its cache in bursts, while other rounds are still waiting to be reported.
 it('keeps the cache of the properties with two workers as it does with one', () => {
