@@ -77,8 +77,8 @@ const freeLengthMax = 1000
 const defaultTimeMs = 120_000
 
 /**
- * The number of states that a check must generate to earn one base budget for its probes. Generating them takes about ten times as long as
- * spending that budget, even if all steps are cached.
+ * The number of states that a check must generate to earn one base budget for its probes. Generating them usually takes longer than
+ * spending that budget. The exception is a model whose search is served by the cache while its walks are slow, such as two-phase commit.
  */
 const generatedPerBudget = 3_000_000
 
