@@ -74,7 +74,7 @@ export function describeFault(fault: PlannedFault, names: NodeNames): string {
     .with('duplicate', () => `${messages} are duplicated`)
     .with('delay', () => `${messages} are up to ${formatMs(amountMs)} late`)
     .exhaustive()
-  return `${what} for ${formatMs(fault.durationMs)}`
+  return Number.isFinite(fault.durationMs) ? `${what} for ${formatMs(fault.durationMs)}` : `${what} from then on`
 }
 
 function describeLinks(fault: PlannedFault, names: NodeNames): string {

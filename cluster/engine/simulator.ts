@@ -425,8 +425,15 @@ export class ClusterSimulator {
     }
     // A pause may have begun in the handler that exits.
     const restartMs = Math.max(this.nowMs + downtimeMs, machine.resumeMs)
-    this.#at(restartMs, () => this.#restart(machine))
+    this.#at(restartMs, () => this.restart(node.id))
     this.recovery.postponeUntil(restartMs)
+  }
+
+  /** Schedules the next life of a node that is down, and for which no restart is scheduled. */
+  restart(node: number): void {
+    const machine = this.#machines[node] as NodeMachine
+    machine.incarnation = new Incarnation(this, node, machine.incarnation.restarts + 1)
+    this.#boot(machine.incarnation)
   }
 
   /** Returns whether a server, a socket or a pending event keeps a node's event loop running. */
@@ -572,12 +579,6 @@ export class ClusterSimulator {
     this.#released.unshift({ node: node.id, source: sources.local, owner: node, run })
   }
 
-  #restart(machine: NodeMachine): void {
-    const { id, restarts } = machine.incarnation
-    machine.incarnation = new Incarnation(this, id, restarts + 1)
-    this.#boot(machine.incarnation)
-  }
-
   #hold(transmission: Transmission, holder: EventHolder): void {
     const [step, logged] = [this.log?.at(-1), this.#logSend(transmission)]
     holder.holdMessage(transmission, (outcome) => {
@@ -634,7 +635,7 @@ export class ClusterSimulator {
     else if (kind === 'skew') machine.skewMs = fault.amountMs
     else this.#links.active.add(fault)
     if (isOfNode) this.effectiveSteps.add(fault)
-    if (kind !== 'stop') this.#at(endOf(fault), () => this.#endFault(fault, machine))
+    if (kind !== 'stop' && Number.isFinite(fault.durationMs)) this.#at(endOf(fault), () => this.#endFault(fault, machine))
   }
 
   #logFault(fault: PlannedFault): void {
@@ -650,7 +651,7 @@ export class ClusterSimulator {
   #endFault(fault: PlannedFault, machine: NodeMachine): void {
     const { kind, node } = fault
     if (kind === 'crash') {
-      this.#restart(machine)
+      this.restart(node)
       return
     }
     this.beginStep(kind === 'pause' ? node : environment, kind === 'pause' ? 'resumes' : `the ${kind} fault ends`, { isLandmark: true })
