@@ -40,7 +40,8 @@ const steeredStepSchema = z.union([
   }),
   callSchema.omit({ atMs: true }).extend({ argument: z.json().optional() }),
   z.object({ kind: z.literal('advance'), node: count, maxTimers: count.optional() }),
-  z.object({ kind: z.literal('restart'), node: count }),
+  z.object({ kind: z.enum(['crash', 'restart']), node: count }),
+  z.object({ kind: z.literal('wait'), ms: amount }),
   z.object({ kind: z.literal('release') }),
 ])
 const planSchema = z

@@ -28,7 +28,10 @@ export interface PlannedFault {
   readonly kind: ClusterFaultKind
   readonly node: number
   readonly atMs: number
-  /** The length of the fault. For `stop`, it is the time from the program's exit to its restart. */
+  /**
+   * The length of the fault. For `stop`, it is the time from the program's exit to its restart. It is infinite for a steered crash that has
+   * not ended.
+   */
   readonly durationMs: number
   /**
    * If positive, the fault waits from `atMs` for this many effects (sends, disk writes and results of calls). It then strikes the node that
@@ -72,7 +75,8 @@ export type SteeredStep =
   | MessageStep
   | Omit<PlannedCall, 'atMs'>
   | { readonly kind: 'advance'; readonly node: number; readonly maxTimers?: number | undefined }
-  | { readonly kind: 'restart'; readonly node: number }
+  | { readonly kind: 'crash' | 'restart'; readonly node: number }
+  | { readonly kind: 'wait'; readonly ms: number }
   | { readonly kind: 'release' }
 
 export interface ClusterPlan {

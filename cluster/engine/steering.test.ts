@@ -104,6 +104,61 @@ describe('a steered run', () => {
     })
   })
 
+  it('keeps a crashed node down until it is restarted, and loses the messages that reach it meanwhile', async () => {
+    const received: unknown[] = []
+    const { effectiveSteps } = await steer(createEcho(received), async (steering) => {
+      await steering.crash(1)
+      await steering.crash(1)
+      await steering.wait(5000)
+      await steering.deliver(await sendValue(steering, 'lost'))
+      const late = await sendValue(steering, 'late')
+      await steering.restart(1)
+      await steering.deliver(late)
+    })
+    expect(received).toEqual(['late'])
+    expect([...effectiveSteps].filter(({ kind }) => kind === 'crash')).toMatchObject([{ node: 1, durationMs: 5000 }])
+  })
+
+  it('restarts a crashed node once it is released', async () => {
+    const received: unknown[] = []
+    await steer(createEcho(received), async (steering) => {
+      await steering.crash(1)
+      await steering.call(0, 'send', 'a')
+      await steering.release()
+    })
+    expect(received).toEqual(['a', 'ack'])
+  })
+
+  it('lets time pass without firing timers, and keeps them in the order in which they are due', async () => {
+    const start = ({ id, send }: ClusterNodeContext) => {
+      const startMs = Date.now()
+      const sendAfter = (ms: number) => setTimeout(() => send(1 - id, [ms, Date.now() - startMs]), ms)
+      sendAfter(300)
+      return { sendAfter }
+    }
+    await steer({ start, calls: { sendAfter: (node, ms) => void node.sendAfter(ms) } }, async (steering) => {
+      expect(await steering.wait(1000)).toEqual([])
+      await steering.call(0, 'sendAfter', 100)
+      expect(contentsOf(await steering.advance(0))).toEqual([[300, 1000]])
+      expect(contentsOf(await steering.advance(0))).toEqual([[100, 1100]])
+    })
+  })
+
+  it('repeats a lasting crash and a wait from its replay string', async () => {
+    const options: ClusterOptions<Untyped> = {
+      nodes: 2,
+      start: () => ({ startMs: Date.now() }),
+      always: { isBack: (nodes) => nodes.length === 2 || Date.now() - nodes[0].startMs < 1000 },
+    }
+    const { replayPlan } = await steer(options, async (steering) => {
+      await steering.crash(1)
+      await steering.wait(1000)
+    })
+    await expect(checkCluster({ ...options, replay: encodePlan(replayPlan), quiet: true })).rejects.toThrow(
+      /isBack is violated.*node 1 crashes, and is down from then on/s,
+    )
+  })
+
   it('completes TCP handshakes by itself, and holds the data', async () => {
     const received: unknown[] = []
     const start = ({ id }: ClusterNodeContext) => {

@@ -1,6 +1,6 @@
 /**
- * Lets a trace choose the events of a simulated run, with four operations: deliver a message, advance a node until it sends, make a call,
- * and restart a node.
+ * Lets a trace choose the events of a simulated run, with these operations: deliver or drop a message, advance a node until it sends, make
+ * a call, crash or restart a node, and let time pass.
  *
  * Messages stay in flight until a step delivers them, and a node's timers wait until a step advances that node. All nodes share the
  * simulator's clock, so a timer can be late, as in a paused process, but is never early. Whatever needs no decision happens within the
@@ -9,9 +9,9 @@
 import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
-import type { LoggedSegment } from './log.ts'
+import { formatMs, type LoggedSegment } from './log.ts'
 import type { OrderedChannel } from './network.ts'
-import type { MessageStep, SteeredStep } from './plan.ts'
+import type { MessageStep, PlannedFault, SteeredStep } from './plan.ts'
 import type { ClusterSimulator, ClusterWorkload, EventHolder, Incarnation, PendingTimer, Transmission } from './simulator.ts'
 
 /** A message in flight. Over TCP, it is everything that one event has written to a connection. */
@@ -54,7 +54,7 @@ export const defaultMaxTimers = 1000
 /** The longest time for the I/O of one step. It ends a step in which a node polls with `setImmediate`. */
 const maxStepMs = 250
 /** The members of a planned fault that do not apply to a crash. */
-const briefCrash = { durationMs: 1, effects: 0, lagMs: 0, links: 'node', offset: 0, direction: 'both', rate: 1, amountMs: 0 } as const
+const crashDefaults = { effects: 0, lagMs: 0, links: 'node', offset: 0, direction: 'both', rate: 1, amountMs: 0 } as const
 
 /** Every operation resolves with the messages that it has caused, and does nothing once the run is over. */
 export class Steering implements EventHolder {
@@ -64,6 +64,8 @@ export class Steering implements EventHolder {
   readonly #workload: ClusterWorkload
   #messages: MessageInFlight[] = []
   readonly #queues: Map<Incarnation, TimerQueue> = new Map()
+  /** The crashes that last until a step restarts their node. */
+  readonly #crashes: Map<number, PlannedFault> = new Map()
   /** The number of transmissions so far, including those of TCP that carry no data. */
   #sendCount = 0
   #callCount = 0
@@ -119,7 +121,7 @@ export class Steering implements EventHolder {
         const queue = this.#queueOf(incarnation)
         const timer = this.peekTimer(node)
         if (timer === undefined) return
-        queue.elapsedMs = timer.rankMs
+        queue.elapsedMs = Math.max(queue.elapsedMs, timer.rankMs)
         ;[this.#waitedMs, this.#periodMs] = [0, timer.delayMs]
         this.#scheduleTimer(incarnation, timer)
         await this.#settle(timer.dueMs)
@@ -133,20 +135,40 @@ export class Steering implements EventHolder {
     return this.#takeStep(step, () => this.simulator.scheduleStep({ ...step, atMs: this.simulator.nowMs }))
   }
 
-  /** Crashes a node and starts it again at once. */
-  restart(node: number): Promise<HeldMessage[]> {
-    const { simulator } = this
-    return this.#takeStep({ kind: 'restart', node }, () =>
-      simulator.scheduleStep({ kind: 'crash', node, atMs: simulator.nowMs, ...briefCrash }),
-    )
+  /** Crashes a node, which stays down until `restart` or `release`. Until then, it takes no calls, and loses the messages that it gets. */
+  crash(node: number): Promise<HeldMessage[]> {
+    return this.#takeStep({ kind: 'crash', node }, () => {
+      if (!this.#crashes.has(node)) this.#crashes.set(node, this.#scheduleCrash(node, Number.POSITIVE_INFINITY))
+    })
   }
 
-  /** Ends the steering. All messages arrive, and the nodes run freely until they have recovered. It must be the last operation. */
+  /** Starts a node again. Unless `crash` has taken it down, it crashes first. */
+  restart(node: number): Promise<HeldMessage[]> {
+    return this.#takeStep({ kind: 'restart', node }, () => {
+      if (!this.#endCrash(node)) this.#scheduleCrash(node, 1)
+    })
+  }
+
+  /** Moves the clock of all nodes forward. The timers that become due are late, and still wait for `advance`. */
+  wait(ms: number): Promise<HeldMessage[]> {
+    return this.#takeStep({ kind: 'wait', ms }, async () => {
+      const { simulator } = this
+      for (const queue of this.#queues.values()) queue.elapsedMs += ms
+      simulator.observer.schedule(ms, `${formatMs(ms)} have passed`, () => {})
+      await simulator.runEvents(simulator.nowMs + ms)
+    })
+  }
+
+  /**
+   * Ends the steering. Crashed nodes restart, all messages arrive, and the nodes run freely until they have recovered. It must be the last
+   * operation.
+   */
   async release(): Promise<void> {
     const { simulator } = this
     if (simulator.isOver) return
     this.steps.push({ kind: 'release' })
     simulator.holder = undefined
+    for (const node of this.#crashes.keys()) this.#endCrash(node)
     for (const { arrivals } of this.#messages.splice(0)) for (const arrive of arrivals) arrive('deliver')
     for (const [node, { timers }] of this.#queues) for (const timer of timers) this.#scheduleTimer(node, timer)
     simulator.recovery.postponeUntil(simulator.nowMs)
@@ -166,8 +188,9 @@ export class Steering implements EventHolder {
       const next = this.steps.length + 1
       if (step.kind === 'call') await this.call(step.node, step.name, step.argument)
       else if (step.kind === 'advance') await this.advance(step.node, step.maxTimers)
-      else if (step.kind === 'restart') await this.restart(step.node)
+      else if (step.kind === 'wait') await this.wait(step.ms)
       else if (step.kind === 'release') await this.release()
+      else if ('node' in step) await this[step.kind](step.node)
       else {
         const onLink = this.#messages.filter(({ from, to }) => from === step.from && to === step.to)
         const message = onLink.find(({ sentIn, index }) => sentIn === numbers[step.sentIn] && index === step.index) ?? onLink.at(-1)
@@ -224,6 +247,23 @@ export class Steering implements EventHolder {
   #scheduleTimer(node: Incarnation, timer: HeldTimer): void {
     this.#queueOf(node).timers.delete(timer)
     timer.cancel = node.schedule(Math.max(0, timer.dueMs - this.simulator.nowMs), timer.text, timer.fire, timer.hasRef)
+  }
+
+  #scheduleCrash(node: number, durationMs: number): PlannedFault {
+    const fault = { kind: 'crash', node, atMs: this.simulator.nowMs, durationMs, ...crashDefaults } as const
+    this.simulator.scheduleStep(fault)
+    return fault
+  }
+
+  /** Restarts a node if `crash` has taken it down, and returns whether it has. A crash has no effect on a node that is spared or has exited. */
+  #endCrash(node: number): boolean {
+    const { simulator } = this
+    const fault = this.#crashes.get(node)
+    this.#crashes.delete(node)
+    if (fault === undefined || !simulator.effectiveSteps.has(fault)) return false
+    Object.assign(fault, { durationMs: simulator.nowMs - fault.atMs })
+    simulator.restart(node)
+    return true
   }
 
   #transfer(kind: MessageStep['kind'], message: HeldMessage, overlaps: boolean): Promise<HeldMessage[]> {
