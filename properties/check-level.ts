@@ -11,7 +11,7 @@ import type { Value } from '../core/value.ts'
 import { type ConsistencyResult, type Decision, noSessions, nothingChecked } from './decision.ts'
 import { type LevelOptions, levels } from './levels/index.ts'
 import { type LevelName, levelNames, sessionLevels } from './levels/names.ts'
-import { groupByKey, withBudget } from './levels/problem.ts'
+import { type Assumptions, groupByKey, withBudget } from './levels/problem.ts'
 import { hasSessionOrder } from './levels/session-order.ts'
 import { checkLinearizable } from './linearizability/linearizable.ts'
 import { assignObjects, reportedKeyOf } from './partition.ts'
@@ -35,6 +35,8 @@ export interface VerifyOperationsOptions extends LevelOptions, LimitOptions {
   readonly evidence?: 'small' | 'any'
 }
 
+type CheckOptions = VerifyOperationsOptions & { readonly assumptions?: Assumptions }
+
 /** Describes a level's guarantee in one sentence, with a citation. */
 export function describeLevel(level: LevelName): string {
   return level === 'linearizable'
@@ -43,11 +45,7 @@ export function describeLevel(level: LevelName): string {
 }
 
 /** Checks operations in invocation order. The options must have been validated. */
-export function checkLevel(
-  operations: readonly Operation[],
-  spec: Spec,
-  options: VerifyOperationsOptions & SharedCheckOptions,
-): ConsistencyResult {
+export function checkLevel(operations: readonly Operation[], spec: Spec, options: CheckOptions & SharedCheckOptions): ConsistencyResult {
   const resolved = resolveLockExpiry(spec, (name) => operations.some(({ f }) => f === name))
   return checkFromInitialStates(undefined, operations, resolved, options, createPoll(operations, options))
 }
@@ -72,7 +70,7 @@ export function checkFromInitialStates<S extends Value>(
   starts: ReadonlyMap<string, Value> | undefined,
   operations: readonly Operation[],
   spec: Spec<S>,
-  options: VerifyOperationsOptions,
+  options: CheckOptions,
   poll: () => void = () => {},
 ): ConsistencyResult {
   return checkWithUnknownArguments(operations, spec as unknown as Spec, (known, spent) =>
@@ -84,7 +82,7 @@ function checkOperations(
   starts: ReadonlyMap<string, Value> | undefined,
   operations: readonly Operation[],
   spec: Spec,
-  options: VerifyOperationsOptions,
+  options: CheckOptions,
   poll: () => void,
 ): ConsistencyResult {
   const started = clock.now()
@@ -132,7 +130,7 @@ function decideLevel(
   operations: readonly Operation[],
   spec: Spec,
   level: LevelName,
-  options: VerifyOperationsOptions,
+  options: CheckOptions,
   starts: ReadonlyMap<string, Value> | undefined,
   poll: () => void,
 ): KeyedDecision {
@@ -143,7 +141,7 @@ function decideLevel(
   if (level === 'linearizable') return checkLinearizable(operations, spec, initial, new Budget(limits, poll), options)
   const { decide } = requireLevel(level)
   const found = withinLimits(() =>
-    decide(withBudget({ spec, operations, initial, limits, evidence, ...(starts && { starts }) }, poll), options),
+    decide(withBudget({ spec, operations, initial, limits, evidence, ...(starts && { starts }), ...options.assumptions }, poll), options),
   )
   const decision: Decision =
     'value' in found ? found.value : { verdict: 'unknown', algorithm: level, ...found, reached: 'the check did not finish' }

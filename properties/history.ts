@@ -35,7 +35,10 @@ export interface HistoryEvent<V = unknown> {
    * object.
    */
   readonly observed?: boolean
-  /** Marks the invocation of a read that was made after the system had time to converge, like Jepsen's `:final? true`. */
+  /**
+   * Marks the invocation of a read that was made after the system had time to converge, like Jepsen's `:final? true`. Once any read has this
+   * field, even with the value false, only the reads for which it is true are final.
+   */
   readonly final?: boolean
 }
 

@@ -267,13 +267,17 @@ export class ElementHistory {
   }
 
   #findCausallyOlder(update: Update): ReadonlySet<Update> {
+    const isOfValue = ({ element }: Update): boolean => element.additions === update.element.additions
     const ancestors = new Set(listParents(update))
     const older = new Set<Update>()
     for (const step of ancestors) {
-      const parents = listParents(step)
+      const parents =
+        this.problem.isPerKey && isStep(step) && isRead(step)
+          ? [step.previousReads, step.previousUpdates, ...step.sources.filter(isOfValue)]
+          : listParents(step)
       this.problem.budget.spend(parents.length + 1)
       for (const parent of parents) ancestors.add(parent)
-      if (isStep(step) && !isRead(step) && step.element.additions === update.element.additions) older.add(step)
+      if (isStep(step) && !isRead(step) && isOfValue(step)) older.add(step)
     }
     return older
   }

@@ -50,7 +50,8 @@ export function checkEventual(problem: Problem, options: LevelOptions = {}): Dec
   const findLostWrite = createRegisterCheck(problem, options)
   const isRegister = memoize((operations: readonly Operation[]) => !('verdict' in toRegisterProblem({ ...problem, operations }, '')))
   const checkElements = isSetOrLog(problem.spec) ? createElementCheck(problem, finals, options, 'all') : undefined
-  const checkAgreement: ObjectCheck = (object) => findDisagreement(problem, object, isRegister(object.operations), finals.isExplicit)
+  const checkAgreement: ObjectCheck = (object) =>
+    findDisagreement(problem, problem.isSettled ? withoutIndeterminate(object) : object, isRegister(object.operations), finals.isExplicit)
   const checkContents: ObjectCheck = (object) => {
     if (isRegister(object.operations)) return findUnwrittenRead(problem, object) ?? findLostWrite(object)
     // The `get` of a log shows a position, which elements do not have.
@@ -61,7 +62,9 @@ export function checkEventual(problem: Problem, options: LevelOptions = {}): Dec
     finals.isExplicit
       ? null
       : (findLaggingRead(object, checkContents) ?? findRelapse(problem, object, isRegister(object.operations), options))
-  const failure = checkFinalState(finals, eventualAlgorithm, [checkAgreement, checkContents, checkProgress])
+  // Once the replicas have had their time, the write that one of them lacks says more than their disagreement.
+  const checks = problem.isSettled ? [checkContents, checkAgreement] : [checkAgreement, checkContents, checkProgress]
+  const failure = checkFinalState(finals, eventualAlgorithm, checks)
   if (failure !== null) return failure
   const count = finals.objects.reduce((sum, { reads }) => sum + reads.length, 0)
   const hasIndeterminate = problem.operations.some(({ f, completion }) => completion === 'info' && !problem.spec.observers.has(f))
@@ -75,6 +78,11 @@ export function checkEventual(problem: Problem, options: LevelOptions = {}): Dec
     note: `${note}${finals.unchecked}`,
     ...(!isCompared && { isUncompared: true }),
   }
+}
+
+/** Omits the indeterminate updates of an object, so that they excuse no difference between its reads. */
+function withoutIndeterminate(object: FinalObject): FinalObject {
+  return { ...object, operations: object.operations.filter(({ completion }) => completion !== 'info') }
 }
 
 /** Runs the checks on every object. Returns a violation if there is one, or else the reason why there is no verdict, or else null. */
@@ -357,7 +365,7 @@ function findDisagreement(problem: Problem, object: FinalObject, isRegister: boo
     return createViolation(
       read,
       [first.read, read],
-      `divergent reads: ${results}, although the last write had completed before both reads started`,
+      `divergent reads: ${results}, although both reads started after the last acknowledged write`,
     )
   }
   return null

@@ -31,11 +31,12 @@ const levelsWithDefinitions: readonly (readonly [string, Decide, (problem: Probl
   ['weakly causal', checkWeakCausal, reference.isWeaklyCausal],
   ['pram', checkPram, reference.isPram],
   ...sessionGuarantees.flatMap(([name, check, definition]) =>
-    (['real-time', 'sequential'] as const).map(
+    (['real-time', 'sequential', 'per-key'] as const).map(
       (versions) =>
         [
           `${name} with ${versions} versions`,
-          (problem: Problem) => check(problem, { versions }),
+          (problem: Problem) =>
+            versions === 'per-key' ? check({ ...problem, isPerKey: true }, { versions: 'sequential' }) : check(problem, { versions }),
           (problem: Problem) => definition(problem, versions),
         ] as const,
     ),

@@ -2,7 +2,7 @@
  * The order of each key's writes, as far as clients can know it. The initial value is the oldest, and write a is older than write b
  *
  * - in real-time order, if a was acknowledged, or read, before b began;
- * - in causal order, if a chain of session order and reads-from leads from a to b.
+ * - in causal order, if a chain of session order and reads-from leads from a to b. With `isPerKey`, only reads of their key count.
  *
  * A read is stale only if every write that it may have returned is too old, so repeated values cannot cause a false alarm.
  *
@@ -164,10 +164,12 @@ function listSessionPast({ nodes }: AccessGraph, { id, operation }: AccessNode):
 class CausalOrder implements WriteOrder {
   readonly graph: AccessGraph
   readonly #budget: Budget
+  readonly #isPerKey: boolean
   /** Maps each key to its writes, and to the reads that reveal a write without identifying it, sorted by rank. */
   readonly #updatesByKey: ReadonlyMap<number, readonly AccessNode[]>
 
   constructor(problem: Problem) {
+    this.#isPerKey = problem.isPerKey === true
     this.graph = buildAccessGraph(problem, false)
     this.#budget = problem.budget
     const updates = this.graph.nodes.filter((node) => node.source === undefined && revealsWrite(node))
@@ -187,10 +189,14 @@ class CausalOrder implements WriteOrder {
   }
 
   createFloor(): Floor {
-    const ancestors = new AncestorFloor(listCausalParents, this.#budget)
+    let key: number | undefined
+    const listParentsForKey: ParentSelector = (node) =>
+      node.joined ?? [node.previousRead, node.previousWrite, node.value.key === key ? node.source : undefined]
+    const ancestors = new AncestorFloor(this.#isPerKey ? listParentsForKey : listCausalParents, this.#budget)
     let newerThanInitial: AccessNode | undefined
     return {
       raise: (node) => {
+        key = node.value.key
         if (revealsWrite(node)) newerThanInitial = node
         ancestors.raise(node)
       },
