@@ -4,6 +4,7 @@
  *
  * @example
  * import { checkCluster } from 'counterpoint/cluster'
+ * import { growOnlySet } from 'counterpoint/histories'
  *
  * // Rejects with a ClusterError, because a node that misses a message never catches up.
  * await checkCluster({
@@ -12,8 +13,8 @@
  *     onMessage((item) => items.add(item))
  *     return { items, add: (item: number) => { items.add(item); for (const peer of peers) send(peer, item) } }
  *   },
- *   calls: { add: (node, item) => node.add(item) },
- *   eventually: { converged: (nodes) => new Set(nodes.map(({ items }) => items.size)).size === 1 },
+ *   calls: { add: (node, item) => node.add(item), read: (node) => node.items },
+ *   consistency: { spec: growOnlySet, levels: ['eventual'] },
  * })
  * @module
  */
@@ -33,6 +34,7 @@ import type { DriverNode } from '../traces/drivers/driver-host.ts'
 import { createClusterError, createStepLocator } from './clusters/drawing.ts'
 import { createHost, type DriverOption, type GivenOptions, type MaelstromOption } from './clusters/host.ts'
 
+export type { ClusterConsistency } from '../cluster/consistency-options.ts'
 export type { ClusterNodeContext, ClusterOptions, ClusterProgramOptions, ClusterResult } from '../cluster/options.ts'
 export { ClusterError } from '../cluster/report.ts'
 
@@ -44,9 +46,9 @@ export { ClusterError } from '../cluster/report.ts'
  * @example
  * await checkCluster({
  *   start: ({ id, peers, send, onMessage, disk }) => new MyNode(id, peers, send, onMessage, disk),
- *   calls: { add: (node, uniqueValue) => node.add(uniqueValue) },
+ *   calls: { add: (node, uniqueValue) => node.add(uniqueValue), read: (node) => node.items() },
+ *   consistency: { spec: growOnlySet, levels: ['eventual', 'read-your-writes'] },
  *   always: { oneLeader: (nodes) => nodes.filter((node) => node.leads()).length <= 1 },
- *   eventually: { converged: (nodes) => new Set(nodes.map((node) => node.items().join())).size === 1 },
  * })
  */
 export function checkCluster(options: SharedClusterOptions<DriverNode> & DriverOption): Promise<ClusterResult>

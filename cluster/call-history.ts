@@ -1,106 +1,150 @@
-/** Makes the client calls of one run, records their history, and checks it against a specification. */
+/** Makes the client calls of one run, and records their history. */
 import { badOption, thrownText } from '../core/errors.ts'
 import { isRefusalValue } from '../core/refusal.ts'
-import { showValue, type Value } from '../core/value.ts'
-import { showConsistency } from '../histories/drawing/show-history.ts'
+import { equal, showValue, type Value } from '../core/value.ts'
 import type { Completion } from '../properties/history.ts'
-import { type CaveatSet, noCaveats, toWarnings } from '../properties/review/caveat.ts'
 import { prescribesResult } from '../properties/review/returned-refusals.ts'
-import { acknowledgement, noArgument } from '../properties/signature.ts'
+import { noArgument } from '../properties/signature.ts'
 import type { Spec } from '../properties/spec.ts'
-import { reviewHistory, verify } from '../properties/verify.ts'
 import type { PlannedCall } from './engine/plan.ts'
 import type { ClusterSimulator, Incarnation } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
+import { chooseArgument, isCallAllowed, type MadeCall } from './fit-call.ts'
 import { RequestError } from './node-host.ts'
 import type { AnyClusterOptions, CallEvent, ClusterCall } from './options.ts'
 import { failNode } from './sandbox/sandbox.ts'
 
-export interface CallRecord {
-  readonly name: string
+export interface CallRecord extends MadeCall {
   /** The call with its arguments, such as `write(3)`. */
   readonly text: string
-  outcome: Completion
-  /** How the call ended, for reports. Absent while it is pending. */
-  describeEnd?: () => string
+  /** The event of the invocation. It is marked as final once the call proves to be a final read. */
+  readonly invocation: CallEvent & { final: boolean }
   error?: unknown
   /** Whether the call returned a refusal, such as `{ error }`. Its outcome is `ok` nevertheless. */
   isRefused?: boolean
 }
 
+/** A call with all of its settings applied. */
+interface PreparedCall extends Pick<MadeCall, 'name' | 'unique' | 'key' | 'input'> {
+  /** The value that the user's function gets. The history has `input` instead, which is null for a read. */
+  readonly argument: unknown
+}
+
 /** Deciding linearizability is exponential in the number of updates whose outcome is unknown. */
 const maxIndeterminateUpdates = 8
-/** The limit of that search. Unlike a time limit, it gives the same verdict on every machine. */
-const memoryBytes = 16 * 2 ** 20
 
 export class CallHistory {
   readonly events: CallEvent[] = []
+  /** The calls of the plan. The final reads are not among them. */
   readonly records: Map<PlannedCall, CallRecord> = new Map()
-  /** The caveats of the last verdict. */
-  review: CaveatSet = noCaveats
   readonly #options: AnyClusterOptions
+  readonly #spec: Spec | undefined
   readonly #simulator: ClusterSimulator
   readonly #doubtsRefusals: boolean
+  /** The greatest unique number so far. */
+  #lastUnique = 0
 
-  constructor(options: AnyClusterOptions, simulator: ClusterSimulator, doubtsRefusals = false) {
+  /** @param spec the specification of `consistency` */
+  constructor(options: AnyClusterOptions, spec: Spec | undefined, simulator: ClusterSimulator, doubtsRefusals = false) {
     this.#doubtsRefusals = doubtsRefusals
     this.#options = options
+    this.#spec = spec
     this.#simulator = simulator
   }
 
-  /** The warnings for the report of a failed run. The search tests returned refusals itself, for every property. */
-  get warnings(): string[] {
-    return toWarnings(this.review.caveats.filter(({ kind }) => kind !== 'returned-refusal'))
-  }
-
-  /** Whether the history can take this call and still be checked quickly. */
-  accepts({ name }: PlannedCall): boolean {
-    const spec = this.#options.linearizable
-    const isUpdate = (f: string): boolean => spec !== undefined && Object.hasOwn(spec.operations, f) && !spec.observers.has(f)
-    if (!isUpdate(name)) return true
-    return [...this.records.values()].filter((call) => call.outcome === 'info' && isUpdate(call.name)).length < maxIndeterminateUpdates
-  }
-
-  /** Resolves when the call has ended. Rejects only if an option is at fault. */
-  async call(node: Incarnation, instance: unknown, planned: PlannedCall): Promise<void> {
-    const { name, value: unique } = planned
-    const { calls, linearizable, errors } = this.#options
-    const given = calls?.[name] as ClusterCall<unknown> | ClusterCall<unknown>['run']
-    const call: ClusterCall<unknown> = typeof given === 'function' ? { run: given } : given
-    const { argument = call.value === undefined ? unique : call.value(unique) } = planned
-    const key = call.key?.(unique)
-    const ignoresArgument = name === 'read' || linearizable?.signatures?.[name]?.takes === noArgument
-    const input = call.value === undefined && ignoresArgument ? null : copyValue(argument)
-    const shown = [key ?? null, input].flatMap((value) => (value === null ? [] : [showValue(value)]))
-    const record: CallRecord = { name, text: `${name}(${shown.join(', ')})`, outcome: 'info' }
-    const keyed = key === undefined ? {} : { key }
-    const append = (type: CallEvent['type'], value: unknown): void => {
-      const time = Math.round(1e6 * this.#simulator.nowMs)
-      this.events.push({ index: this.events.length, process: unique, type, f: name, value, node: node.id, time, ...keyed })
-    }
-    const complete = (outcome: Completion, value: unknown, describeEnd: () => string): void => {
-      Object.assign(record, { outcome, describeEnd })
-      append(record.isRefused && this.#doubtsRefusals ? 'info' : outcome, value)
-      if (this.#simulator.log !== null) this.#simulator.logOutput('result', `${record.text} ${describeEnd()}`)
-    }
-
+  /**
+   * Makes a call of the plan. Returns `undefined` if the specification does not allow it now, or if it would make the history too hard to
+   * check. Otherwise the promise resolves when the call has ended, and rejects only if an option is at fault.
+   * @throws UserError `bad-option`
+   */
+  call(node: Incarnation, instance: unknown, planned: PlannedCall): Promise<void> | undefined {
+    const prepared = this.#prepare(node.id, planned)
+    if (prepared === undefined) return undefined
+    const record = this.#invoke(node, prepared)
     this.records.set(planned, record)
-    const enter = this.#simulator.beginHandler(node.id, `call ${record.text}`, { isLandmark: true })
-    append('invoke', input)
+    return this.#run(node, instance, record, prepared.argument, true)
+  }
+
+  /** Makes a call without an argument after those of the plan. It is no landmark of the diagram, since it may be repeated many times. */
+  callFinally(node: Incarnation, instance: unknown, name: string, key: Value | undefined): readonly [CallRecord, ended: Promise<void>] {
+    const unique = this.#lastUnique + 1
+    const record = this.#invoke(node, { name, unique, key, input: null, argument: unique })
+    return [record, this.#run(node, instance, record, unique, false)]
+  }
+
+  #findCall(name: string): ClusterCall<unknown> {
+    const given = this.#options.calls?.[name] as ClusterCall<unknown> | ClusterCall<unknown>['run']
+    return typeof given === 'function' ? { run: given } : given
+  }
+
+  #prepare(node: number, planned: PlannedCall): PreparedCall | undefined {
+    const { name, value: unique } = planned
+    const spec = this.#spec !== undefined && Object.hasOwn(this.#spec.operations, name) ? this.#spec : undefined
+    const isUpdate = (f: string): boolean => spec !== undefined && Object.hasOwn(spec.operations, f) && !spec.observers.has(f)
+    const made = spec === undefined ? [] : [...this.records.values()]
+    if (isUpdate(name) && made.filter((call) => call.outcome === 'info' && isUpdate(call.name)).length >= maxIndeterminateUpdates)
+      return undefined
+    const call = this.#findCall(name)
+    let { argument = call.value === undefined ? unique : call.value(unique) } = planned
+    const key = call.key?.(unique)
+    const ignoresArgument = call.value === undefined && (name === 'read' || spec?.signatures?.[name]?.takes === noArgument)
+    if (spec !== undefined && this.#simulator.plan.fitsCalls) {
+      const earlier = made.filter((other) => equal(other.key ?? null, key ?? null))
+      if (call.value === undefined && planned.argument === undefined && !ignoresArgument) {
+        const chosen = chooseArgument(spec, { name, node, unique }, earlier, call.run.length !== 1)
+        if (chosen === undefined) return undefined
+        argument = copyValue(chosen)
+      }
+      if (!isCallAllowed(spec, { name, node, unique }, argument as Value, earlier, Object.keys(this.#options.calls ?? {}))) return undefined
+    }
+    return { name, unique, key, argument, input: ignoresArgument ? null : copyValue(argument as Value) }
+  }
+
+  #invoke({ id }: Incarnation, { name, unique, key, input }: PreparedCall): CallRecord {
+    this.#lastUnique = Math.max(this.#lastUnique, unique)
+    const shown = [key ?? null, input].flatMap((value) => (value === null ? [] : [showValue(value)]))
+    const event = this.#createEvent({ name, unique, key, node: id }, 'invoke', input)
+    const invocation = Object.assign(event, { clientProcess: this.#simulator.roles?.[id]?.host ?? id, final: false })
+    this.events.push(invocation)
+    return { name, node: id, unique, key, input, invocation, text: `${name}(${shown.join(', ')})`, outcome: 'info' }
+  }
+
+  #createEvent(
+    { name, unique, key, node }: Pick<MadeCall, 'name' | 'unique' | 'key' | 'node'>,
+    type: CallEvent['type'],
+    value: unknown,
+  ): CallEvent {
+    const time = Math.round(1e6 * this.#simulator.nowMs)
+    const event = { index: this.events.length, process: unique, type, f: name, value, node, time }
+    return key === undefined ? event : Object.assign(event, { key })
+  }
+
+  async #run(node: Incarnation, instance: unknown, record: CallRecord, argument: unknown, isLandmark: boolean): Promise<void> {
+    const { name, input, key } = record
+    const { errors } = this.#options
+    const complete = (outcome: Completion, value: unknown, describeEnd: () => string): void => {
+      Object.assign(record, { outcome, describeEnd, result: value })
+      this.events.push(this.#createEvent(record, record.isRefused && this.#doubtsRefusals ? 'info' : outcome, value))
+      if (isLandmark && this.#simulator.log !== null) this.#simulator.logOutput('result', `${record.text} ${describeEnd()}`)
+    }
+
+    const enter = this.#simulator.beginHandler(node.id, `call ${record.text}`, { isLandmark })
     node.onStop(() => {
       const end = this.#simulator.violation === null ? 'never returns' : 'has not returned'
       if (record.describeEnd === undefined) complete('info', null, () => end)
     })
     try {
+      const call = this.#findCall(name)
       const returned = await enter(() => call.run(instance, argument, key))
       const result = copyResult(returned)
       if (!node.beginEffect()) return
-      record.isRefused = isRefusalValue(returned) && !this.#expectsRefusalValues(name, input as Value, key as Value)
+      record.isRefused = isRefusalValue(returned) && !this.#expectsRefusalValues(name, input, key as Value)
       complete('ok', result, () => (result === undefined ? 'returns' : `returns ${showValue(snapshotValue(result))}`))
     } catch (error) {
       if (!node.isAlive) return
       if (errors === undefined && isAssertionError(error)) failNode(node, error)
-      const outcome = errors?.(error, { f: name, input, ...keyed }) ?? (error instanceof RequestError ? error.outcome : 'info')
+      const context = { f: name, input, ...(key !== undefined && { key }) }
+      const outcome = errors?.(error, context) ?? (error instanceof RequestError ? error.outcome : 'info')
       if (outcome !== 'fail' && outcome !== 'info')
         throw badOption(`checkCluster: errors returned ${String(outcome)}; return "fail" or "info"`)
       record.error = error
@@ -110,30 +154,8 @@ export class CallHistory {
 
   /** Returns whether a result that looks like a refusal may be stored data, or a result that the specification prescribes. */
   #expectsRefusalValues(f: string, input: Value, key: Value): boolean {
-    const spec = this.#options.linearizable
-    if (spec !== undefined && prescribesResult(spec, { f, input, key })) return true
+    if (this.#spec !== undefined && prescribesResult(this.#spec, { f, input, key })) return true
     return this.events.some(({ type, value }) => type === 'invoke' && [value].flat().some(isRefusalValue))
-  }
-
-  /** Reports a violation to the simulator. Returns `untested` if no result could have revealed one. */
-  checkLinearizability(spec: Spec): 'holds' | 'violated' | 'untested' | { readonly undecided: string } {
-    // The results are those that the calls returned, so none is an echo of its argument.
-    const events = this.events
-      .filter(({ f }) => Object.hasOwn(spec.operations, f))
-      .map(({ node: _, ...event }, index) => ({
-        ...event,
-        index,
-        value: (event.value ?? null) as Value,
-        ...(event.type === 'ok' && { observed: true }),
-      }))
-    if (!events.some(({ type, f }) => type === 'ok' && spec.signatures?.[f]?.returns !== acknowledgement)) return 'untested'
-    const review = reviewHistory(events, spec, { evidence: 'any', memoryBytes, reading: { fail: 'did-not-happen' } })
-    const { decision } = review.result
-    this.review = review
-    if (decision.verdict === 'holds') return 'holds'
-    if (decision.verdict !== 'violated') return { undecided: decision.verdict === 'unknown' ? decision.reached : decision.reason }
-    this.#simulator.fail({ property: 'linearizable', message: '', evidence: () => showConsistency(verify(events, spec)) })
-    return 'violated'
   }
 }
 

@@ -1,8 +1,21 @@
 /** The facts about a set of runs from which a pass is judged. A campaign merges those of its batches, and judges only the total. */
 
-import { type CaveatSet, mergeCaveatSets, noCaveats } from '../properties/review/caveat.ts'
+import type { LevelName } from '../properties/levels/names.ts'
+import { type CaveatSet, findVacuity, mergeCaveatSets } from '../properties/review/caveat.ts'
 import type { ClusterFaultKind } from './engine/plan.ts'
 import { createSample, mergeSamples, type RunSample } from './engine/sample.ts'
+
+/** What some runs without a violation have shown about a consistency level. */
+export interface LevelCoverage extends CaveatSet {
+  /** Whether the level has held in a history that could have violated it. */
+  readonly hasHeld: boolean
+  /** The reason why the first history that could not have violated the level was of that kind. */
+  readonly inapplicable?: string | undefined
+  /** The reason why the first undecided history could not be decided. */
+  readonly undecided?: string | undefined
+}
+
+export type LevelsCoverage = Partial<Record<LevelName, LevelCoverage>>
 
 export interface Coverage {
   readonly sample: RunSample
@@ -14,14 +27,10 @@ export interface Coverage {
   readonly notes: string[]
   /** The properties of the host's monitor that some run has exercised. */
   readonly exercised: string[]
-  hasTestedHistory: boolean
-  /** The merged caveats of the histories that were checked. */
-  histories: CaveatSet
+  levels: LevelsCoverage
   hasStoredData: boolean
   hasStartedTimer: boolean
   runsCutShort: number
-  /** The reason why the first undecided history could not be decided. */
-  undecided?: string | undefined
 }
 
 /** Coverage as JSON data, with the facts that the sandbox and the host of a process keep. */
@@ -35,14 +44,14 @@ export interface BatchCoverage extends Coverage {
 }
 
 export function createCoverage(faults: readonly ClusterFaultKind[]): Coverage {
-  const activity = { hasTestedHistory: false, hasStoredData: false, hasStartedTimer: false }
+  const activity = { hasStoredData: false, hasStartedTimer: false }
   return {
     sample: createSample(faults),
     acceptedCalls: [],
     errors: {},
     notes: [],
     exercised: [],
-    histories: noCaveats,
+    levels: {},
     runsCutShort: 0,
     ...activity,
   }
@@ -58,14 +67,38 @@ export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCo
     errors: { ...one.errors, ...other.errors },
     notes: [...new Set([...one.notes, ...other.notes])],
     exercised: [...new Set([...one.exercised, ...other.exercised])],
-    hasTestedHistory: one.hasTestedHistory || other.hasTestedHistory,
-    histories: mergeCaveatSets(one.histories, other.histories),
+    levels: mergeLevels(one.levels, other.levels),
     hasStoredData: one.hasStoredData || other.hasStoredData,
     hasStartedTimer: one.hasStartedTimer || other.hasStartedTimer,
     runsCutShort: one.runsCutShort + other.runsCutShort,
-    undecided: one.undecided ?? other.undecided,
     warnings: [...new Set([...one.warnings, ...other.warnings])],
     unusedOptions: one.unusedOptions.filter(isUnusedInOther),
     addresses: { ...other.addresses, ...one.addresses, ...Object.fromEntries(bound) },
   }
+}
+
+export function mergeLevels(one: LevelsCoverage, other: LevelsCoverage): LevelsCoverage {
+  const merged = { ...one }
+  for (const [level, later] of Object.entries(other) as [LevelName, LevelCoverage][]) {
+    const { [level]: earlier = later } = one
+    merged[level] = {
+      hasHeld: earlier.hasHeld || later.hasHeld,
+      inapplicable: earlier.inapplicable ?? later.inapplicable,
+      undecided: earlier.undecided ?? later.undecided,
+      ...mergeCaveatSets(earlier, later),
+    }
+  }
+  return merged
+}
+
+/** Returns why no run has tested a level, or `null` if one has. */
+export function explainVacuity(coverage: LevelCoverage | undefined): string | null {
+  if (coverage === undefined) return 'no run lasted until the final reads'
+  if (!coverage.hasHeld) return coverage.undecided ?? coverage.inapplicable ?? ''
+  return findVacuity(coverage.caveats) === null ? null : 'no read or no update succeeded'
+}
+
+/** Returns why a level does not count as tested, or `null` if it does. */
+export function explainUntestedLevel(coverage: LevelCoverage | undefined): string | null {
+  return coverage?.undecided === undefined ? explainVacuity(coverage) : `some histories could not be decided (${coverage.undecided})`
 }

@@ -10,6 +10,7 @@ import type { Value } from '../core/value.ts'
 import type { RecorderOptions } from '../histories/recording/recorder.ts'
 import type { HistoryEvent } from '../properties/history.ts'
 import { isSpec, type Spec } from '../properties/spec.ts'
+import { type CallSummary, type ClusterConsistency, validateConsistency } from './consistency-options.ts'
 import type { ClusterDisk, Untyped } from './disk.ts'
 import { selectableFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
@@ -43,7 +44,10 @@ export interface ClusterCall<Node, Selection = readonly number[]> {
   readonly key?: (unique: number) => Value
 }
 
-/** The invocation or completion of a call. Both have the call's unique number as their `process`. */
+/**
+ * The invocation or completion of a call. Both have the call's unique number as their `process`. The `clientProcess` of an
+ * invocation is its node's ID, or the host name of a program.
+ */
 export interface CallEvent extends HistoryEvent<Untyped> {
   readonly node: number
 }
@@ -80,7 +84,9 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly always?: Readonly<Record<string, ClusterProperty<Node, boolean | string>>>
   /** Conditions that must come true after the last call and fault. */
   readonly eventually?: Readonly<Record<string, ClusterProperty<Node, boolean | string | Promise<boolean | string>>>>
-  /** The specification for the calls that have the names of its operations. */
+  /** The specification and the consistency levels of the calls, as in `{ spec: growOnlySet, levels: ['eventual'] }`. */
+  readonly consistency?: ClusterConsistency
+  /** The short form of `consistency` with this specification and the level `linearizable`. */
   readonly linearizable?: Spec<Untyped>
   /** Shows a node's Raft state, or returns `null` while it has none. The safety properties of Raft are then checked after every event. */
   readonly raft?: (node: Node) => RaftState | null | undefined
@@ -171,7 +177,7 @@ export interface ClusterProgramOptions<Name extends string = string>
 export interface ClusterResult extends Readonly<RunSample>, SharedCheckResult {
   /**
    * The properties for which nothing that they read from the nodes or the history was seen to change, such as `oneLeader` if no node ever
-   * leads; also `linearizable` if any history was too hard to decide. Nothing is known about them.
+   * leads; also a consistency level if any history was too hard to decide. Nothing is known about them.
    */
   readonly untested: readonly string[]
 }
@@ -202,6 +208,7 @@ const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly 
   },
   always: propertiesRule,
   eventually: propertiesRule,
+  consistency: { expected: 'an object with spec and levels', fits: isRecord },
   linearizable: { expected: 'a specification, such as register from counterpoint/properties', fits: isSpec },
   raft: functionRule,
   skipProperties: namesRule,
@@ -232,7 +239,7 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
     throw badOption(`checkCluster: ${problem}`)
   }
   validateOptions('checkCluster', options, rules)
-  const { programs, calls = {}, faults, linearizable, loseUnsyncedWrites } = options
+  const { programs, calls = {}, faults, loseUnsyncedWrites } = options
   if (programs !== undefined) validatePrograms(programs, maxNodes)
   if (programs !== undefined && options.nodes !== undefined) fail('nodes does not apply to programs; give each program a count')
   for (const fault of faults ?? [])
@@ -253,9 +260,15 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
   if (options.breakAt !== undefined && options.replay === undefined)
     fail('breakAt needs the replay string of a failure; add that, or remove breakAt')
   validateModelOptions('checkCluster', options, Object.keys(calls))
-  const operations = Object.keys(linearizable?.operations ?? {})
-  if (linearizable !== undefined && !operations.some((name) => Object.hasOwn(calls, name)))
-    fail(`no call is an operation of ${linearizable.name}, so linearizable would check nothing; name the calls ${operations.join(', ')}`)
+  validateConsistency(options, summarizeCalls(options))
+}
+
+/** @throws UserError `bad-option` */
+export function summarizeCalls(options: AnyClusterOptions): CallSummary[] {
+  return Object.entries(options.calls ?? {}).map(([name, call]) => {
+    const { nodes, key } = typeof call === 'function' ? { nodes: undefined, key: undefined } : call
+    return { name, nodes: selectNodes(options, name, nodes), hasKey: key !== undefined }
+  })
 }
 
 /**

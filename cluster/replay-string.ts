@@ -56,6 +56,7 @@ const planSchema = z
     // Strings without a version are older than version 2, or their runs use no sockets.
     sockets: z.literal([1, 2]).default(1),
     isSupervised: z.boolean().default(false),
+    fitsCalls: z.boolean().optional(),
   })
   .refine(({ nodes, steps, schedule = [] }) => [...steps, ...schedule].every((step) => !('node' in step) || step.node < nodes))
 

@@ -9,7 +9,7 @@ import type { FailedRun } from './search.ts'
 
 /** The rejection of `checkCluster` if a property is violated. Its message shows the calls, the faults and a diagram. */
 export class ClusterError extends Error {
-  /** The name of the violated property: one of the user's, `linearizable`, `noFailure`, `starts` or `maxEvents`. */
+  /** The name of the violated property: one of the user's, a consistency level, `noFailure`, `starts` or `maxEvents`. */
   readonly property: string
   /** Pass this as the option `replay` to repeat the failing run. */
   readonly replay: string

@@ -6,11 +6,11 @@ import { badOption, thrownText, UserError } from '../core/errors.ts'
 import { RandomStream } from '../core/random-stream.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
-import { findVacuity, mergeCaveatSets, toWarnings } from '../properties/review/caveat.ts'
+import { toWarnings } from '../properties/review/caveat.ts'
 import { describeCountedRefusal } from '../properties/review/returned-refusals.ts'
-import type { Spec } from '../properties/spec.ts'
 import { nextTurn } from '../runtime/real-time.ts'
-import { type BatchCoverage, type Coverage, createCoverage } from './coverage.ts'
+import { type ClusterConsistency, listFinalCalls, resolveConsistency, settlingLevels } from './consistency-options.ts'
+import { type BatchCoverage, type Coverage, createCoverage, explainUntestedLevel, explainVacuity, mergeLevels } from './coverage.ts'
 import { formatMs, type LoggedStep } from './engine/log.ts'
 import { type CallChoice, type ClusterFaultKind, type ClusterPlan, defaultFaults, drawPlan, selectableFaults } from './engine/plan.ts'
 import { addRun, describeSample } from './engine/sample.ts'
@@ -19,7 +19,7 @@ import { ClusterSimulator, defaultMaxEvents, type SimulatorSettings } from './en
 import { Steering } from './engine/steering.ts'
 import { type ScaleMeasurements, TimeScales } from './engine/time-scales.ts'
 import type { NodeHost } from './node-host.ts'
-import { type AnyClusterOptions, type ClusterResult, selectNodes } from './options.ts'
+import { type AnyClusterOptions, type ClusterResult, summarizeCalls } from './options.ts'
 import { PropertyProbe } from './property-probe.ts'
 import { decodePlan } from './replay-string.ts'
 import { withSandbox } from './sandbox/sandbox.ts'
@@ -136,6 +136,9 @@ export class ClusterSearch {
   readonly #test: ClusterTest
   readonly #nodes: number
   readonly #calls: readonly CallChoice[]
+  readonly #consistency: ClusterConsistency | undefined
+  /** A sentence about the calls that `consistency` does not check, if there are any. */
+  readonly #omissions: readonly string[]
   readonly #faults: readonly ClusterFaultKind[]
   #coverage: Coverage
   readonly #scales: TimeScales
@@ -158,11 +161,8 @@ export class ClusterSearch {
     const { faults = kinds.filter((kind) => kind !== 'duplicate' || network !== 'fifo') } = test.options
     this.#test = test
     this.#nodes = nodes
-    this.#calls = Object.entries(calls).map(([name, call]) => ({
-      name,
-      nodes: selectNodes(test.options, name, typeof call === 'function' ? undefined : call.nodes),
-      isFinal: linearizable?.observers.has(name) === true,
-    }))
+    this.#consistency = resolveConsistency(test.options)
+    this.#calls = listCallChoices(test.options, this.#consistency)
     this.#faults = clockSkewMs === undefined ? faults : [...faults, 'skew']
     this.#coverage = createCoverage(this.#faults)
     this.#scales = new TimeScales(scales)
@@ -172,8 +172,12 @@ export class ClusterSearch {
     this.#isExact = isExact
     this.#statefulPackage = statefulPackage
     this.#warnings = test.sandbox.warnings
-    const outside = Object.keys(calls).filter((name) => linearizable !== undefined && !Object.hasOwn(linearizable.operations, name))
-    if (outside.length > 0) this.#warnings.add(`linearizable ignores ${outside.join(', ')}, which ${linearizable?.name} does not define.`)
+    const spec = this.#consistency?.spec
+    const outside = Object.keys(calls).filter((name) => spec !== undefined && !Object.hasOwn(spec.operations, name))
+    const omission = `ignores ${outside.join(', ')}, which ${spec?.name} does not define.`
+    // A call such as `reconnect` is no mistake, so only the short form still warns of it.
+    this.#omissions = outside.length > 0 && linearizable === undefined ? [`The option consistency ${omission}`] : []
+    if (outside.length > 0 && linearizable !== undefined) this.#warnings.add(`linearizable ${omission}`)
   }
 
   /** The number of nodes. */
@@ -225,7 +229,7 @@ export class ClusterSearch {
   /** Makes, counts and audits a run whose steps a policy chooses. It does not shrink a violation. */
   steerRun(index: number, plan: ClusterPlan, policy: SteeringPolicy): Promise<UserWorkload> {
     this.#index = index
-    return this.#checkRun(index, plan, policy)
+    return this.#checkRun(index, this.#fitPlan(plan), policy)
   }
 
   concludeSteering(): SteeringCoverage {
@@ -272,7 +276,7 @@ export class ClusterSearch {
     const refusals = run.simulator.violation === null ? [] : await this.#explainRefusals(run)
     // The steps of the diagram are known only once the run has ended, so the debugger gets a run of its own.
     if (locateStep !== undefined) await this.#run(plan, { ...reporting, stop: locateStep(run.simulator) })
-    if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#warnings, ...run.history.warnings, ...refusals] }
+    if (run.simulator.violation !== null) return { run, runs: 1, notes: [...this.#listNotes(run), ...refusals] }
     this.#warnings.add('Only the replayed run was checked, and changed code may run differently. Remove replay to search again.')
     return this.#createResult(this.#explainUntested([]))
   }
@@ -296,6 +300,7 @@ export class ClusterSearch {
 
   async #conclude(runs: number, unusedOptions?: readonly string[]): Promise<ClusterResult> {
     this.#requireSuccessfulCalls()
+    this.#requireAppliedLevels()
     if (this.#coverage.sample.messages === 0 && this.#nodes > 1)
       this.#warnings.add('The nodes exchanged no message, so no protocol was tested.')
     const untested = this.#explainUntested(await this.#findUnchanged(runs))
@@ -319,11 +324,15 @@ export class ClusterSearch {
     const { durationMs = drawn.durationMs, latencyMs = drawn.latencyMs, clockSkewMs = 0 } = options
     const callCount = 1 + random.below(random.pick([4, 8, 16, 16, 40]))
     const choices = { nodes: this.#nodes, calls: this.#calls, callCount, faults: this.#faults, clockSkewMs }
-    return drawPlan(choices, { ...drawn, durationMs, latencyMs }, random)
+    return this.#fitPlan(drawPlan(choices, { ...drawn, durationMs, latencyMs }, random))
+  }
+
+  #fitPlan(plan: ClusterPlan): ClusterPlan {
+    return this.#consistency === undefined ? plan : { ...plan, fitsCalls: true }
   }
 
   async #run(plan: ClusterPlan, mode: RunMode & Partial<SimulatorSettings>, policy?: SteeringPolicy): Promise<UserWorkload> {
-    const { signal, onProgress, beforeRun, linearizable, settleMs, maxEvents = defaultMaxEvents } = this.#test.options
+    const { signal, onProgress, beforeRun, settleMs, maxEvents = defaultMaxEvents } = this.#test.options
     const shrinking = this.#attempts === 0 ? '' : `; shrinking a violation, attempt ${this.#attempts}`
     onProgress?.(`${plural(this.#coverage.sample.runs, 'run')}${shrinking}`)
     this.#onRun?.(this.#index)
@@ -347,16 +356,14 @@ export class ClusterSearch {
     // Reading a stack formats it, which must happen while the programs' source maps apply.
     void Object(cause).stack
     if (simulator.roles !== undefined && cause instanceof UserError) throw cause
-    if (linearizable !== undefined && simulator.violation === null) this.#checkHistory(run, linearizable)
+    if (run.consistency !== undefined && simulator.violation === null)
+      this.#coverage.levels = mergeLevels(this.#coverage.levels, run.consistency.finish())
     simulator.violation ??= simulator.otherViolation
     return run
   }
 
-  #checkHistory({ history }: UserWorkload, spec: Spec): void {
-    const verdict = history.checkLinearizability(spec)
-    this.#coverage.histories = mergeCaveatSets(this.#coverage.histories, history.review)
-    if (typeof verdict === 'object') this.#coverage.undecided ??= verdict.undecided
-    this.#coverage.hasTestedHistory ||= verdict === 'holds'
+  #listNotes({ consistency }: UserWorkload): string[] {
+    return [...this.#warnings, ...this.#omissions, ...(consistency?.warnings ?? [])]
   }
 
   #count({ simulator, history, monitor, hasStoredData, shutdownListeners }: UserWorkload): void {
@@ -412,7 +419,7 @@ export class ClusterSearch {
       const run = await this.#run(simulator.replayPlan, reporting)
       if (run.simulator.violation === null) continue
       await this.#requireRepeat(run, await this.#run(simulator.replayPlan, reporting))
-      return { run, runs: this.#index + 1, notes: [...this.#warnings, ...run.history.warnings, ...(await this.#explainRefusals(run))] }
+      return { run, runs: this.#index + 1, notes: [...this.#listNotes(run), ...(await this.#explainRefusals(run))] }
     }
     throw this.#createRepeatError(`${property} was violated${message ? ` (${message})` : ''}, but not when the run was executed again`)
   }
@@ -479,6 +486,17 @@ export class ClusterSearch {
     }
   }
 
+  /** The short form `linearizable` only lists its level as untested, as it always has. */
+  #requireAppliedLevels(): void {
+    for (const level of this.#test.options.consistency?.levels ?? []) {
+      const reason = explainVacuity(this.#coverage.levels[level])
+      if (reason !== null)
+        throw badOption(
+          `checkCluster: ${level} applied in no run, so it was not tested: ${reason}${this.#advise('change the calls, or remove the level')}`,
+        )
+    }
+  }
+
   /** Untested properties alone do not make a check empty: one that reads a flag such as `isCorrupt` never sees a change in correct nodes. */
   #requireActivity(untested: ReadonlyMap<string, string>): void {
     const properties = this.#listProperties()
@@ -511,12 +529,12 @@ export class ClusterSearch {
 
   /** Returns the properties that were not tested, each with the reason. */
   #explainUntested(unchanged: readonly string[]): Map<string, string> {
-    const { eventually, linearizable } = this.#test.options
+    const { eventually } = this.#test.options
     const reasons = new Map(unchanged.map((name) => [name, 'nothing that it reads was seen to change']))
-    if (linearizable !== undefined && !this.#coverage.hasTestedHistory) reasons.set('linearizable', 'no call returned a value to check')
-    else if (findVacuity(this.#coverage.histories.caveats) !== null) reasons.set('linearizable', 'no read or no update succeeded')
-    if (this.#coverage.undecided !== undefined)
-      reasons.set('linearizable', `some histories could not be decided (${this.#coverage.undecided})`)
+    for (const level of this.#consistency?.levels ?? []) {
+      const reason = explainUntestedLevel(this.#coverage.levels[level])
+      if (reason !== null) reasons.set(level, reason)
+    }
     if (this.#coverage.runsCutShort === this.#coverage.sample.runs)
       for (const name in eventually) reasons.set(name, 'every run reached maxEvents')
     for (const [name, reason] of Object.entries(this.#test.host.monitor?.properties ?? {}))
@@ -525,11 +543,13 @@ export class ClusterSearch {
   }
 
   #listProperties(): string[] {
-    const { always, eventually, linearizable } = this.#test.options
+    const { always, eventually } = this.#test.options
     const monitored = Object.entries(this.#test.host.monitor?.properties ?? {}).filter(
       ([name, reason]) => reason !== null || this.#coverage.exercised.includes(name),
     )
-    return Object.keys({ ...Object.fromEntries(monitored), ...always, ...eventually, ...(linearizable && { linearizable }) })
+    return [
+      ...new Set([...Object.keys({ ...Object.fromEntries(monitored), ...always, ...eventually }), ...(this.#consistency?.levels ?? [])]),
+    ]
   }
 
   #createResult(
@@ -537,11 +557,13 @@ export class ClusterSearch {
     unusedOptions: readonly string[] = this.#test.host.listUnusedOptions?.() ?? [],
   ): ClusterResult {
     if (this.#coverage.runsCutShort > 0)
-      this.#warnings.add(`${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
+      this.#warnings.add(
+        `${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`,
+      )
     const names = [...this.#listProperties(), 'noFailure']
     const warnings = [
       ...this.#warnings,
-      ...toWarnings(this.#coverage.histories.caveats),
+      ...new Set(Object.values(this.#coverage.levels).flatMap(({ caveats }) => toWarnings(caveats))),
       ...(this.#test.host.listWarnings?.() ?? []),
       ...unusedOptions,
     ]
@@ -549,6 +571,7 @@ export class ClusterSearch {
       ...describeSample(this.#coverage.sample),
       `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
       ...[...reasons].map(([name, reason]) => `${name} was not tested: ${reason}.`),
+      ...this.#omissions,
       ...this.#coverage.notes.toSorted(),
     ]
     if (this.#hasReachedDefaultLimit)
@@ -557,6 +580,18 @@ export class ClusterSearch {
     if (this.#isExact && this.#test.host.roles !== undefined) lines.push(describeStatefulPackage(this.#statefulPackage))
     return { ...this.#coverage.sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }
   }
+}
+
+function listCallChoices(options: AnyClusterOptions, consistency: ClusterConsistency | undefined): CallChoice[] {
+  const calls = summarizeCalls(options)
+  if (consistency === undefined) return calls
+  // A drain whose outcome is unknown would excuse any loss, so it is kept for the end.
+  const isDrained = listFinalCalls(consistency, ['drain']).length > 0
+  // The other levels learn most from a read on every node after the faults.
+  const endsWithReads = consistency.levels.some((level) => !settlingLevels.includes(level))
+  return calls
+    .filter(({ name }) => !isDrained || name !== 'drain')
+    .map(({ name, nodes }) => ({ name, nodes, isFinal: endsWithReads && consistency.spec.observers.has(name) }))
 }
 
 function describeStatefulPackage(name: string | undefined): string {

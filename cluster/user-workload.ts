@@ -5,6 +5,8 @@ import { formatValue } from '../core/text/format-value.ts'
 import { type Breakpoint, createPause, type StepEntry } from '../runtime/breakpoint.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { CallHistory, isAssertionError } from './call-history.ts'
+import { ConsistencyCheck } from './consistency-check.ts'
+import { resolveConsistency } from './consistency-options.ts'
 import { DiskDevice, FrozenReads } from './disk.ts'
 import type { OrderedChannel } from './engine/network.ts'
 import type { PlannedCall } from './engine/plan.ts'
@@ -14,7 +16,7 @@ import type { ClusterViolation } from './engine/violation.ts'
 import { interceptReads } from './intercept-reads.ts'
 import type { MonitoredRun, NodeHost, RunOutside } from './node-host.ts'
 import { createProgramView } from './node-view.ts'
-import { type AnyClusterOptions, type CallEvent, type ClusterNodeContext, type ClusterProperty, selectNodes } from './options.ts'
+import { type AnyClusterOptions, type CallEvent, type ClusterNodeContext, type ClusterProperty, summarizeCalls } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
 import { attributeNestedCalls, runAsNode } from './sandbox/context.ts'
 import { findProcess, type ProgramProcess } from './sandbox/program-process.ts'
@@ -65,6 +67,7 @@ type NamedProperty = readonly [
 export class UserWorkload implements ClusterWorkload {
   readonly simulator: ClusterSimulator
   readonly history: CallHistory
+  readonly consistency: ConsistencyCheck | undefined
   readonly monitor: MonitoredRun | undefined
   readonly #test: ClusterTest
   readonly #mode: RunMode
@@ -89,7 +92,14 @@ export class UserWorkload implements ClusterWorkload {
   constructor(test: ClusterTest, simulator: ClusterSimulator, mode: RunMode) {
     const { always = {}, eventually = {}, loseUnsyncedWrites = false } = test.options
     this.simulator = simulator
-    this.history = new CallHistory(test.options, simulator, mode.doubtsRefusals)
+    const consistency = resolveConsistency(test.options)
+    this.history = new CallHistory(test.options, consistency?.spec, simulator, mode.doubtsRefusals)
+    this.consistency =
+      consistency &&
+      new ConsistencyCheck(consistency, test.options, simulator, this.history, {
+        findInstance: (id) => this.#nodes[id]?.started,
+        reportMisuse: this.#reportMisuse,
+      })
     this.monitor = mode.probe === undefined ? test.host.monitor?.createRun(simulator) : undefined
     this.#test = test
     this.#mode = mode
@@ -155,11 +165,13 @@ export class UserWorkload implements ClusterWorkload {
 
   call(node: Incarnation, call: PlannedCall): void {
     const started = this.#nodes[node.id]?.started
-    if (started === undefined || !this.history.accepts(call)) this.simulator.effectiveSteps.delete(call)
-    else
-      this.history.call(node, started.instance, call).catch((error) => {
-        this.#misuse ??= error
-      })
+    try {
+      const ended = started && this.history.call(node, started.instance, call)
+      if (ended === undefined) this.simulator.effectiveSteps.delete(call)
+      else ended.catch(this.#reportMisuse)
+    } catch (error) {
+      this.#reportMisuse(error)
+    }
   }
 
   stop(node: Incarnation, downtimeMs: number): void {
@@ -188,7 +200,7 @@ export class UserWorkload implements ClusterWorkload {
       if (isThenable(violation)) violation.then(settle)
       else settle(violation)
     }
-    return this.#awaited.values().next().value ?? null
+    return this.consistency?.poll() ?? this.#awaited.values().next().value ?? null
   }
 
   /** Calls a synchronous function with the arguments of a property. */
@@ -235,10 +247,7 @@ export class UserWorkload implements ClusterWorkload {
   }
 
   #findNeed({ id }: Incarnation, exports: unknown): ProgramProcess['need'] {
-    const { options } = this.#test
-    const getsCalls = Object.entries(options.calls ?? {}).some(([name, call]) =>
-      selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes).includes(id),
-    )
+    const getsCalls = summarizeCalls(this.#test.options).some(({ nodes }) => nodes.includes(id))
     if (this.simulator.roles?.[id]?.isClient || getsCalls) return 'calls'
     return hasExports(exports) ? 'exports' : 'nothing'
   }
@@ -269,6 +278,10 @@ export class UserWorkload implements ClusterWorkload {
     }
     const mayRecur = this.simulator.transmit({ from, to, content, channel, deliver })
     let copy = mayRecur ? copyValue(content) : content
+  }
+
+  readonly #reportMisuse = (error: unknown): void => {
+    this.#misuse ??= error
   }
 
   readonly #checkInvariants = (): void => {

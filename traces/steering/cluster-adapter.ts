@@ -1,4 +1,5 @@
 /** Executes the requests of a model's steps on simulated nodes, and reports what they did. */
+import { type LevelsCoverage, mergeLevels } from '../../cluster/coverage.ts'
 import { ClusterSimulator, defaultMaxEvents } from '../../cluster/engine/simulator.ts'
 import { defaultMaxTimers, Steering } from '../../cluster/engine/steering.ts'
 import { maxCopyDepth, snapshotValue } from '../../cluster/engine/values.ts'
@@ -49,8 +50,8 @@ export class ClusterAdapter implements Adapter {
   readonly #host: NodeHost
   /** The number of nodes in the model's networks. The messages of any further nodes are outside the model. */
   readonly #modelNodes: number
-  /** For each run that has checked `linearizable`, whether its history had a result that could violate it. */
-  readonly #testedHistories: boolean[] = []
+  /** What the finished runs have shown about the levels of `consistency`. */
+  #levels: LevelsCoverage = {}
   #test: OpenScope<ClusterTest> | undefined
   #run: SteeredRun | undefined
 
@@ -103,11 +104,12 @@ export class ClusterAdapter implements Adapter {
   }
 
   listWarnings(): string[] {
-    const isUntested = this.#testedHistories.length > 0 && !this.#testedHistories.includes(true)
     return [
       ...(this.#test?.resource.sandbox.warnings ?? []),
       ...(this.#host.listWarnings?.() ?? []),
-      ...(isUntested ? ['linearizable was not tested, because no call returned a value to check.'] : []),
+      ...Object.entries(this.#levels).flatMap(([level, { hasHeld, inapplicable }]) =>
+        hasHeld || inapplicable === undefined ? [] : [`${level} was not tested, because ${inapplicable}.`],
+      ),
     ]
   }
 
@@ -176,12 +178,12 @@ export class ClusterAdapter implements Adapter {
 
   /** Checks the properties that apply to a whole run. Returns the reason if one cannot be decided, and otherwise null. */
   async #finish({ steering, workload }: SteeredRun): Promise<string | null> {
-    const { linearizable } = this.#options
     await steering.release()
-    if (linearizable === undefined || steering.simulator.isOver) return null
-    const verdict = workload.history.checkLinearizability(linearizable)
-    this.#testedHistories.push(verdict !== 'untested')
-    return typeof verdict === 'object' ? `linearizable could not be decided (${verdict.undecided}); take fewer steps` : null
+    if (workload.consistency === undefined || steering.simulator.isOver) return null
+    const levels = workload.consistency.finish()
+    this.#levels = mergeLevels(this.#levels, levels)
+    const [level, coverage] = Object.entries(levels).find(([, { undecided }]) => undecided !== undefined) ?? []
+    return coverage === undefined ? null : `${level} could not be decided (${coverage.undecided}); take fewer steps`
   }
 
   /** @param mayFail whether the nodes are broken already, so that an error of `see.real` would only hide the cause */

@@ -135,9 +135,9 @@ function planTrace(model: Model, cluster: SizedCluster, see: ClusterObservation<
     const isOfNode = request.do !== 'drop' && request.do !== 'duplicate'
     return { ...planned, isDeclined: () => isGone || (isOfNode && disabled.former !== null && hadEffect(disabled.former)) }
   })
-  const { eventually = {}, linearizable } = cluster.options
+  const { eventually = {}, linearizable, consistency = linearizable } = cluster.options
   // After the violation of a safety property, a later one would only hide it.
-  const needsFinish = (Object.keys(eventually).length > 0 || linearizable !== undefined) && (isWalk(replayed) || !isSafety(trace.kind))
+  const needsFinish = (Object.keys(eventually).length > 0 || consistency !== undefined) && (isWalk(replayed) || !isSafety(trace.kind))
   return {
     name: `${trace.property} of ${trace.model}`,
     steps: [planRequest({ do: 'start' }, 'start', 0, { expected: initial }), ...steps, ...(needsFinish ? [planFinish(steps.length)] : [])],

@@ -28,7 +28,7 @@ export type TimeoutRequest = {
   readonly until: 'send' | 'change' | 'timer'
 }
 
-/** The counterpart of a model's step on a cluster. `finish` lets it run freely, and checks `eventually` and `linearizable`. */
+/** The counterpart of a model's step on a cluster. `finish` lets it run freely, and checks `eventually` and `consistency`. */
 export type ClusterRequest =
   | MessageRequest
   | TimeoutRequest

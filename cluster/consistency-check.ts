@@ -1,0 +1,218 @@
+/** Decides the levels of the option `consistency` for one run. `verify` is the only judge; this file prepares its input. */
+import { types } from 'node:util'
+import { isHistoryError } from '../core/history-error.ts'
+import { visible } from '../core/text/text.ts'
+import { keyOf, type Value } from '../core/value.ts'
+import { showConsistency } from '../histories/drawing/show-history.ts'
+import { copyResult } from '../histories/recording/plain-copy.ts'
+import { type ConsistencyResult, lacksOperations, nothingChecked } from '../properties/decision.ts'
+import type { HistoryEvent } from '../properties/history.ts'
+import type { LevelName } from '../properties/levels/names.ts'
+import { noCaveats, toWarnings } from '../properties/review/caveat.ts'
+import type { Review } from '../properties/review/rule.ts'
+import { acknowledgement, list } from '../properties/signature.ts'
+import { reviewHistory } from '../properties/verify.ts'
+import type { CallHistory, CallRecord } from './call-history.ts'
+import { type ClusterConsistency, deliveryLevels, levelsOfParameter, listFinalCalls, settlingLevels } from './consistency-options.ts'
+import type { LevelCoverage, LevelsCoverage } from './coverage.ts'
+import type { ClusterSimulator } from './engine/simulator.ts'
+import type { ClusterViolation } from './engine/violation.ts'
+import { FinalRound, type NodeAccess } from './final-reads.ts'
+import { type AnyClusterOptions, type CallEvent, summarizeCalls } from './options.ts'
+
+/** The limit of a search. Unlike a time limit, it gives the same verdict on every machine. */
+const memoryBytes = 16 * 2 ** 20
+/** The most final reads that a report lists. */
+const maxListedReads = 12
+
+export class ConsistencyCheck {
+  /**
+   * The warnings about the history that has last violated a level. The search tests returned refusals itself, for every property, so they
+   * are left out.
+   */
+  warnings: readonly string[] = []
+  readonly #consistency: ClusterConsistency
+  readonly #options: AnyClusterOptions
+  readonly #simulator: ClusterSimulator
+  readonly #history: CallHistory
+  readonly #nodes: NodeAccess
+  /** The levels that have been decided without a violation. */
+  readonly #coverage: LevelsCoverage = {}
+  /** The levels that wait for a round of final reads which satisfies all of them. */
+  #awaited: readonly LevelName[]
+  #round: FinalRound | undefined
+  #firstRoundMs: number | undefined
+  /** The violation that the latest complete round has shown. */
+  #violation: ClusterViolation | undefined
+
+  constructor(
+    consistency: ClusterConsistency,
+    options: AnyClusterOptions,
+    simulator: ClusterSimulator,
+    history: CallHistory,
+    nodes: NodeAccess,
+  ) {
+    this.#consistency = consistency
+    this.#options = options
+    this.#simulator = simulator
+    this.#history = history
+    this.#nodes = nodes
+    this.#awaited = consistency.levels.filter((level) => settlingLevels.includes(level))
+  }
+
+  /** Judges the latest round of final reads if it is over, and begins the next. Returns what is still wrong, or `null` if nothing is. */
+  poll(): ClusterViolation | null {
+    try {
+      if (this.#round?.isOver) this.#judgeRound(this.#round)
+    } catch (error) {
+      this.#nodes.reportMisuse(error)
+    }
+    const [property] = this.#awaited
+    if (property === undefined) return null
+    this.#round ??= this.#beginRound()
+    return this.#violation ?? { property, message: 'the final reads have not returned' }
+  }
+
+  /**
+   * Decides the remaining levels once the run has ended, and reports a violation to the simulator. The result lacks the levels that needed
+   * final reads, if the run ended without them.
+   * @throws HistoryError if an argument or a result does not fit the specification
+   */
+  finish(): LevelsCoverage {
+    for (const level of this.#consistency.levels.filter((each) => !settlingLevels.includes(each))) {
+      const events = this.#history.events
+      const outcome = this.#decide(level, events)
+      if ('hasHeld' in outcome) this.#coverage[level] = outcome
+      else this.#simulator.fail({ ...outcome, evidence: () => showConsistency(this.#review(level, this.#convert(events), 'small').result) })
+    }
+    return this.#coverage
+  }
+
+  #beginRound(): FinalRound {
+    const { nowMs } = this.#simulator
+    this.#firstRoundMs ??= nowMs
+    const round = new FinalRound(this.#simulator, this.#history, this.#nodes, nowMs - this.#firstRoundMs)
+    const calls = summarizeCalls(this.#options)
+    const names = listFinalCalls(this.#consistency, Object.keys(this.#options.calls ?? {}))
+    const { observers } = this.#consistency.spec
+    for (const call of calls) if (names.includes(call.name)) round.begin(call, call.name !== 'drain' && !observers.has(call.name))
+    return round
+  }
+
+  #judgeRound(round: FinalRound): void {
+    this.#round = undefined
+    const { events, records } = this.#history
+    const { observers } = this.#consistency.spec
+    const planned = new Set([...records.values()].map(({ unique }) => unique))
+    // A slow update has only now been acknowledged, so the reads were not final.
+    if (events.slice(round.firstEvent).some(({ type, f, process }) => type === 'ok' && !observers.has(f) && planned.has(process as number)))
+      return
+    // The reads of earlier rounds show nothing more, but the items that they have removed from a queue count.
+    const isDrained = this.#awaited.some((level) => deliveryLevels.includes(level))
+    const answered = isDrained
+      ? events.flatMap(({ type, process }) => (type === 'ok' ? [process] : []))
+      : round.records.map(({ unique }) => unique)
+    const kept = new Set([...planned, ...answered])
+    const judged = events.filter(({ process }) => kept.has(process as number))
+    for (const { invocation } of round.records) invocation.final = observers.has(invocation.f)
+    const coverage: LevelsCoverage = {}
+    for (const level of this.#awaited) {
+      const outcome = (isDrained ? undefined : this.#findSilence(level, round)) ?? this.#decide(level, judged)
+      if ('hasHeld' in outcome) coverage[level] = outcome
+      else {
+        for (const { invocation } of round.records) invocation.final = false
+        const lines = round.records.map((record) => `  ${this.#describeCall(record)}`)
+        this.#violation = { ...outcome, ...(lines.length > 0 && { evidence: () => this.#listReads(lines) }) }
+        return
+      }
+    }
+    Object.assign(this.#coverage, coverage)
+    this.#awaited = []
+    this.warnings = []
+  }
+
+  /** Finds a read that a level lacks. Replicas agree only if all of them answer, but one answer for each key shows that nothing is lost. */
+  #findSilence(level: LevelName, { records, absent }: FinalRound): ClusterViolation | undefined {
+    const answered = new Set(records.filter(({ outcome }) => outcome === 'ok').map(({ key }) => keyOf(key ?? null)))
+    const silent = records.find(({ outcome, key }) => outcome !== 'ok' && (level === 'eventual' || !answered.has(keyOf(key ?? null))))
+    if (silent !== undefined) return { property: level, message: `the final ${this.#describeCall(silent)}`, cause: silent.error }
+    if (absent[0] === undefined || (level !== 'eventual' && records.length > 0)) return undefined
+    return { property: level, message: `${this.#simulator.nameOf(absent[0])} has exited, so it cannot make its final read` }
+  }
+
+  #describeCall({ text, node, describeEnd }: CallRecord): string {
+    return `${text} on ${this.#simulator.nameOf(node)} ${describeEnd?.() ?? 'does not return'}`
+  }
+
+  #listReads(lines: readonly string[]): string {
+    const omitted = lines.length - maxListedReads
+    return ['The final reads:', ...lines.slice(0, maxListedReads).map(visible), ...(omitted > 0 ? [`  and ${omitted} more`] : [])].join(
+      '\n',
+    )
+  }
+
+  #decide(level: LevelName, given: readonly CallEvent[]): LevelCoverage | ClusterViolation {
+    const { spec } = this.#consistency
+    const events = this.#convert(given)
+    const hasResult = (f: string): boolean => spec.signatures?.[f]?.returns !== acknowledgement
+    if (!events.some(({ type, f }) => type === 'ok' && hasResult(f)))
+      return { ...noCaveats, hasHeld: false, inapplicable: 'no call returned a value to check' }
+    const { result, caveats, refuted } = this.#review(level, events, 'any')
+    const { decision } = result
+    if (decision.verdict === 'violated') {
+      this.warnings = toWarnings(caveats.filter(({ kind }) => kind !== 'returned-refusal'))
+      // The evidence against linearizability has a better sentence, which takes longer to find.
+      return { property: level, message: level === 'linearizable' ? '' : this.#nameNodes(decision.sentence) }
+    }
+    if (decision.verdict === 'holds') return { caveats, refuted, hasHeld: true }
+    const reason = decision.verdict === 'unknown' ? decision.reached : decision.reason
+    // The queue has not been found empty, but the item must arrive all the same.
+    if (deliveryLevels.includes(level) && decision.verdict === 'unknown' && decision.limit === null && decision !== nothingChecked)
+      return { property: level, message: this.#nameNodes(reason.replace(/, and may still be queued.*/, '')) }
+    const lacksReads = decision.verdict === 'inapplicable' && !events.some(({ type, f }) => type === 'ok' && spec.observers.has(f))
+    return {
+      caveats,
+      refuted,
+      hasHeld: false,
+      ...(lacksReads || lacksOperations(result) ? { inapplicable: reason } : { undecided: reason }),
+    }
+  }
+
+  /** Returns the events of the specification's operations, in the form that `verify` takes. */
+  #convert(events: readonly CallEvent[]): HistoryEvent<Value>[] {
+    const { operations, observers, signatures } = this.#consistency.spec
+    const converted: HistoryEvent<Value>[] = []
+    for (const { index, process, clientProcess, type, f, value = null, key, time, final } of events) {
+      if (!Object.hasOwn(operations, f)) continue
+      let plain = value
+      if (type === 'ok' && types.isSet(value) && signatures?.[f]?.returns === list) plain = [...value]
+      // An update may return anything, such as the collection that it has changed.
+      else if (type === 'ok' && typeof value === 'object' && value !== null && !observers.has(f)) plain = copyResult(value, f)
+      // The results are those that the calls returned, so none is an echo of its argument.
+      const observed = type === 'ok' || undefined
+      converted.push({ index, process, clientProcess, type, f, value: plain, key, time, final, observed } as HistoryEvent<Value>)
+    }
+    return converted
+  }
+
+  #review(level: LevelName, events: readonly HistoryEvent<Value>[], evidence: 'small' | 'any'): Review<ConsistencyResult> {
+    const { spec, initial, k, deltaNs, versions = 'per-key' } = this.#consistency
+    const isPerKey = versions === 'per-key'
+    const parameters = Object.entries({ k, deltaNs, versions: isPerKey ? 'sequential' : versions }).filter(
+      ([name, value]) => value !== undefined && levelsOfParameter[name as keyof typeof levelsOfParameter].includes(level),
+    )
+    const options = { level, evidence, memoryBytes, ...(initial !== undefined && { initial }), ...Object.fromEntries(parameters) }
+    try {
+      return reviewHistory(events, spec, { ...options, reading: { fail: 'did-not-happen' } }, { isSettled: true, isPerKey })
+    } catch (error) {
+      // The number of an event means nothing to a user who has never seen the history.
+      if (isHistoryError(error)) error.message = `checkCluster: ${error.message.replace(/^event \d+: /, '')}`
+      throw error
+    }
+  }
+
+  /** Calls the clients in a sentence of `verify` by the names of their nodes. */
+  #nameNodes(sentence: string): string {
+    return sentence.replaceAll(/\bprocess (?!order\b)/g, this.#simulator.roles === undefined ? 'node ' : '')
+  }
+}
