@@ -8,6 +8,7 @@ import { ProcessReaper } from '../io/reaper.ts'
 import { NodeProcess } from '../maelstrom/node-process.ts'
 import { resolveProgram } from '../maelstrom/program.ts'
 import { Programs } from '../maelstrom/testing/node-programs.ts'
+import { channelSnippets } from './testing/channel-snippets.ts'
 import { fetchSnippets } from './testing/fetch-snippets.ts'
 import { longSnippets, randomSnippets, runSnippet, threadSnippets, timeSnippets } from './testing/snippets.ts'
 import { socketSnippets } from './testing/socket-snippets.ts'
@@ -65,7 +66,7 @@ const httpSnippets = Object.fromEntries(Object.entries(socketSnippets).filter(([
 
 describe.each([
   { user: 'checkRaces', run: runInRaces, more: { ...threadSnippets, ...httpSnippets } },
-  { user: 'checkCluster', run: runInCluster, more: { ...socketSnippets, ...fetchSnippets } },
+  { user: 'checkCluster', run: runInCluster, more: { ...socketSnippets, ...fetchSnippets, ...channelSnippets } },
   { user: 'maelstrom', run: runInMaelstrom, more: threadSnippets },
 ])('in $user', ({ run, more }) => {
   it.each(Object.keys({ ...timeSnippets, ...randomSnippets, ...more }))('%s, as in Node', async (title) => {

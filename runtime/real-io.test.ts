@@ -41,9 +41,10 @@ it('names the work of a native addon in a cluster', async () => {
   await expect(observeRuns({ start: () => void parseAstAsync('0') })).rejects.toThrow('an unnamed asynchronous resource of a native addon')
 })
 
-it('names a message port in a race search and in a cluster', async () => {
+it('names a real message port in a race search and in a cluster', async () => {
   const what = 'a message port'
-  const start = () => new MessageChannel().port1.close()
+  const SavedChannel = MessageChannel
+  const start = () => new SavedChannel().port1.close()
   expect(await searchWith(start)).toMatchObject({ exhausted: false, uncontrolled: [what] })
   await expect(observeRuns({ start })).rejects.toThrow(what)
 })

@@ -76,8 +76,8 @@ export interface RealIoObserver {
   onAddonResource?(computation: Computation): AddonListener | undefined
   /** Called after the callback of a timer or a request. */
   onCallback?(): void
-  /** Called with a noun phrase for I/O whose end cannot be observed. */
-  onUnobservable?(what: string): void
+  /** Called with a noun phrase for I/O whose end cannot be observed, and with the type of its resource if it has one. */
+  onUnobservable?(what: string, type?: string): void
   /** Called with a noun phrase that names a resource which the runtime does not understand. */
   onUnknown(what: string): void
 }
@@ -123,7 +123,7 @@ function noticeResource(_id: number, type: string, _triggerId: number, resource:
   const observer = kind.behaviour === 'inert' ? undefined : findObserver()
   if (observer === undefined) return
   if (kind.behaviour === 'timer') noticeTimer(observer, type, resource as TimerResource)
-  else if (kind.behaviour === 'unobservable') observer.onUnobservable?.(kind.what)
+  else if (kind.behaviour === 'unobservable') observer.onUnobservable?.(kind.what, type)
   else if (kind.behaviour === 'unknown') noticeUnknown(observer, type, kind, resource)
   else noticeRequest(observer, type, kind, resource)
 }

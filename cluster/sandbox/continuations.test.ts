@@ -39,19 +39,12 @@ async function createOutside() {
 
 const noLeaks = { connections: 0, file: 'intact' }
 
-function awaitMessage(resume: () => void) {
-  const { port1, port2 } = new MessageChannel()
-  port1.once('message', resume)
-  port2.postMessage(null)
-}
-
 it.each<[string, (resume: () => void) => unknown]>([
   ['fs.promises.readFile', (resume) => fs.promises.readFile('LICENSE').then(resume)],
   ['fs.readFile', (resume) => fs.readFile('LICENSE', resume)],
   ['crypto.pbkdf2', (resume) => crypto.pbkdf2('a', 'b', 1, 8, 'sha256', resume)],
   ['crypto.subtle.digest', (resume) => crypto.subtle.digest('SHA-256', Buffer.alloc(1)).then(resume)],
   ['zlib.gzip', (resume) => zlib.gzip('a', resume)],
-  ['a message port', awaitMessage],
 ])('keeps a node in the sandbox after its check was rejected for %s', async (_, wait) => {
   const { intrude, listLeaks } = await createOutside()
   await expect(observeRuns({ nodes: 1, start: () => wait(intrude) })).rejects.toMatchObject({ code: 'impure' })
@@ -61,7 +54,10 @@ it.each<[string, (resume: () => void) => unknown]>([
 it('keeps a program in the sandbox after its check was rejected', async () => {
   const { intrude, listLeaks } = await createOutside()
   const programs = { app: { entry: createProject({ 'main.mjs': '' })('main.mjs') } }
-  await expect(checkCluster({ programs, calls: { wait: () => awaitMessage(intrude) }, quiet: true })).rejects.toThrow('a message port')
+  // Only the function that was saved before the check is real in a program.
+  const { pbkdf2 } = crypto
+  const wait = () => pbkdf2('a', 'b', 1, 8, 'sha256', intrude)
+  await expect(checkCluster({ programs, calls: { wait }, quiet: true })).rejects.toThrow('an asynchronous crypto call')
   expect(await listLeaks()).toEqual(noLeaks)
 })
 

@@ -22,13 +22,13 @@ export function simulateConstructor<Name extends string>(
   patches: Patches,
   module: Record<NoInfer<Name>, Constructor>,
   name: Name,
-  create: (node: Incarnation, args: unknown[], construct: (args: unknown[]) => object) => object,
+  create: (node: Incarnation, args: unknown[], construct: (args: unknown[]) => object, newTarget: { prototype: object }) => object,
 ): void {
   const traps: ProxyHandler<Constructor> = {
     construct: (target, args, newTarget) => {
       const node = currentNode()
       const construct = (actual: unknown[]): object => Reflect.construct(target, actual, newTarget)
-      return node === undefined ? construct(args) : create(node, args, construct)
+      return node === undefined ? construct(args) : create(node, args, construct, newTarget)
     },
   }
   patches.replace(module, name, (original) => new Proxy(original, traps))

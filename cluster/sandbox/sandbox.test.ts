@@ -2,11 +2,14 @@ import childProcess from 'node:child_process'
 import crypto from 'node:crypto'
 import dgram from 'node:dgram'
 import fs from 'node:fs'
+import { createRequire } from 'node:module'
 import net from 'node:net'
 import timers from 'node:timers/promises'
+import tls from 'node:tls'
 import { Worker } from 'node:worker_threads'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkBriefly, findFailure, observeRuns } from '../testing/check.ts'
+import { createProject } from '../testing/project.ts'
 
 const throwError = () => {
   throw new Error('boom')
@@ -91,6 +94,46 @@ it.each([
   ['a real timer', () => savedSetTimeout(throwError, 1)],
 ])('rejects %s, even if the node catches the error', async (what, use) => {
   await expect(checkBriefly({ start: () => ({}), calls: { use } })).rejects.toThrow(new RegExp(`node \\d started.*${what}`))
+})
+
+const saved = { BroadcastChannel, MessageChannel, Worker, setInterval, watchFile: fs.watchFile }
+const doNothing = () => {}
+const countHandles = () => process.getActiveResourcesInfo().filter((type) => /MessagePort|FSEventWrap|StatWatcher/.test(type)).length
+
+it.each<[string, () => unknown]>([
+  ['BroadcastChannel', () => new saved.BroadcastChannel('tabs')],
+  ['MessageChannel', () => new saved.MessageChannel().port1.on('message', doNothing)],
+  ['Worker', () => new saved.Worker('setInterval(() => {}, 1000)', { eval: true })],
+  ['FSWatcher', () => fs.watch('LICENSE', doNothing)],
+  ['StatWatcher', () => fs.watchFile('LICENSE', doNothing)],
+  ['StatWatcher', () => saved.watchFile('CONTRIBUTING.md', doNothing)],
+  ['ChildProcess', () => childProcess.exec('true')],
+  ['TLSSocket', () => tls.connect({ port: 443 })],
+])('names the class %s in a refusal, and leaves no handle open', async (className, start) => {
+  onTestFinished(() => fs.unwatchFile('CONTRIBUTING.md'))
+  const before = countHandles()
+  await expect(observeRuns({ start })).rejects.toThrow(`, with ${className}), which`)
+  await expect.poll(countHandles, { timeout: 30_000 }).toBeLessThanOrEqual(before)
+})
+
+it('releases what a node opens after its check was rejected', async () => {
+  const before = countHandles()
+  const timer = await new Promise<NodeJS.Timeout>((resolve) => {
+    const resume = () => {
+      fs.watch('LICENSE', doNothing)
+      new saved.BroadcastChannel('tabs')
+      resolve(saved.setInterval(doNothing, 1000))
+    }
+    observeRuns({ nodes: 1, start: () => crypto.pbkdf2('a', 'b', 1, 8, 'sha256', resume) }).catch(doNothing)
+  })
+  onTestFinished(() => clearInterval(timer))
+  await expect.poll(() => !timer.hasRef() && countHandles() <= before, { timeout: 30_000 }).toBe(true)
+})
+
+it('names the package that starts real I/O through Node', async () => {
+  const path = createProject({ 'node_modules/watcher/index.js': `module.exports = () => require('fs').watch(__dirname)` })
+  const start = createRequire(path('main.js'))('watcher')
+  await expect(observeRuns({ start })).rejects.toThrow('(a file watcher of the package watcher, with FSWatcher)')
 })
 
 it('warns of synchronous file access', async () => {

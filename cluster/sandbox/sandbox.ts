@@ -9,6 +9,7 @@ import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
+import { simulateChannels } from './channels.ts'
 import { currentNode, findCurrentClock, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
 import { findCreator, followCallbacks, isStrayCallback, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
@@ -20,7 +21,7 @@ import { findProcess } from './program-process.ts'
 import { guardRealFiles } from './real-files.ts'
 import { simulateTimers } from './timers.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
-import { describeEscape, http2Session, refuseUnsupported } from './unsupported.ts'
+import { adviseImport, describeEscape, describeResource, http2Session, refuseUnsupported } from './unsupported.ts'
 
 const { nextTick } = realProcess
 
@@ -28,7 +29,13 @@ interface AsyncResource {
   /** The function that a tick calls. */
   callback: (...args: unknown[]) => void
   close(): void
+  unref(): void
+  /** Terminates a worker. */
+  stopThread(): void
 }
+
+/** The real handles that would keep the process running. That of a `dgram.Socket` has no descriptor until it is bound, but is one too. */
+const closableTypes: readonly string[] = ['MESSAGEPORT', 'FSEVENTWRAP', 'STATWATCHER', 'UDPWRAP']
 
 /** The end of the last check. Checks share the patched globals, so they take turns. */
 let lastTurn: Promise<unknown> = Promise.resolve()
@@ -92,12 +99,14 @@ export class Sandbox {
     isInstalled = true
     patches.onRestore(() => {
       isInstalled = false
+      // A stray callback may have left resources after the last event.
+      this.#runDeferred()
     })
     installClocks(patches, findCurrentClock)
     installRandomness(patches, currentNode)
     watchRealIo(patches, () => this.#findObserver())
     patches.onRestore(syncBuiltinESMExports)
-    for (const simulate of [simulateTimers, simulateProcess, simulateIdleProcess, simulateTimeline]) simulate(patches)
+    for (const simulate of [simulateTimers, simulateProcess, simulateIdleProcess, simulateTimeline, simulateChannels]) simulate(patches)
     simulateNetwork(patches, this.unbound)
     this.#selectDispatcher = simulateFetch(patches)
     refuseUnsupported(patches, this.warnings, (error) => this.#recordEscape(error))
@@ -126,7 +135,7 @@ export class Sandbox {
         setCurrentNode(undefined)
         restoreExitCode?.()
         try {
-          while (this.#deferred.length > 0) this.#deferred.pop()?.()
+          this.#runDeferred()
           if (this.#escape !== null) throw this.#escape
           onIdle()
           resolve()
@@ -141,6 +150,10 @@ export class Sandbox {
       nextTick(poll)
       suspendUntilCallback()
     })
+  }
+
+  #runDeferred(): void {
+    while (this.#deferred.length > 0) this.#deferred.pop()?.()
   }
 
   /** Rejects the check after the current event. A stray callback is reported to its own check instead, which may have ended. */
@@ -165,9 +178,11 @@ export class Sandbox {
       const node = type === 'PROMISE' ? undefined : currentNode()
       if (node === undefined) return
       if (type === 'TickObject') this.#guardTick(node, resource)
-      else if (type === 'HTTP2SESSION') this.#recordEscape(describeEscape(node, http2Session.what, http2Session.remedy))
-      // The handle of a `dgram.Socket` has no descriptor until it is bound, but must still be closed.
-      else if (type === 'UDPWRAP') this.#deferred.push(() => resource.close())
+      else if (type === 'HTTP2SESSION') this.#recordEscape(describeEscape(node, http2Session))
+      // No observer cancels the real timers of a stray callback.
+      else if (type === 'Timeout' && isStrayCallback()) this.#deferred.push(() => resource.unref())
+      else if (type === 'WORKER') this.#deferred.push(() => resource.stopThread())
+      else if (closableTypes.includes(type)) this.#deferred.push(() => resource.close())
     }
     const hook = createHook({ init }).enable()
     patches.onRestore(() => hook.disable())
@@ -186,13 +201,13 @@ export class Sandbox {
   #findObserver(): RealIoObserver | undefined {
     const node = getEnteredNode()
     if (node === undefined || isStrayCallback()) return undefined
-    const refuse = (what: string): void => {
-      this.#escape ??= describeEscape(node, what)
+    const refuse = (what: string, type?: string): void => {
+      this.#escape ??= describeEscape(node, describeResource(node, what, type))
     }
     return {
       onTimer: (timer) => this.#refuseTimer(node, timer),
       onRequest: ({ what, isPending }) => {
-        const error = describeEscape(node, what)
+        const error = describeEscape(node, { what })
         this.#deferred.push(() => {
           if (isPending()) this.#escape ??= error
         })
@@ -216,10 +231,9 @@ export class Sandbox {
       return
     }
     this.#deferred.push(timer.cancel)
-    const remedy = node.simulator.roles === undefined ? 'in the option load' : 'in a program instead of the test'
     this.#escape ??= new UserError(
       'impure',
-      `checkCluster: ${nameOf(node)} started a real timer, because ${file} saved a timer function before the check; import that module ${remedy}`,
+      `checkCluster: ${nameOf(node)} started a real timer, because ${file} saved a timer function before the check; ${adviseImport(node)}`,
     )
   }
 
@@ -227,7 +241,7 @@ export class Sandbox {
   #watchFiles(patches: Patches): void {
     guardRealFiles(patches, (node, _, isAsynchronous) => {
       if (!isAsynchronous && !isStrayCallback()) return
-      const error = describeEscape(node, fileCall)
+      const error = describeEscape(node, { what: fileCall })
       this.#recordEscape(error)
       throw error
     })

@@ -42,14 +42,14 @@ class NodeTimer extends VirtualTimer {
       else node.simulator.logOutput('console', '(this unreferenced timer never fires, because the process has nothing else to wait for)')
     }
     if (delayMs > 0) return node.startTimer(Math.trunc(delayMs), fireUnlessDormant, hasRef)
-    return node.schedule(countImmediate(node) > maxImmediatesPerInstant ? 1 : 0, 'immediate', fire, hasRef)
+    return scheduleImmediate(node, 'immediate', fire, hasRef)
   }
 }
 
-/** Counts an immediate, and returns how many the node has started at the current time. */
-function countImmediate(node: Incarnation): number {
+/** Schedules an event for the next turn of a node's event loop, and returns a function that cancels it. */
+export function scheduleImmediate(node: Incarnation, text: string, run: () => void, hasRef: () => boolean): () => void {
   const last = immediateCounts.get(node)
   const count = last?.atMs === node.uptimeMs ? last.count + 1 : 1
   immediateCounts.set(node, { atMs: node.uptimeMs, count })
-  return count
+  return node.schedule(count > maxImmediatesPerInstant ? 1 : 0, text, run, hasRef)
 }

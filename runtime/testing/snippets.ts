@@ -10,6 +10,7 @@ import os from 'node:os'
 import timers from 'node:timers/promises'
 import { inspect, isDeepStrictEqual, promisify, types } from 'node:util'
 import zlib from 'node:zlib'
+import { channelSnippets } from './channel-snippets.ts'
 import { fetchSnippets } from './fetch-snippets.ts'
 import { socketSnippets } from './socket-snippets.ts'
 
@@ -268,7 +269,15 @@ function raceTimeout(work: Promise<unknown>): Promise<string> {
 
 /** Returns the result of a snippet as JSON text. */
 export async function runSnippet(title: string): Promise<string> {
-  const snippet = { ...longSnippets, ...timeSnippets, ...randomSnippets, ...threadSnippets, ...socketSnippets, ...fetchSnippets }[title]
+  const snippet = {
+    ...longSnippets,
+    ...timeSnippets,
+    ...randomSnippets,
+    ...threadSnippets,
+    ...socketSnippets,
+    ...fetchSnippets,
+    ...channelSnippets,
+  }[title]
   if (snippet === undefined) throw new Error(`unknown snippet: ${title}`)
   return JSON.stringify(await snippet())
 }
