@@ -1,4 +1,6 @@
 /** The error for a violation, and its text. */
+import { sortBy } from '../core/collections.ts'
+import { groupsOf } from '../core/groups.ts'
 import { plural } from '../core/text/quantities.ts'
 import { visible } from '../core/text/text.ts'
 import { describeFault, formatMs } from './engine/log.ts'
@@ -20,9 +22,11 @@ export class ClusterError extends Error {
   constructor({ run, runs, notes }: FailedRun, diagram: string) {
     const { property, message, cause, evidence } = run.simulator.violation as ClusterViolation
     const replay = encodePlan(run.simulator.replayPlan)
+    const unanswered = listUnanswered(run).map(({ atMs, text }) => formatLine(atMs, text))
     const paragraphs = [
       `${property} is violated${message === '' ? '' : `: ${message}`}`.trimEnd().split('\n').map(visible).join('\n  '),
       describeSteps(run).join('\n'),
+      ...(unanswered.length === 0 ? [] : [['These requests were never answered:', ...unanswered].join('\n')]),
       diagram.trimEnd(),
       ...(evidence === undefined ? [] : [evidence().trimEnd()]),
       [`replay: '${replay}'`, ...notes.map((note) => `note: ${visible(note)}`)].join('\n'),
@@ -41,8 +45,39 @@ function describeSteps({ simulator, history }: FailedRun['run']): string[] {
     const call = step.kind === 'call' ? history.records.get(step) : undefined
     const text =
       step.kind === 'call' ? `${call?.text} on ${simulator.nameOf(step.node)} ${call?.describeEnd?.()}` : describeFault(step, simulator)
-    return `${formatMs(step.atMs).padStart(10)}  ${visible(text)}`
+    return formatLine(step.atMs, text)
   })
   const calls = history.records.size
   return [`It takes ${plural(calls, 'call')} and ${plural(steps.length - calls, 'fault')}${steps.length > 0 ? ':' : '.'}`, ...lines]
+}
+
+/**
+ * Lists the HTTP requests and calls for which a node is still waiting, if the run never settled. Equal ones, such as those of a poll, are
+ * listed once, with the time of the first.
+ */
+export function listUnanswered({ simulator, history }: FailedRun['run']): { atMs: number; text: string }[] {
+  const { unanswered } = simulator.violation ?? {}
+  if (unanswered === undefined) return []
+  const requests = unanswered.map(({ atMs, text, from, to }) => ({
+    atMs,
+    text: `${text} from ${simulator.nameOf(from)} to ${simulator.nameOf(to)}`,
+  }))
+  const calls = [...history.records].flatMap(([{ node, atMs }, { text, outcome, error }]) => {
+    // A call ends with the life of its node.
+    const { startMs, endMs } = simulator.incarnationOf(node)
+    const isPending = outcome === 'info' && error === undefined && startMs <= atMs && endMs === simulator.nowMs
+    return isPending && simulator.isOverdue(atMs) ? [{ atMs, text: `the call ${text} on ${simulator.nameOf(node)}` }] : []
+  })
+  const groups = groupsOf(
+    sortBy([...calls, ...requests], ({ atMs }) => atMs),
+    ({ text }) => text,
+  )
+  return [...groups].map(([text, equal]) => ({
+    atMs: equal[0]?.atMs ?? 0,
+    text: equal.length > 1 ? `${text}, ${equal.length} times` : text,
+  }))
+}
+
+function formatLine(atMs: number, text: string): string {
+  return `${formatMs(atMs).padStart(10)}  ${visible(text)}`
 }

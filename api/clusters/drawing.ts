@@ -1,12 +1,12 @@
 /** Draws a failing run of a cluster. The renderers are loaded on demand, since a pass does not need them. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { LoggedStep } from '../../cluster/engine/log.ts'
+import { formatMs, type LoggedStep } from '../../cluster/engine/log.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
-import { ClusterError } from '../../cluster/report.ts'
+import { ClusterError, listUnanswered } from '../../cluster/report.ts'
 import type { FailedRun, StepLocator } from '../../cluster/search.ts'
 import { thrownText } from '../../core/errors.ts'
-import { requireInspector, requireStep } from '../../runtime/breakpoint.ts'
+import { requireInspector } from '../../runtime/breakpoint.ts'
 
 /** Returns the error for a violation, and writes its report if `html` is a path. */
 export async function createClusterError(failed: FailedRun, html: string | undefined): Promise<ClusterError> {
@@ -29,28 +29,29 @@ export async function drawDiagram({ run: { simulator } }: FailedRun): Promise<st
   return showReplay(drawClusterLog(simulator, maxDrawnSteps.text), { width: 120, states: false })
 }
 
-export async function drawHtmlReport({ run: { simulator } }: FailedRun): Promise<string> {
+export async function drawHtmlReport({ run }: FailedRun): Promise<string> {
+  const { simulator } = run
   const [{ drawClusterLog, maxDrawnSteps }, { traceReport }, { reportHtml }] = await Promise.all([
     import('../../traces/drawing/cluster-log.ts'),
     import('../../reports/html/trace-report.ts'),
     import('../../reports/html/report.ts'),
   ])
   const next = [{ what: 'Repeat this run with the option', command: `replay: '${encodePlan(simulator.replayPlan)}'` }]
-  return reportHtml(traceReport(drawClusterLog(simulator, maxDrawnSteps.html), { next }))
+  const facts = listUnanswered(run).map(({ atMs, text }) => ({ name: 'never answered', value: `${text}, at ${formatMs(atMs)}` }))
+  return reportHtml(traceReport(drawClusterLog(simulator, maxDrawnSteps.html), { next, ...(facts.length > 0 && { facts }) }))
 }
 
 /**
- * Returns the function that finds step `number` of a run's text diagram.
+ * Returns the function that finds the step with this number in a run's reports.
  * @throws UserError `bad-option` if no debugger is attached
  */
 export async function createStepLocator(number: number): Promise<StepLocator> {
   await requireInspector('checkCluster')
-  const { drawClusterLog, maxDrawnSteps } = await import('../../traces/drawing/cluster-log.ts')
+  const { findStepSerial } = await import('../../traces/drawing/cluster-log.ts')
   return (simulator) => {
-    const { serials } = drawClusterLog(simulator, maxDrawnSteps.text)
-    requireStep(number, serials.length, 'the diagram of the replayed run')
-    const logged = simulator.log?.find((one) => one.serial === serials[number - 1])
-    const { serial, node, atMs, text, received, lost, sent, outputs, state } = logged as LoggedStep
+    const serial = findStepSerial(simulator, number)
+    const logged = simulator.log?.find((one) => one.serial === serial)
+    const { node, atMs, text, received, lost, sent, outputs, state } = logged as LoggedStep
     const step = { number, node, atMs, text: text || (lost ? 'a message is lost' : 'a message arrives'), message: received ?? lost }
     return { serial, breakpoint: { number, locals: { step, expected: { state, sent, outputs } } } }
   }

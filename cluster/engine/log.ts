@@ -25,6 +25,19 @@ export interface LoggedMessage {
   readonly segment?: LoggedSegment | undefined
 }
 
+/** An HTTP request, which may ask for an upgrade to WebSocket. */
+export interface LoggedRequest {
+  /** The method and path. */
+  readonly text: string
+  readonly from: number
+  readonly to: number
+  readonly atMs: number
+  /** The `serial` of the step that sent the request. */
+  readonly serial: number
+  /** Returns whether the sender has neither received a response nor closed its connection. */
+  readonly isAwaited: () => boolean
+}
+
 /** One event, and everything that its node did in response. */
 export interface LoggedStep {
   /** The number of steps that began before this one. A fault can precede the step that it interrupts, so this is not always the index. */

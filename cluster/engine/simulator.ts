@@ -12,7 +12,7 @@ import { formatCount } from '../../core/text/quantities.ts'
 import { enterDirectly, type StepEntry } from '../../runtime/breakpoint.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import type { RandomSource } from '../../runtime/randomness.ts'
-import { describeFault, formatMs, type LoggedMessage, type LoggedSegment, type LoggedStep } from './log.ts'
+import { describeFault, formatMs, type LoggedMessage, type LoggedRequest, type LoggedSegment, type LoggedStep } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
 import {
   type CallOrFault,
@@ -119,6 +119,8 @@ export const defaultMaxEvents = 200_000
 const stormEventsPerMs = 100
 /** The time at the beginning of a run whose effects count as those of starting. */
 const startupMs = 20
+/** A request that is more recent than this may merely be in progress. */
+const minStallMs = 1000
 const doNothing = (): void => {}
 
 /** One life of a node, from a start to the next crash or exit. */
@@ -135,6 +137,8 @@ export class Incarnation implements VirtualClock, RandomSource {
   /** The node's servers and sockets, each as a function that returns whether it still keeps the process running. */
   readonly handles: (() => boolean)[] = []
   isAlive = true
+  /** The virtual time at which this life or its run ended. */
+  endMs: number | undefined
   /** Whether a signal has asked the node to shut down. It then gets no further calls. */
   isStopping = false
   /** Whether only the node's process has ended. Its machine then closes its connections, and keeps its unsynced writes. */
@@ -236,6 +240,7 @@ export class Incarnation implements VirtualClock, RandomSource {
 
   stop(): void {
     this.isAlive = false
+    this.endMs ??= this.simulator.nowMs
     for (const listener of this.#stopListeners.splice(0)) listener()
   }
 
@@ -259,6 +264,8 @@ interface NodeMachine {
 export class ClusterSimulator {
   readonly plan: ClusterPlan
   readonly log: LoggedStep[] | null
+  /** The HTTP requests of a run with a log. Those that are no longer awaited may be missing. */
+  requests: LoggedRequest[] = []
   /** The role of each node, indexed by its ID. Absent unless the nodes are programs. */
   readonly roles: readonly NodeRole[] | undefined
   /** The context of the code that belongs to no node. */
@@ -326,7 +333,10 @@ export class ClusterSimulator {
     this.recovery = new RecoveryWatch(this, settings.settleMs, {
       schedule: (atMs, run) => this.#at(atMs, run),
       isShuttingDown: () => this.#machines.some(({ incarnation }) => incarnation.isAlive && incarnation.isStopping),
-      checkRecovery: () => this.#workload.checkRecovery(),
+      checkRecovery: () => {
+        const violation = this.#workload.checkRecovery()
+        return violation && { ...violation, unanswered: this.#listUnanswered() }
+      },
       onQuiet: () => this.#armed.clear(),
     })
   }
@@ -552,6 +562,17 @@ export class ClusterSimulator {
       else this.scheduleStep({ ...fault, node, atMs: this.nowMs + fault.lagMs, effects: 0, lagMs: 0 })
       this.recovery.postponeUntil(this.nowMs + fault.lagMs + fault.durationMs)
     }
+  }
+
+  /** Returns whether something that began at `startMs` should have had its answer by now. */
+  isOverdue(startMs: number): boolean {
+    const { settleMs = Number.POSITIVE_INFINITY } = this.#settings
+    return this.nowMs - startMs >= Math.min(Math.max(minStallMs, 4 * this.plan.latencyMs), settleMs / 2)
+  }
+
+  #listUnanswered(): LoggedRequest[] {
+    this.requests = this.requests.filter(({ isAwaited }) => isAwaited())
+    return this.requests.filter(({ atMs }) => this.isOverdue(atMs))
   }
 
   /** Removes the next event and advances the time to it, unless it is due after `endMs`. */

@@ -1,9 +1,13 @@
+import type { LoggedRequest } from './log.ts'
+
 /** A property that does not hold in a run. */
 export interface ClusterViolation {
   readonly property: string
   /** The property's explanation, or an empty string if it gave none. */
   readonly message: string
   readonly cause?: unknown
+  /** Present if the run never settled. It lists the requests that had long been waiting for a response, if the run has a log. */
+  readonly unanswered?: readonly LoggedRequest[]
   /** Further lines for the report. */
   readonly evidence?: () => string
 }

@@ -30,6 +30,12 @@ export class StreamDecoder {
   #segment!: LoggedSegment
   #event = 0
   #message!: OpenMessage
+  readonly #onRequest: (text: string) => void
+
+  /** @param onRequest receives the method and path of each HTTP request */
+  constructor(onRequest: (text: string) => void) {
+    this.#onRequest = onRequest
+  }
 
   /** Reads the next bytes, which an event of the sender has put into `segment`. */
   push(bytes: Buffer, segment: LoggedSegment, event: number): void {
@@ -44,7 +50,9 @@ export class StreamDecoder {
       const head = (yield* this.#readUntil('\r\n\r\n')).toLowerCase()
       this.#begin(title, findPlaceholder(head))
       const isResponse = head.startsWith('http/')
-      if (/^upgrade: *websocket/m.test(head) && (!isResponse || title === '101')) {
+      const isUpgrade = /^upgrade: *websocket/m.test(head) && (!isResponse || title === '101')
+      if (!isResponse) this.#onRequest(isUpgrade ? `${title} (WebSocket)` : title)
+      if (isUpgrade) {
         this.#append(Buffer.from('(WebSocket)'))
         for (;;) yield* this.#parseFrame()
       }

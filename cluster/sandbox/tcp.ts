@@ -39,6 +39,8 @@ const segmentBytes = 1460
 const maxTimeoutMs = 2 ** 31 - 1
 /** Linux sends the first keep-alive probe after two hours by default. Node gives up after ten probes, a second apart. */
 const keepAlive = { defaultDelayMs: 7_200_000, probingMs: 10_000 } as const
+/** Matches the logged text of an HTTP response, unless it is an interim one such as `100 Continue`. */
+const finalStatusPattern = /^(101|[2-9]\d\d)\b/
 const ports = new PortTable<Listener>()
 const idleTimers = new WeakMap<Socket, NodeJS.Timeout>()
 
@@ -256,6 +258,9 @@ class ConnectionEnd {
   #hasReceivedFin = false
   /** Whether a reset has followed the end of the stream. Node no longer reads by then, so only a write can notice it. */
   #isPipeBroken = false
+  /** The numbers of HTTP requests that this end has sent, and of final responses that it has received, if the run has a log. */
+  #requestCount = 0
+  #responseCount = 0
   #bytesRead = 0
   #bytesSent = 0
 
@@ -263,7 +268,7 @@ class ConnectionEnd {
     this.#socket = socket
     this.#node = node
     this.#sendsEveryWrite = node.simulator.useSockets() === 1
-    this.#decoder = node.simulator.log && new StreamDecoder()
+    this.#decoder = node.simulator.log && new StreamDecoder((text) => this.#logRequest(text))
     // A destroyed socket knows its peer only if it was asked while it was open.
     let knownRemote: AddressPair['remote'] = {}
     Object.assign(socket, {
@@ -393,11 +398,27 @@ class ConnectionEnd {
         idleTimers.get(peer.#socket)?.refresh()
         if (peer.#lastReceived !== null) peer.#lastReceived.isLastReceived = false
         peer.#lastReceived = Object.assign(logged, { isLastReceived: true })
+        peer.#responseCount += logged.messages.filter((message) => 'text' in message && finalStatusPattern.test(message.text)).length
         const data = Buffer.concat(chunks)
         peer.#bytesRead += data.length
         peer.#socket.push(data)
       })
     }
+  }
+
+  #logRequest(text: string): void {
+    const { simulator, id } = this.#node
+    if (this.#peer === null) return
+    const index = this.#requestCount++
+    const isAwaited = (): boolean => this.#responseCount <= index && !this.#isClosed
+    simulator.requests.push({
+      text,
+      from: id,
+      to: this.#peer.#node.id,
+      atMs: simulator.nowMs,
+      serial: simulator.log?.at(-1)?.serial ?? 0,
+      isAwaited,
+    })
   }
 
   #sendFin(): void {

@@ -1,18 +1,25 @@
 /** Converts the log of a simulated cluster to a trace that the text diagram and the HTML report can draw. */
-import { formatMs, type LoggedMessage } from '../../cluster/engine/log.ts'
+import { formatMs, type LoggedMessage, type LoggedRequest } from '../../cluster/engine/log.ts'
+import { endOf } from '../../cluster/engine/plan.ts'
 import type { ClusterSimulator } from '../../cluster/engine/simulator.ts'
 import type { ClusterViolation } from '../../cluster/engine/violation.ts'
 import { sortBy } from '../../core/collections.ts'
+import { badOption } from '../../core/errors.ts'
+import { groupsOf } from '../../core/groups.ts'
 import { type Json, sameJson } from '../../core/json.ts'
-import { plural } from '../../core/text/quantities.ts'
+import { formatCount, plural } from '../../core/text/quantities.ts'
+import { requireStep } from '../../runtime/breakpoint.ts'
 import type { StepRecord, TraceDocument } from '../document/format.ts'
-import { listMessageSteps, type MessageStep } from './cluster-messages.ts'
+import { findPeriodicSteps, listMessageSteps, type MessageStep } from './cluster-messages.ts'
 import { type Drawable, storedDrawable } from './drawable.ts'
 
 type DocumentStep = TraceDocument['steps'][number]
 
 /** The most steps that the text diagram and the HTML report draw. */
 export const maxDrawnSteps = { text: 50, html: 1000 } as const
+
+/** The most steps that get a whole number of their own. Released values of `breakAt` depend on it. */
+const maxWholeSteps = 50
 
 export interface DrawnLog extends Drawable {
   /** For each drawn step, the `serial` of the first logged step that it stands for. */
@@ -21,34 +28,42 @@ export interface DrawnLog extends Drawable {
 
 /**
  * Converts the log of a cluster run to a trace that can be drawn.
- * @param maxSteps the most steps to draw. Those farthest from any call, fault or violation are omitted.
+ * @param maxSteps the most steps to draw. Those farthest from any call, fault or violation are omitted, as are the periodic
+ * steps of a run that never settled.
  * @param ending the finding to show instead of the run's violation
  */
 export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number, ending?: ClusterViolation): DrawnLog {
-  const { plan, log, violation, nowMs } = simulator
-  const { property = '', message = '' } = ending ?? violation ?? {}
-  const endsInViolation = log?.at(-1)?.atMs === nowMs
-  const all = listMessageSteps(log ?? [], endsInViolation, plan.nodes)
+  const { plan, violation } = simulator
+  const { property = '', message = '', unanswered } = ending ?? violation ?? {}
+  const numbers = numberSteps(simulator)
+  const all = [...numbers.keys()]
   const hasPropertyLane = all.some(({ sent }) => sent.some(({ from, to }) => Math.max(from, to) === plan.nodes))
   const lanes = [...new Array(plan.nodes + Number(hasPropertyLane)).keys()]
   const names = simulator.roles || hasPropertyLane ? lanes.map((lane) => simulator.nameOf(lane < plan.nodes ? lane : -1)) : []
   const roles = names.map((name) => ({ name, count: 1, isNumbered: false }))
-  const shown = selectSteps(all, maxSteps, endsInViolation, simulator.schedule !== undefined)
+  const periodic = unanswered === undefined ? new Set() : findPeriodicSteps(all, Math.max(0, ...[...simulator.effectiveSteps].map(endOf)))
+  const shown = selectSteps(
+    simulator,
+    all.filter((step) => !periodic.has(step)),
+    maxSteps,
+    unanswered,
+  )
   const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : [step.sent, step.taken].flat())))
   const steps: DocumentStep[] = []
-  const serials: number[] = []
+  const firstSteps: MessageStep[] = []
   let omitted: MessageStep[] = []
   for (const step of [...all, null]) {
     if (step !== null && !shown.has(step)) {
       omitted.push(step)
       continue
     }
-    if (omitted.length > 0) steps.push(createStep(`… ${plural(omitted.length, 'step')} omitted`, null, omitted, []))
+    if (omitted.length > 0)
+      steps.push(createStep(describeGap(omitted.length, omitted.filter((one) => periodic.has(one)).length), null, omitted, []))
     if (step !== null)
       steps.push(
         createStep(`at ${formatMs(step.atMs)}${step.text && `, ${step.text}`}`, step.node, [step], listOperations(step, undrawn, names)),
       )
-    serials.push(...[omitted[0], step].flatMap((first) => first?.serial ?? []))
+    firstSteps.push(...[omitted[0], step].flatMap((first) => first ?? []))
     omitted = []
   }
   const accumulators = [...lanes.map((node) => `net.inbox[${node}]`), 'console', 'disk', 'result', 'sent', 'received']
@@ -68,17 +83,70 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number, en
     drawing: { sentence: '', isFair: false, roles, lanes, types: Object.fromEntries(accumulators.map((name) => [name, 'bag'])) },
     steps,
   }) as Drawable
-  return { ...drawn, serials, hidesState: true, spellsOutLanes: roles.length > 0 }
+  const serials = firstSteps.map(({ serial }) => serial)
+  const stepNumbers = firstSteps.map((step) => numbers.get(step) as string)
+  return { ...drawn, serials, stepNumbers, hidesState: true, spellsOutLanes: roles.length > 0 }
+}
+
+/**
+ * Returns the `serial` of the logged step that has this number in reports.
+ * @throws UserError `bad-option` if there is none
+ */
+export function findStepSerial(simulator: ClusterSimulator, number: number): number {
+  const numbers = [...numberSteps(simulator)]
+  requireStep(Math.floor(number), Math.floor(Number(numbers.at(-1)?.[1] ?? 0)), 'the diagram of the replayed run')
+  const found = numbers.find(([, text]) => Number(text) === number)
+  if (found === undefined)
+    throw badOption(`cannot stop before step ${number}, because the replayed run has none; copy a number from its report`)
+  return found[0].serial
+}
+
+/**
+ * Lists the steps of a run that can be drawn, each with its number. The numbers depend only on the run, so all reports and `breakAt` agree
+ * on them. Each of the most relevant steps has a whole number, and so does the first step of each gap between them.
+ */
+function numberSteps(simulator: ClusterSimulator): Map<MessageStep, string> {
+  const steps = listMessageSteps(simulator.log ?? [], endsInViolation(simulator), simulator.plan.nodes)
+  const relevant = selectSteps(simulator, steps, maxWholeSteps)
+  let last = 0
+  const numbers = subdivideNumbers(
+    steps.map((step, i) => (i === 0 || relevant.has(step) || relevant.has(steps[i - 1] as MessageStep) ? ++last : last)),
+  )
+  return new Map(steps.map((step, i) => [step, numbers[i] as string]))
+}
+
+/** Makes ascending whole numbers distinct: 7, 7, 7 become 7, 7.1, 7.2. Padding keeps the tenth, 7.10, apart from the first, 7.01. */
+export function subdivideNumbers(wholes: readonly number[]): string[] {
+  return [...groupsOf(wholes, (whole) => whole).values()].flatMap((equal) =>
+    equal.map((whole, i) => (i === 0 ? String(whole) : `${whole}.${String(i).padStart(String(equal.length - 1).length, '0')}`)),
+  )
+}
+
+/** Returns whether the last logged step has caused the violation. */
+function endsInViolation({ log, nowMs }: ClusterSimulator): boolean {
+  return log?.at(-1)?.atMs === nowMs
+}
+
+function describeGap(count: number, periodicCount: number): string {
+  if (periodicCount === count) return `… ${plural(count, 'periodic step')} omitted`
+  return `… ${plural(count, 'step')} omitted${periodicCount === 0 ? '' : `, ${formatCount(periodicCount)} of them periodic`}`
 }
 
 /**
  * Selects the steps to draw if there are more than `maxSteps`. It prefers the steps that follow a call or fault, and those that lead up to
- * a result or, if `endsInViolation`, to the end. In a steered run, every delivery and change of state has been chosen, and so comes first.
+ * a result or to a violation. In a steered run, every delivery and change of state has been chosen, and so comes first.
+ * @param unanswered requests whose steps count like calls
  */
-function selectSteps(steps: readonly MessageStep[], maxSteps: number, endsInViolation: boolean, isSteered: boolean): Set<MessageStep> {
-  const landmarks = [...steps.keys()].filter((i) => steps[i]?.isLandmark)
+function selectSteps(
+  simulator: ClusterSimulator,
+  steps: readonly MessageStep[],
+  maxSteps: number,
+  unanswered: readonly LoggedRequest[] = [],
+): Set<MessageStep> {
+  const isSteered = simulator.schedule !== undefined
+  const landmarks = [...steps.keys()].filter((i) => steps[i]?.isLandmark || unanswered.some(({ serial }) => serial === steps[i]?.serial))
   const distanceOf = (i: number): number =>
-    Math.min((steps.length - 1 - i) * (endsInViolation ? 0.3 : 8), ...landmarks.map((at) => (i >= at ? i - at : 2 * (at - i))))
+    Math.min((steps.length - 1 - i) * (endsInViolation(simulator) ? 0.3 : 8), ...landmarks.map((at) => (i >= at ? i - at : 2 * (at - i))))
   const isChosen = (i: number): boolean => {
     const { node, state, taken, sent, isLandmark } = steps[i] as MessageStep
     const earlier = steps.findLast((other, at) => at < i && other.node === node && other.state !== undefined)

@@ -1,6 +1,7 @@
 /** Rewrites the log of a cluster in the application's terms: the messages that TCP segments carry, instead of the segments. */
 import type { LoggedMessage, LoggedStep } from '../../cluster/engine/log.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { groupsOf } from '../../core/groups.ts'
 import type { Json } from '../../core/json.ts'
 import { tags } from '../../core/value-tags.ts'
 
@@ -9,6 +10,11 @@ export interface MessageStep extends Omit<LoggedStep, 'received' | 'lost'> {
   /** The messages that the node receives, or that are lost if the step has no node. */
   readonly taken: readonly LoggedMessage[]
 }
+
+/** A step is periodic only if it occurs at least this often. */
+const minPeriods = 3
+/** Matches a decimal or hexadecimal number, or an ID that is made of such numbers. */
+const numberPattern = /[\da-f]*\d[\da-fx.-]*/g
 
 /**
  * Returns the steps that have a visible effect. Segments without a message, such as handshakes, are kept only if they are lost or a node
@@ -46,6 +52,25 @@ export function listMessageSteps(log: readonly LoggedStep[], endsInViolation: bo
     const text = describeHandshake(step) ?? (step.text === '' && taken.length === 0 ? 'handles a socket event' : step.text)
     return [{ ...step, node: step.node ?? taken[0]?.to ?? sent[0]?.from ?? null, text, sent, taken }]
   })
+}
+
+/**
+ * Returns the steps after `quietMs` that repeat an earlier one, and keep recurring until late in the run, as heartbeats do. Steps are
+ * alike if they differ only in numbers. Those differences matter unless they go on until the end, as those of a counter or a clock do.
+ */
+export function findPeriodicSteps(steps: readonly MessageStep[], quietMs: number): Set<MessageStep> {
+  const lateMs = (quietMs + (steps.at(-1)?.atMs ?? 0)) / 2
+  const describe = ({ node, text, taken, sent, outputs, state }: MessageStep): string =>
+    JSON.stringify([text, [taken, sent].map((messages) => messages.map(({ content }) => content)), outputs, state, node])
+  const describeShape = (step: MessageStep): string =>
+    `${[step.node, ...[...step.taken, ...step.sent].map(({ from, to }) => `${from}>${to}`)]} ${describe(step).replace(numberPattern, '0')}`
+  // The last step stays, since it shows how long the run has waited.
+  const candidates = steps.slice(0, -1).filter(({ atMs }) => atMs > quietMs)
+  const series = [...groupsOf(candidates, describeShape).values()].flatMap((alike) => {
+    const equal = [...groupsOf(alike, describe).values()]
+    return equal.some((group) => group.length >= minPeriods && group.at(-1) === alike.at(-1)) ? equal : [alike]
+  })
+  return new Set(series.flatMap((group) => (group.length >= minPeriods && (group.at(-1)?.atMs ?? 0) > lateMs ? group.slice(1) : [])))
 }
 
 /** Returns the steps that are worth drawing whatever they receive. */

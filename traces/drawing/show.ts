@@ -83,7 +83,7 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   ]
   // A model's display says what matters about a violation, but waiting messages can explain a lack of progress.
   if (last === undefined || trace.kind === 'deadlock' || trace.loop !== undefined)
-    lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(timeline.parties)), width, last ? 2 : 1))
+    lines.push(...withLabel('in flight', timeline.inFlight.flatMap(inFlightFormatter(drawn, timeline.parties)), width, last ? 2 : 1))
   const seen = Object.entries(symbols).filter(([symbol]) => rows.some((row) => row.some(({ text }) => text.includes(symbol))))
   const hasAbbreviations = rows.length > 0 && seen.length > 0 && timeline.nodes.length > 0 && !drawn.spellsOutLanes
   const legend = [...(hasAbbreviations ? timeline.parties.legend() : []), ...seen]
@@ -160,6 +160,10 @@ function lengthText({ steps, loop, failedStep }: TraceDocument): string {
   return `${stem}${loop === steps.length ? 'stuttering' : `${formatStepCount(steps.length - loop)} repeated`} forever,`
 }
 
+function formatStepNumber({ stepNumbers }: Drawable, at: number): string {
+  return stepNumbers?.[at - 1] ?? String(at)
+}
+
 function formatStepCount(steps: number): string {
   return `${steps} ${steps === 1 ? 'step' : 'steps'}`
 }
@@ -178,25 +182,30 @@ function withLabel(label: string, texts: readonly StyledText[], width: number, m
  * Returns a `flatMap` callback that lists undelivered messages. Content is shown in full only for messages in the initial state, which have
  * no sending step.
  */
-function inFlightFormatter(parties: Parties): (message: DrawnMessage, i: number, all: readonly DrawnMessage[]) => StyledText[] {
+function inFlightFormatter(
+  drawn: Drawable,
+  parties: Parties,
+): (message: DrawnMessage, i: number, all: readonly DrawnMessage[]) => StyledText[] {
   return ({ from, to, content, label, sent }, i, all) => {
     if (i >= inFlightMax && all.length > inFlightMax + 1) return i === inFlightMax ? [[span(`and ${all.length - inFlightMax} more`)]] : []
     const way = `${from === null ? '' : ` from ${parties.nameOf(from)}`} to ${parties.relativeNameOf(to, from)}`
     const what = label !== undefined ? visible(label) : sent === 0 ? literal(content) : kindOf(content)
-    return [[span(what, 'cyan'), span(`${way}${sent === 0 ? '' : `, sent in step ${sent}`}`)]]
+    return [[span(what, 'cyan'), span(`${way}${sent === 0 ? '' : `, sent in step ${formatStepNumber(drawn, sent)}`}`)]]
   }
 }
 
 function renderDiagram(
-  { trace, execution, hidesState, spellsOutLanes }: Drawable,
+  drawn: Drawable,
   timeline: TraceTimeline,
   width: number,
   verbose: boolean,
 ): { rows: StyledText[]; symbols: Readonly<Record<string, string>> } {
+  const { trace, execution, hidesState, spellsOutLanes } = drawn
   const { loop = null } = trace
+  const numberOf = (at: number): string => formatStepNumber(drawn, at)
   const outside = timeline.steps.some(isEnvironmentStep)
   const nodes = [...timeline.nodes, ...(outside ? [environment] : [])]
-  const margin = Math.max(4, String(timeline.steps.length).length + 1)
+  const margin = timeline.steps.reduce((widest, _, i) => Math.max(widest, numberOf(i + 1).length + 1), 4)
   const gap = laneGap(
     nodes.length,
     width - margin - 2,
@@ -235,6 +244,7 @@ function renderDiagram(
     seenActions.add(step.action)
     return stepRows(step, lanes, {
       at: i + 1,
+      numberOf,
       acting,
       width: textWidthMax,
       parties: timeline.parties,
@@ -243,7 +253,7 @@ function renderDiagram(
       hidesState,
       verbose,
       isLocated,
-    }).flatMap((row, line) => put(line === 0 ? String(i + 1) : '', row, bracket(line)))
+    }).flatMap((row, line) => put(line === 0 ? numberOf(i + 1) : '', row, bracket(line)))
   })
   if (loop !== null) rows.push(...wrap([span(endText(loop, timeline.steps.length), 'bold')], { width, indent: 6 }))
   if (lanes.width === 0) return { rows, symbols: {} }
@@ -297,7 +307,7 @@ function renderVerdict(drawn: Drawable): StyledText[] {
         ? 'initially'
         : trace.kind === 'step'
           ? `in step ${steps.length}`
-          : `after step ${steps.length}`
+          : `after step ${formatStepNumber(drawn, steps.length)}`
   if (trace.endsInError)
     return [
       [

@@ -1,0 +1,73 @@
+import { createServer, get, type RequestListener } from 'node:http'
+import { describe, expect, it } from 'vitest'
+import type { ClusterNodeContext } from './options.ts'
+import { findFailure } from './testing/check.ts'
+
+const neverSettles = { nodes: 2, faults: [], settleMs: 20_000, eventually: { settled: () => false } } as const
+const doNothing = () => {}
+
+function listUnanswered(message: string): string[] {
+  const [, lines] = /never answered:\n(.*?)\n\n/s.exec(message) ?? []
+  return lines?.split('\n').map((line) => line.replace(/^ *[\d,]+ ms +/, '')) ?? []
+}
+
+/** Node 0 serves only the path /answered and sends a part of /begun. Node 1 runs `request`. */
+function createStart(request: () => unknown) {
+  const serve: RequestListener = ({ url }, response) => {
+    if (url === '/answered') response.end('x'.repeat(5000))
+    if (url === '/begun') response.write('event')
+    if (url === '/continued') response.writeContinue()
+  }
+  return ({ id }: ClusterNodeContext) => void (id === 0 ? createServer(serve).on('upgrade', doNothing).listen(80) : request())
+}
+
+describe('the report of a run that never settles', { tags: 'slow' }, () => {
+  it('lists the HTTP requests that are still awaited, and no answered, abandoned or recent one', async () => {
+    const start = createStart(() => {
+      for (const path of ['answered', 'begun', 'continued', 'ignored', 'ignored']) get(`http://localhost/${path}`, (body) => body.resume())
+      get('http://localhost/room', { headers: { connection: 'upgrade', upgrade: 'websocket' } })
+      fetch('http://localhost/abandoned', { signal: AbortSignal.timeout(2000) }).catch(doNothing)
+      setInterval(() => get('http://localhost/recent', { signal: AbortSignal.timeout(500) }).on('error', doNothing), 400)
+    })
+    const { message } = await findFailure({ ...neverSettles, start })
+    expect(listUnanswered(message).sort()).toEqual([
+      'GET /continued from node 1 to node 0',
+      'GET /ignored from node 1 to node 0, 2 times',
+      'GET /room (WebSocket) from node 1 to node 0',
+    ])
+  })
+
+  it('lists a call that has not returned, unless its node has crashed since', async () => {
+    const options = { ...neverSettles, nodes: 1, start: () => ({}), calls: { wait: () => new Promise(doNothing) } }
+    const pending = await findFailure({ ...options, eventually: { idle: (_, history) => history.length === 0 } })
+    expect(listUnanswered(pending.message)).toEqual([expect.stringMatching(/^the call wait\(\d+\) on node 0$/)])
+    const crashed = await findFailure({
+      ...options,
+      faults: ['crash'],
+      eventually: { kept: (_, history) => history.at(-1)?.type !== 'info' },
+    })
+    expect(crashed.message).toContain('never returns')
+    expect(listUnanswered(crashed.message)).toEqual([])
+  })
+
+  it('folds heartbeats, but not the messages that resemble them', async () => {
+    const start = ({ id, send, onMessage }: ClusterNodeContext) => {
+      let count = 0
+      onMessage(doNothing)
+      if (id !== 0) return
+      setInterval(() => send(1, { beat: ++count }), 100)
+      setInterval(() => send(1, { version: count === 104 ? 7 : 3 }), 500)
+    }
+    const { message } = await findFailure({ ...neverSettles, start })
+    expect(message).toMatch(/… \d+ periodic steps omitted/)
+    expect(message).toContain('version: 7')
+    expect(message.match(/timeout of 100 ms/g)?.length).toBeLessThan(3)
+  })
+})
+
+it('lists no request if an invariant is violated', async () => {
+  const start = createStart(() => get('http://localhost/ignored') && setTimeout(doNothing, 3000))
+  const { message } = await findFailure({ ...neverSettles, start, always: { early: () => performance.now() < 3000 } })
+  expect(message).toMatch(/^early is violated/)
+  expect(listUnanswered(message)).toEqual([])
+})
