@@ -144,7 +144,7 @@ class SimulatedPort extends NodeEventTarget {
     const key = Object.getOwnPropertySymbols(Object.getPrototypeOf(NodeEventTarget.prototype)).find(
       ({ description }) => description === hook,
     ) as symbol
-    const original = Reflect.get(this, key)
+    const original = Reflect.get(NodeEventTarget.prototype, key)
     Reflect.set(this, key, (count: number, type: string, ...rest: unknown[]) => {
       if (type === 'message') onChange(count)
       original.call(this, count, type, ...rest)
@@ -177,12 +177,12 @@ class SimulatedPort extends NodeEventTarget {
     if (next === 'close') {
       this.#queue.shift()
       this.#isClosed = true
-      Reflect.get(this, 'emit').call(this, 'close')
+      Reflect.get(NodeEventTarget.prototype, 'emit').call(this, 'close')
     } else if (next !== undefined && this.#isStarted) {
       SimulatedPort.receive(this)
       // The constructor accepts only real ports.
       const event = Object.defineProperty(new MessageEvent('message', { data: next.data }), 'ports', { value: next.ports })
-      Reflect.get(this, hybridDispatch).call(this, next.data, 'message', event)
+      Reflect.get(NodeEventTarget.prototype, hybridDispatch).call(this, next.data, 'message', event)
     }
   }
 }
