@@ -10,6 +10,12 @@ export function integerAtLeast(minimum: number): (text: string) => number {
   }
 }
 
+/** Parses the number of a step, which may have a fraction in the report of a cluster. */
+export function parseStepNumber(text: string): number {
+  if (/^\d+(\.\d+)?$/.test(text) && Number(text) >= 1) return Number(text)
+  throw new InvalidArgumentError('Expected the number of a step, such as 7 or 7.12.')
+}
+
 /** Parses a duration such as `500ms`, `30s`, `5m` or `2h` into milliseconds. */
 export function parseDuration(text: string): number {
   const milliseconds = parseQuantity(text, { ms: 1, s: 1000, m: 60_000, h: 3_600_000 })

@@ -10,6 +10,7 @@ import type { Value } from '../core/value.ts'
 import type { RecorderOptions } from '../histories/recording/recorder.ts'
 import type { HistoryEvent } from '../properties/history.ts'
 import { isSpec, type Spec } from '../properties/spec.ts'
+import { stepNumberRule } from '../runtime/breakpoint.ts'
 import { type CallSummary, type ClusterConsistency, validateConsistency } from './consistency-options.ts'
 import type { ClusterDisk, Untyped } from './disk.ts'
 import { selectableFaults } from './engine/plan.ts'
@@ -218,7 +219,7 @@ const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly 
   runs: countRule,
   seed: { expected: 'an integer', fits: Number.isSafeInteger },
   replay: stringRule,
-  breakAt: countRule,
+  breakAt: stepNumberRule,
   actions: { expected: 'an object of named actions', fits: isRecord },
   see: { expected: 'an object with the functions real and model', fits: isRecord },
   durationMs: countRule,

@@ -1,6 +1,7 @@
 /** Stops a run in the debugger just before one of its steps. */
 import { compileFunction } from 'node:vm'
 import { badOption } from '../core/errors.ts'
+import type { OptionRule } from '../core/options.ts'
 import { plural } from '../core/text/quantities.ts'
 
 /** The step before which a run stops. */
@@ -9,6 +10,12 @@ export interface Breakpoint {
   readonly number: number
   /** The variables that the debugger shows, by name. */
   readonly locals: Readonly<Record<string, unknown>>
+}
+
+/** The rule for the number of a step in a cluster's report, which may have a fraction. */
+export const stepNumberRule: OptionRule = {
+  expected: 'the number of a step, such as 7 or 7.12',
+  fits: (value) => Number.isFinite(value) && Number(value) >= 1,
 }
 
 /** Calls the code of a step, and returns its result. It may first stop in the debugger. */
@@ -45,7 +52,7 @@ export async function requireInspector(context: string): Promise<void> {
  * @throws UserError `bad-option` if a run of `count` steps has no step `number`
  */
 export function requireStep(number: number, count: number, subject: string): void {
-  if (number <= count) return
+  if (Number.isInteger(number) && number <= count) return
   const remedy = count === 0 ? 'remove the breakpoint' : `choose a step from 1 to ${count}`
   throw badOption(`cannot stop before step ${number}, because ${subject} has ${plural(count, 'step')}; ${remedy}`)
 }

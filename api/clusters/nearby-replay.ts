@@ -5,9 +5,10 @@ import { type FailedRun, searchCluster } from '../../cluster/search.ts'
 import { enforceFailOnWarning } from '../../core/caveats.ts'
 import { clock } from '../../core/clock.ts'
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
-import { countRule, validateOptions } from '../../core/options.ts'
+import { validateOptions } from '../../core/options.ts'
 import type { Value } from '../../core/value.ts'
 import type { HistoryEvent } from '../../properties/history.ts'
+import { stepNumberRule } from '../../runtime/breakpoint.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import type { TargetReplayOptions } from '../../traces/fuzz/walked-target.ts'
 import { translateEditableTrace } from '../../traces/replay/editable/translate-trace.ts'
@@ -35,7 +36,7 @@ export async function searchNearTrace(
   options: TargetReplayOptions,
 ): Promise<RealRun | null> {
   if (isRaftReplay(cluster, trace)) {
-    validateOptions('replayOnTarget', options as Pick<TargetReplayOptions, 'signal' | 'breakAt'>, { signal: true, breakAt: countRule })
+    validateOptions('replayOnTarget', options as Pick<TargetReplayOptions, 'signal' | 'breakAt'>, { signal: true, breakAt: stepNumberRule })
     const { run, warnings } = await replayRaftTrace(cluster, trace, options)
     if (run.verdict === 'prevented') enforceFailOnWarning('replayOnTarget', { warnings }, cluster.options)
     return run

@@ -20,7 +20,7 @@ import { looksLikeFile } from '../loading/default-export.ts'
 import { addOptions } from '../options.ts'
 import { failOnWarningOption, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { integerAtLeast, parseBytes, parseDuration, validatedText } from '../quantities.ts'
+import { integerAtLeast, parseBytes, parseDuration, parseStepNumber, validatedText } from '../quantities.ts'
 import { breakAtOption } from './attach-debugger.ts'
 import { type Command, collect } from './command.ts'
 import { addSpecificationOptions, type SpecificationFlags, specificationOptions } from './configuration.ts'
@@ -92,7 +92,7 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--out <file>', 'save the client history for `verify` (.edn or .json); with a node driver, save the counterexample')
     .option('--record <file>', 'save the trace with the observed outcome of every step, for `show` and `replay`')
     .option('--html <file>', 'write an HTML report that compares the model with the real system')
-    .option(...breakAtOption, integerAtLeast(1))
+    .option(...breakAtOption, parseStepNumber)
     .optionsGroup('On your own system, without a trace:')
     .option('--only <anomaly>', 'replay only this anomaly or known bug (repeatable)', collect)
     .option('--skip <anomaly>', 'leave out this anomaly or known bug (repeatable)', collect)
