@@ -6,15 +6,20 @@ import type { Untyped } from './disk.ts'
 
 /** The long form of a `ClusterAction`. Its functions receive the action's arguments: the `each` value, if any, and then the `over` value. */
 export interface ClusterActionSpec {
-  /** The name of one of `calls`, `timeout` or `restart`. Defaults to the name of the action. */
+  /** The name of one of `calls`, `timeout`, `crash` or `restart`. Defaults to the name of the action. */
   readonly do?: string
   /** The node's ID or host name, or a function that returns it. Defaults to the action's process, or to the only node that gets the call. */
   readonly node?: number | string | ((...args: Untyped[]) => number | string)
   /** Returns the call's argument. By default, that is the action's argument besides its process, if it has one. */
   readonly value?: (...args: Untyped[]) => unknown
+  /** The positive time that passes on all nodes, in milliseconds, or a function that returns it. It excludes the other members. */
+  readonly waitMs?: number | ((...args: Untyped[]) => number)
 }
 
-/** The counterpart of a model's action on the nodes: one of `calls`, a `timeout`, a `restart`, or nothing if it is `null`. */
+/**
+ * The counterpart of a model's action on the nodes: one of `calls`, a `timeout`, a `crash` that lasts until a `restart`, the passing of
+ * time, or nothing if it is `null`.
+ */
 export type ClusterAction = string | ClusterActionSpec | null
 
 /** The views of the nodes and of a model that are compared after each step. */
@@ -43,6 +48,15 @@ const nodeRule: OptionRule = {
   fits: (value) => Number.isInteger(value) || stringRule.fits(value) || functionRule.fits(value),
 }
 
+export function isDuration(value: unknown): value is number {
+  return Number.isFinite(value) && Number(value) > 0
+}
+
+const waitRule: OptionRule = {
+  expected: 'a positive number or a function that returns one',
+  fits: (value) => isDuration(value) || functionRule.fits(value),
+}
+
 /**
  * @param calls the names of the option `calls`
  * @throws UserError `bad-option`
@@ -53,17 +67,24 @@ export function validateModelOptions(context: string, { actions = {}, see }: Clu
     if (see.real === undefined || see.model === undefined)
       throw badOption(`${context}: see needs two functions; write see: { real: (nodes) => …, model: (s) => … }`)
   }
-  const operations = [...calls, 'timeout', 'restart']
+  const operations = [...calls, 'timeout', 'crash', 'restart']
   for (const [name, action] of Object.entries(actions)) {
     if (action === null) continue
     const where = `${context}: actions.${name}`
     if (typeof action !== 'string' && typeof action !== 'object')
-      throw badOption(`${where} must be 'timeout', 'restart', the name of a call, an object or null; put a function in calls`)
+      throw badOption(`${where} must be 'timeout', 'crash', 'restart', the name of a call, an object or null; put a function in calls`)
     const spec = typeof action === 'string' ? { do: action } : action
-    validateOptions(context, spec, { do: stringRule, node: nodeRule, value: functionRule }, badOption, `actions.${name}`)
-    const { do: operation = name, value } = spec as ClusterActionSpec
-    if (!operations.includes(operation))
-      throw badOption(`${where}: "${operation}" is not one of calls, timeout or restart${suggest(operation, operations)}`)
+    validateOptions(context, spec, { do: stringRule, node: nodeRule, value: functionRule, waitMs: waitRule }, badOption, `actions.${name}`)
+    const { do: operation = name, value, waitMs } = spec as ClusterActionSpec
+    if (waitMs !== undefined) {
+      const [other] = Object.entries(spec).find(([member, given]) => member !== 'waitMs' && given !== undefined) ?? []
+      if (other !== undefined) throw badOption(`${where}: waitMs only lets time pass, on all nodes; remove ${other}`)
+      continue
+    }
+    if (!operations.includes(operation)) {
+      const remedy = operation === 'wait' ? '; to let time pass, write { waitMs: 1000 }' : suggest(operation, operations)
+      throw badOption(`${where}: "${operation}" is not one of calls, timeout, crash or restart${remedy}`)
+    }
     if (value !== undefined && !calls.includes(operation)) throw badOption(`${where}: a ${operation} takes no value; remove it`)
   }
 }

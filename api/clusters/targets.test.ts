@@ -189,7 +189,11 @@ describe('actions', () => {
   it.each([
     [{ actions: {} }, "the model's action resend has no mapping; add a call of that name, or actions: { resend: … }"],
     [{ actions: { resent: 'timeout' } }, 'rename actions.resent'],
-    [{ actions: { resend: 'timout' } }, 'actions.resend: "timout" is not one of calls, timeout or restart; did you mean "timeout"?'],
+    [{ actions: { resend: 'timout' } }, 'actions.resend: "timout" is not one of calls, timeout, crash or restart; did you mean "timeout"?'],
+    [{ actions: { resend: 'wait' } }, 'to let time pass, write { waitMs: 1000 }'],
+    [{ actions: { resend: { waitMs: 0 } } }, 'a positive number'],
+    [{ actions: { resend: { waitMs: 5, node: 0 } } }, 'waitMs only lets time pass, on all nodes; remove node'],
+    [{ actions: { resend: { waitMs: (node: number) => node } } }, 'actions.resend.waitMs returned 0 for resend(0)'],
     [{ actions: { resend: () => {} } }, 'put a function in calls'],
     [{ actions: { resend: { do: 'timeout', node: 2 } } }, 'resend(0) belongs to 2, which is not one of the nodes 0, 1'],
     [{ actions: { resend: 'timeout', drop: null } }, "drop belongs to the model's network, and needs no mapping"],

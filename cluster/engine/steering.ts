@@ -32,9 +32,13 @@ interface MessageInFlight extends HeldMessage {
   readonly arrivals: ((outcome: MessageStep['kind']) => void)[]
 }
 
-interface HeldTimer extends PendingTimer {
-  /** The earliest time at which the timer may fire, by the simulator's clock. */
-  readonly dueMs: number
+export interface HeldTimer extends PendingTimer {
+  /** The earliest time at which the timer may fire, by the simulator's clock. A run in which this is changed has no replay string. */
+  dueMs: number
+  /** Whether `advance` passes over the timer. A run in which this is set has no replay string either. */
+  isWithheld?: boolean
+  /** The simulator's `stepCount` when the timer was started. */
+  readonly stepCount: number
   /** The time at which it is due by its node's `elapsedMs`, which orders the node's timers. */
   readonly rankMs: number
   /** Cancels the timer's event, once it has been scheduled. */
@@ -88,7 +92,8 @@ export class Steering implements EventHolder {
 
   /** Returns the timer that `advance` would fire first. */
   peekTimer(node: number): HeldTimer | undefined {
-    return sortBy([...this.#queueOf(this.simulator.incarnationOf(node)).timers], ({ rankMs }) => rankMs)[0]
+    const timers = [...this.#queueOf(this.simulator.incarnationOf(node)).timers].filter(({ isWithheld }) => !isWithheld)
+    return sortBy(timers, ({ rankMs }) => rankMs)[0]
   }
 
   /** Starts the nodes. It must be the first operation. */
@@ -228,7 +233,8 @@ export class Steering implements EventHolder {
       return node.schedule(delayMs, text, fire, hasRef)
     }
     const { timers, elapsedMs } = this.#queueOf(node)
-    const held: HeldTimer = { ...timer, dueMs: this.simulator.nowMs + delayMs, rankMs: elapsedMs + delayMs }
+    const { nowMs, stepCount } = this.simulator
+    const held: HeldTimer = { ...timer, stepCount, dueMs: nowMs + delayMs, rankMs: elapsedMs + delayMs }
     timers.add(held)
     return () => {
       timers.delete(held)

@@ -3,6 +3,7 @@ import type { Json } from '../../checker/index.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
 import { stepText } from '../document/replay.ts'
+import type { Adapter } from '../replay/adapter.ts'
 import { findLastStepMismatch, type StepMismatch } from '../replay/replayer.ts'
 import { isAllowed, type PlannedStep, type ReplayedStep } from '../replay/scenario.ts'
 
@@ -24,6 +25,15 @@ export interface CallStep extends PlannedStep {
   readonly isDeclined?: (observed: Json) => boolean
   /** Returns the system's own property that an observed value violates, if the system has such properties. */
   readonly findViolation?: (observed: Json) => ObservedViolation | undefined
+}
+
+/** An adapter that cannot always take a step as the model means it. */
+export interface InexactAdapter extends Adapter {
+  /**
+   * Returns the reason if the last of the executed steps differs from the model only because of the way in which the adapter had to take
+   * them, and otherwise null. The adapter must be reset before its next step.
+   */
+  excuseDifference?(steps: readonly ReplayedStep[]): Promise<string | null>
 }
 
 export function isCallStep(planned: PlannedStep | undefined): planned is CallStep {

@@ -7,16 +7,22 @@ import type { ClusterViolation } from '../../cluster/engine/violation.ts'
 import { type NodeHost, RequestError } from '../../cluster/node-host.ts'
 import { withClusterTest } from '../../cluster/search.ts'
 import { type ClusterTest, UserWorkload } from '../../cluster/user-workload.ts'
+import { sortBy } from '../../core/collections.ts'
 import { isUserError, thrownText } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { type Json, sameJson } from '../../core/json.ts'
 import { type OpenScope, openScope } from '../../core/open-scope.ts'
+import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { Breakpoint } from '../../runtime/breakpoint.ts'
 import { nextTurn } from '../../runtime/real-time.ts'
 import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
 import { callUserFunction, locateError } from '../fuzz/call-adapter.ts'
-import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
+import { assessStep, findLastMismatch, findObservedViolation, type InexactAdapter, isCallStep } from '../fuzz/call-step.ts'
+import type { Capability, RealStep } from '../replay/adapter.ts'
+import type { ReplayedStep } from '../replay/scenario.ts'
+import { type FiredTimer, findExtraTimers, type TimerTrial } from './extra-timers.ts'
 import { MessagesInFlight } from './messages-in-flight.ts'
-import type { ClusterRequest, SizedCluster, TimeoutRequest } from './model-steps.ts'
+import { type ClusterRequest, hasTimeouts, type SizedCluster, type TimeoutRequest } from './model-steps.ts'
 import type { ClusterStepValue, SentMessage } from './observation.ts'
 
 /** The time for which the nodes run freely before `eventually` is first evaluated. */
@@ -27,6 +33,7 @@ const idleTexts: Readonly<Partial<Record<ClusterRequest['do'], string>>> = {
   duplicate: 'a message is duplicated',
   drop: 'a copy of a message is lost',
   timeout: 'the node has no timer',
+  crash: 'the node is already down',
 }
 
 /** One run of the nodes, from their start. */
@@ -36,12 +43,22 @@ interface SteeredRun {
   readonly messages: MessagesInFlight
   /** The number of steps that the simulator had logged after each request. */
   readonly stepCounts: number[]
+  /** The timers that `timeout` requests have fired, and whether each moved the clock. */
+  readonly fired: (FiredTimer & { readonly movesClock: boolean })[]
+}
+
+/** The ways in which a run departs from real timers, to find out whether they have caused a difference. */
+interface TimerChanges {
+  /** The timers that never fire. Each is removed from the list when its turn comes. */
+  readonly withheld?: FiredTimer[]
+  /** Whether a `timeout` fires its timers at once, instead of moving the clock. */
+  readonly stopsClock?: boolean
 }
 
 /** The record of a run, from which its report is drawn. */
 export type SteeredLog = Pick<SteeredRun, 'stepCounts'> & { readonly simulator: ClusterSimulator }
 
-export class ClusterAdapter implements Adapter {
+export class ClusterAdapter implements InexactAdapter {
   readonly name: string
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
   /** The record of the latest run. */
@@ -52,6 +69,8 @@ export class ClusterAdapter implements Adapter {
   readonly #modelNodes: number
   /** What the finished runs have shown about the levels of `consistency`. */
   #levels: LevelsCoverage = {}
+  /** The warning about the first difference that each kind of timer has caused. */
+  readonly #timerWarnings: Map<string, string> = new Map()
   #test: OpenScope<ClusterTest> | undefined
   #run: SteeredRun | undefined
 
@@ -66,10 +85,10 @@ export class ClusterAdapter implements Adapter {
   async setup(): Promise<void> {
     // The model decides on the order of messages, and may duplicate them even in a FIFO network.
     this.#test = await openScope((body) => withClusterTest({ ...this.#options, network: 'unordered' }, this.#host, body))
-    await this.#beginRun(this.#test.resource)
+    await this.reset()
   }
 
-  async step(step: RealStep, breakpoint?: Breakpoint): Promise<StepResult> {
+  async step(step: RealStep, breakpoint?: Breakpoint, changes: TimerChanges = {}): Promise<StepResult> {
     const run = this.#run
     if (step.kind !== 'operation' || run === undefined) throw new Error(`${this.name} supports only operation steps, and only after setup`)
     const { simulator } = run.steering
@@ -78,7 +97,7 @@ export class ClusterAdapter implements Adapter {
     const serial = simulator.stepCount
     if (breakpoint !== undefined) run.workload.pauseAt(serial, breakpoint)
     const request = step.argument as ClusterRequest
-    const outcome = await this.#perform(run, request)
+    const outcome = await this.#perform(run, request, changes)
     // Every step of the model needs a step in the diagram, and a place for its breakpoint.
     if (simulator.stepCount === serial) simulator.beginStep(simulator.observer.id, idleTexts[request.do] ?? 'the nodes do nothing')
     if (request.do !== 'start') Object.assign(simulator.log?.at(-1) ?? {}, { isLandmark: true })
@@ -91,6 +110,36 @@ export class ClusterAdapter implements Adapter {
     await this.#endRun()
     await this.#beginRun(this.#test.resource)
     return true
+  }
+
+  async excuseDifference(steps: readonly ReplayedStep[]): Promise<string | null> {
+    const run = this.#run
+    // Every steered run is one that the code can take, so its own properties must hold.
+    if (run === undefined || findObservedViolation(steps) !== undefined) return null
+    const { simulator } = run.steering
+    const unreachable = findUnreachable(simulator, steps.at(-1) as ReplayedStep)
+    if (unreachable !== undefined)
+      return `the model sends to ${simulator.nameOf(unreachable)} while it is down, but TCP cannot connect to it`
+    const blame = (timers: readonly FiredTimer[], problem: string, remedy: string): string => {
+      const names = timers.map(
+        ({ node, text, startedIn }) => `the timer that ${simulator.nameOf(node)} set in ${steps[startedIn]?.planned.text} (${text})`,
+      )
+      const reason = `steering had to fire ${joinWithAnd([...new Set(names)])}, ${problem}`
+      const warning = `Some steps were not compared, because ${reason}. It caused a difference at ${findLastMismatch(steps)?.reason}. ${remedy}.`
+      for (const { node, text } of timers) getOrMake(this.#timerWarnings, `${node} ${text}`, () => warning)
+      return reason
+    }
+    const original = { matched: steps.length - 1, suspects: listSuspects(run.fired, steps) }
+    const extra = await findExtraTimers(original, (withheld) => this.#repeat(steps, { withheld: [...withheld] }))
+    if (extra !== null) return blame(extra, 'which the model lacks', 'Cancel the timer in the code, or give it an action in the model')
+    const early = run.fired.filter(({ movesClock }) => movesClock)
+    const hasTime = Object.values(this.#options.actions ?? {}).some((action) => typeof action === 'object' && action?.waitMs !== undefined)
+    if (!hasTime || early.length === 0 || (await this.#repeat(steps, { stopsClock: true })).matched < steps.length) return null
+    return blame(
+      early.slice(-1),
+      "which moved the clock ahead of the model's",
+      'Enable its action only once its time has passed in the model',
+    )
   }
 
   async teardown(): Promise<void> {
@@ -110,7 +159,22 @@ export class ClusterAdapter implements Adapter {
       ...Object.entries(this.#levels).flatMap(([level, { hasHeld, inapplicable }]) =>
         hasHeld || inapplicable === undefined ? [] : [`${level} was not tested, because ${inapplicable}.`],
       ),
+      ...new Set(this.#timerWarnings.values()),
     ]
+  }
+
+  /** Takes the steps again in a new run, until one differs from the model. The record of the original run is kept. */
+  async #repeat(steps: readonly ReplayedStep[], changes: TimerChanges): Promise<TimerTrial> {
+    const { log } = this
+    await this.reset()
+    this.log = log
+    let matched = 0
+    for (const taken of steps) {
+      const { outcome } = await this.step(taken.planned.step, undefined, changes)
+      if (!assessStep({ ...taken, outcome }, taken.planned).isAllowed) break
+      matched++
+    }
+    return { matched, suspects: listSuspects(this.#run?.fired ?? [], steps) }
   }
 
   async #beginRun(test: ClusterTest): Promise<void> {
@@ -126,7 +190,7 @@ export class ClusterAdapter implements Adapter {
       Math.max(from, to) >= this.#modelNodes
         ? null
         : callUserFunction(`${this.name}: see.message`, () => snapshotValue(toModelForm(message, from, to), maxCopyDepth))
-    this.#run = { workload, steering, messages: new MessagesInFlight(steering, translate), stepCounts: [] }
+    this.#run = { workload, steering, messages: new MessagesInFlight(steering, translate), stepCounts: [], fired: [] }
     this.log = { simulator, stepCounts: this.#run.stepCounts }
   }
 
@@ -139,19 +203,25 @@ export class ClusterAdapter implements Adapter {
     await this.#host.endRun?.()
   }
 
-  async #perform(run: SteeredRun, request: ClusterRequest): Promise<OperationResult> {
+  async #perform(run: SteeredRun, request: ClusterRequest, changes: TimerChanges): Promise<OperationResult> {
     const { steering, messages, workload } = run
     const { simulator } = steering
     const sent: SentMessage[] = []
     let obstacle: string | null = null
     if (request.do === 'start') await steering.start()
     else if (request.do === 'restart') await steering.restart(request.node)
-    else if (request.do === 'timeout') sent.push(...(await this.#awaitTimeout(run, request)))
+    else if (request.do === 'crash') {
+      await steering.crash(request.node)
+      if (simulator.isSpared(request.node, 'crash'))
+        obstacle = `${simulator.nameOf(request.node)} cannot crash, because its program is spared that fault`
+    } else if (request.do === 'timeout') sent.push(...(await this.#awaitTimeout(run, request, changes)))
+    else if (request.do === 'wait') sent.push(...(await this.#passTime(run, request.ms)))
     else if (request.do === 'finish') obstacle = await this.#finish(run)
     else if (request.do === 'call') {
       const count = workload.history.records.size
       await steering.call(request.node, request.name, request.value)
-      if (workload.history.records.size === count) obstacle = `${simulator.nameOf(request.node)} takes no call, because it has not started`
+      const state = simulator.incarnationOf(request.node).isAlive ? 'has not started' : 'is down'
+      if (workload.history.records.size === count) obstacle = `${simulator.nameOf(request.node)} takes no call, because it ${state}`
     } else if ('message' in request) obstacle = await messages.transfer(request)
     sent.push(...(await messages.collect()))
     const violation = this.#findViolation(workload)
@@ -163,17 +233,52 @@ export class ClusterAdapter implements Adapter {
   }
 
   /** Fires one timer after another, and returns the messages that they have sent. */
-  async #awaitTimeout({ steering, messages, workload }: SteeredRun, { node, until }: TimeoutRequest): Promise<SentMessage[]> {
+  async #awaitTimeout(
+    run: SteeredRun,
+    { node, until }: TimeoutRequest,
+    { withheld = [], stopsClock }: TimerChanges,
+  ): Promise<SentMessage[]> {
+    const { steering, messages, workload, stepCounts, fired } = run
     const { simulator } = steering
+    const step = stepCounts.length
     const before = this.#see(workload)
     for (let left = defaultMaxTimers; left > 0; left--) {
-      const { eventCount } = simulator
+      const { eventCount, nowMs } = simulator
+      const timer = steering.peekTimer(node)
+      if (timer !== undefined) {
+        const index = withheld.findIndex((other) => other.step === step && other.text === timer.text)
+        timer.isWithheld = index >= 0 && withheld.splice(index, 1).length > 0
+        if (timer.isWithheld) continue
+        if (stopsClock) timer.dueMs = nowMs
+        const startedIn = stepCounts.filter((count) => count < timer.stepCount).length
+        fired.push({ step, node, text: timer.text, startedIn, movesClock: timer.dueMs > nowMs })
+      }
       await steering.advance(node, 1)
       const sent = await messages.collect()
       if (sent.length > 0 || simulator.isOver || simulator.eventCount === eventCount || until === 'timer') return sent
       if (until === 'change' && !sameJson(this.#see(workload), before)) break
     }
     return []
+  }
+
+  /** Lets time pass, and returns the messages that timers have sent meanwhile. */
+  async #passTime({ steering, messages }: SteeredRun, ms: number): Promise<SentMessage[]> {
+    const { simulator } = steering
+    const endMs = simulator.nowMs + ms
+    const nodes = hasTimeouts(this.#options) ? [] : [...new Array(this.#options.nodes).keys()]
+    const dueMsOf = (node: number): number =>
+      (simulator.incarnationOf(node).isAlive ? steering.peekTimer(node)?.dueMs : undefined) ?? Number.POSITIVE_INFINITY
+    const sent: SentMessage[] = []
+    while (!simulator.isOver) {
+      const [next] = sortBy(nodes, dueMsOf).filter((node) => dueMsOf(node) <= endMs)
+      const waitMs = (next === undefined ? endMs : dueMsOf(next)) - simulator.nowMs
+      if (waitMs > 0) await steering.wait(waitMs)
+      else if (next === undefined) break
+      else await steering.advance(next, 1)
+      // The messages outside the model, such as heartbeats, must arrive before the next timer fires.
+      sent.push(...(await messages.collect()))
+    }
+    return sent
   }
 
   /** Checks the properties that apply to a whole run. Returns the reason if one cannot be decided, and otherwise null. */
@@ -209,4 +314,24 @@ export class ClusterAdapter implements Adapter {
     const location = locateError(cause)
     return { property, text: `${property} is violated${message && `: ${message}`}${location === null ? '' : ` (at ${location})`}` }
   }
+}
+
+/** Returns the timers that may be extra. If the model's step has no visible effect, withholding any timer would make the nodes match it. */
+function listSuspects(fired: readonly FiredTimer[], steps: readonly ReplayedStep[]): FiredTimer[] {
+  return fired.filter(({ step }, i) => {
+    const { planned } = steps[step] as ReplayedStep
+    const request = planned.step.kind === 'operation' ? (planned.step.argument as ClusterRequest) : undefined
+    if (request?.do !== 'timeout' || request.until === 'timer' || (isCallStep(planned) && planned.isDeclined !== undefined)) return false
+    // The last timer of a step that has matched is the model's.
+    return step === steps.length - 1 || fired[i + 1]?.step === step
+  })
+}
+
+/** Returns a node that is down, if the model sends it a message in this step, and the code has sent it none because it uses TCP. */
+function findUnreachable(simulator: ClusterSimulator, { planned, outcome }: ReplayedStep): number | undefined {
+  const [expected, observed] = [planned.allowed[0], outcome].map((one) =>
+    one?.kind === 'ok' ? ((one.value as ClusterStepValue | undefined)?.sent ?? []).map(({ to }) => to) : [],
+  )
+  if (simulator.replayPlan.sockets === undefined) return undefined
+  return expected?.find((node) => !simulator.incarnationOf(node).isAlive && !observed?.includes(node))
 }

@@ -1,6 +1,6 @@
 /** Translates the steps of a user's model into requests to a steered cluster, and into the messages that those should cause. */
 import type { Json, Program, Simulation, State } from '../../checker/index.ts'
-import type { ClusterActionSpec } from '../../cluster/model-options.ts'
+import { type ClusterActionSpec, isDuration } from '../../cluster/model-options.ts'
 import { type AnyClusterOptions, selectNodes } from '../../cluster/options.ts'
 import { listRoles } from '../../cluster/programs/options.ts'
 import { UserError } from '../../core/errors.ts'
@@ -33,7 +33,8 @@ export type ClusterRequest =
   | MessageRequest
   | TimeoutRequest
   | { readonly do: 'call'; readonly node: number; readonly name: string; readonly value?: Json }
-  | { readonly do: 'restart'; readonly node: number }
+  | { readonly do: 'crash' | 'restart'; readonly node: number }
+  | { readonly do: 'wait'; readonly ms: number }
   | { readonly do: 'start' | 'nothing' | 'finish' }
 
 /** A cluster with the size that it has for a model. */
@@ -100,7 +101,15 @@ export function mapStep(
   const mapping = isMapped ? mappings[action] : action
   if (mapping === null || mapping === undefined) return { do: 'nothing' }
   const spec: ClusterActionSpec = typeof mapping === 'string' ? { do: mapping } : mapping
-  const { do: name = action } = spec
+  const { do: name = action, waitMs } = spec
+  if (waitMs !== undefined) {
+    const ms = typeof waitMs === 'number' ? waitMs : callUserFunction(`${cluster.name}: actions.${action}.waitMs`, () => waitMs(...args))
+    if (isDuration(ms)) return { do: 'wait', ms }
+    throw createMappingError(
+      cluster,
+      `actions.${action}.waitMs returned ${literal(ms)} for ${stepText(transition)}; return a positive number`,
+    )
+  }
   const node = selectNode(cluster, transition, spec, args)
   if (Object.hasOwn(calls, name)) {
     const others = args[0] === transition.process ? args.slice(1) : args
@@ -112,8 +121,14 @@ export function mapStep(
         : callUserFunction(`${cluster.name}: actions.${action}.value`, () => spec.value?.(...args))
     return { do: 'call', node, name, ...(value !== undefined && { value }) }
   }
-  if (name === 'restart') return { do: 'restart', node }
+  if (name === 'crash' || name === 'restart') return { do: name, node }
   return { do: 'timeout', node, until: outcome.sent.length > 0 ? 'send' : outcome.isChanged || disabled ? 'change' : 'timer' }
+}
+
+/** Returns whether an action of the model fires timers. If none does, the passing of time fires them. */
+export function hasTimeouts({ actions = {}, calls = {} }: SizedCluster['options']): boolean {
+  const operations = Object.entries(actions).map(([name, action]) => (typeof action === 'string' ? action : action && (action.do ?? name)))
+  return operations.includes('timeout') && !Object.hasOwn(calls, 'timeout')
 }
 
 function selectNode(cluster: SizedCluster, transition: AdaptedTransition, spec: ClusterActionSpec, args: readonly Json[]): number {
@@ -142,7 +157,7 @@ function explainUnmapped(action: string, mapped: readonly string[], actions: Pro
   const misspelled = nearest(action, unknown)
   const remedy =
     misspelled === null
-      ? `add a call of that name, or actions: { ${action}: … } with 'timeout', 'restart', the name of a call, or null if the nodes do nothing`
+      ? `add a call of that name, or actions: { ${action}: … } with 'timeout', 'crash', 'restart', { waitMs }, the name of a call, or null if the nodes do nothing`
       : `rename actions.${misspelled}`
   return `the model's action ${action} has no mapping; ${remedy}`
 }
