@@ -45,3 +45,18 @@ it('replays a trace on a system, and saves what it observed', async () => {
   expect(readFileSync(join(cwd, 'history.json'), 'utf8')).toContain('use')
   expect((await run('show real.json')).stdout).toContain('reproduced')
 })
+
+it('searches once before it calls a trace prevented, and says which search found a violation', async () => {
+  const source = readFileSync(join(cwd, 'lock.mjs'), 'utf8')
+  const fenced = source.replace('use: () => {}', 'use: (lock, client) => lock.owner === client, restart: null')
+  writeFileSync(join(cwd, 'fenced.mjs'), fenced)
+  writeFileSync(join(cwd, 'careless.mjs'), fenced.replace('if (lock.owner === client) ', ''))
+  await run('check chubby --bug no-sequencer-check --out trace.json')
+  const replay = async (file: string) => JSON.parse((await run(`replay trace.json --on ${file} --runs 2 --json`)).stdout)
+  expect(await replay('lock.mjs')).toMatchObject({ verdict: 'reproduced', foundBy: 'trace' })
+  expect(await replay('fenced.mjs')).toMatchObject({ reason: expect.stringContaining('a search of'), runs: { prevented: 2 } })
+  const found = await replay('careless.mjs')
+  expect(found).toMatchObject({ verdict: 'reproduced', foundBy: 'search' })
+  expect((await run('replay trace.json --on careless.mjs')).stdout).toContain(`replay --on careless.mjs --replay ${found.replay}`)
+  expect((await run(`replay --on careless.mjs --replay ${found.replay}`)).status).toBe(1)
+})

@@ -83,6 +83,8 @@ interface ReplayOutcome {
   readonly scenario: Pick<Scenario, 'steps' | 'continuation'>
   readonly kept: string | null
   readonly warnings: readonly string[]
+  /** The replay string of a system's schedule, if the search has found that instead of the trace. */
+  readonly replayString?: string | undefined
   /** Further fields of the JSON document. */
   readonly details?: object
   /** The events of the last run, if the target is a cluster. */
@@ -160,30 +162,44 @@ async function replayOnSystem(
 ): Promise<ReplayOutcome> {
   const runs: RealRun[] = []
   const allWarnings = new Set<string>()
+  let replayString: string | undefined
   do {
     const { anomalies, warnings } = await system.check({
       trace: replayed,
       signal,
+      // The search would only repeat its schedules.
+      ...(runs.length > 0 && { only: [] }),
       ...(flags.level !== undefined && { guarantee: flags.level.split(',') }),
     })
     runs.push(anomalies[0]?.run as RealRun)
+    replayString = anomalies[0]?.replay
     for (const warning of warnings) allWarnings.add(warning)
-  } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive')
-  return { runs, scenario: { steps: [] }, kept: null, warnings: [...allWarnings] }
+  } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive' && replayString === undefined)
+  return { runs, scenario: { steps: [] }, kept: null, warnings: [...allWarnings], replayString }
 }
 
 /** Prints and saves the first run, or the first that disagrees with it. Returns the exit status. */
 function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, isInterrupted: boolean, io: Io): Promise<number> {
-  const { runs, scenario, kept, warnings, details } = outcome
+  const { runs, scenario, kept, warnings, details, replayString } = outcome
   const first = runs[0] as RealRun
   const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
   const recorded = recordedRun(run, scenario)
   const notes = [
     ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
     ...saveOutputs(request, run, recorded, outcome, io),
+    ...(replayString === undefined
+      ? []
+      : [`this schedule alone: ${commandText('replay', [], targetOptions(request.flags))} --replay ${replayString}`]),
     ...(kept === null ? [] : [`kept: ${kept}`]),
   ]
-  const document = { ...toJsonDocument(run), ...(runs.length > 1 && { runs: countVerdicts(runs) }), ...details, kept, warnings }
+  const document = {
+    ...toJsonDocument(run),
+    ...(runs.length > 1 && { runs: countVerdicts(runs) }),
+    ...details,
+    replay: replayString,
+    kept,
+    warnings,
+  }
   const formatText = (printing: TextOutputOptions): string =>
     `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`
   const verdict = run === first ? checkVerdicts[run.verdict] : 'inconclusive'
@@ -236,6 +252,7 @@ export function toJsonDocument({
   verdict,
   reason,
   otherProperty,
+  foundBy,
   at,
   steps,
   history,
@@ -248,6 +265,7 @@ export function toJsonDocument({
     verdict,
     reason,
     otherProperty,
+    foundBy,
     step: at === null ? null : (steps[at]?.planned.of ?? null),
     steps: steps.map(({ planned, outcome, completed, isAllowed, facts }) => ({
       step: planned.of,

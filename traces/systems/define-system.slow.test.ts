@@ -153,9 +153,9 @@ describe('a check', () => {
     [{ skips: 'late-write' }, 'skips'],
     [{ only: ['late-write', 'late'] }, 'unknown anomaly "late"'],
     [{ guarantee: 'serializable' }, 'unknown guarantee "serializable"'],
-    [{ trace: 'trace.json', only: 'late-write' }, '"only" applies to the catalogue'],
-    [{ trace: 'trace.json', skip: 'late-write' }, '"skip" applies to the catalogue'],
-    [{ trace: 'trace.json', schedules: 1 }, '"schedules" applies to the catalogue'],
+    [{ trace: 'trace.json', only: 'late' }, 'unknown anomaly "late"'],
+    [{ trace: 'trace.json', replay: 's1.' }, '"replay" applies to the catalogue'],
+    [{ replay: 's1.', skip: 'late-write' }, '"skip" applies to the catalogue'],
   ])('rejects the options %j', async (options, message) => {
     await expect(define(lock).check(options)).rejects.toMatchObject({ code: 'bad-option', message: expect.stringContaining(message) })
   })
@@ -259,7 +259,7 @@ describe('a handwritten trace', () => {
     const { anomalies, verdict } = await define(skewed).check({ trace, guarantee: 'read-committed' })
     expect([verdict, anomalies]).toMatchObject([
       'violated',
-      [{ name: 'isolated of transactions', verdict: 'reproduced', isForbidden: true }],
+      [{ name: 'isolated of transactions', verdict: 'reproduced', isForbidden: true, run: { foundBy: 'trace' } }],
     ])
     expect(anomalies[0]).not.toHaveProperty('violatedClaim')
   })
@@ -272,10 +272,10 @@ describe('a handwritten trace', () => {
   })
 
   it('is prevented at the step that the system refuses', async () => {
-    const { anomalies } = await define(store).check({ trace })
-    expect(anomalies).toMatchObject([
-      { verdict: 'prevented', reason: 'serializable holds; T2: commit: error Error: conflict', schedules: 1 },
-    ])
+    const { anomalies } = await define(store).check({ trace, only: 'write-skew', schedules: 2 })
+    const reason = 'serializable holds; T2: commit: error Error: conflict; a search of 2 schedules found no violation'
+    expect(anomalies).toMatchObject([{ verdict: 'prevented', reason, schedules: 3, run: { reason } }])
+    expect(anomalies[0]?.run).not.toHaveProperty('foundBy')
     const { at, steps = [] } = anomalies[0]?.run ?? {}
     expect(steps[at ?? -1]?.planned).toMatchObject({ text: 'T2: commit', of: 8 })
   })
@@ -296,8 +296,8 @@ describe('a handwritten trace', () => {
     await expect(define(skewed).check({ trace: ownTrace })).rejects.toThrow('import that model')
     const replayed = replay(myTransactions, ownTrace)
     expect(await define(skewed).check({ trace: replayed })).toMatchObject({ verdict: 'violated' })
-    await define(store).assert({ trace: replayed })
-    await define(store).assert({ trace: { ...replayed, trace: { ...ownTrace, model: 'enemy-chubby' } } })
+    await define(store).assert({ trace: replayed, schedules: 1 })
+    await define(store).assert({ trace: { ...replayed, trace: { ...ownTrace, model: 'enemy-chubby' } }, schedules: 1 })
   })
 
   it.each(['my-chubby', 'raft', 'my-raft', 'raft-membership'])('of %s is rejected by a store', async (model) => {
@@ -349,9 +349,71 @@ describe('a counterexample', () => {
     ['freshReads', { R: 1, W: 1 }, myDynamo, connectQuorum('one replica'), quorum],
   ])('of %s with %j is reproduced on the bug and prevented on its fix (%#)', async (property, source, model, faulty, fixed) => {
     const trace = findTrace(model, property, source)
-    const [before, after] = [await define(faulty).check({ trace }), await define(fixed).check({ trace })]
+    const [before, after] = [await define(faulty).check({ trace }), await define(fixed).check({ trace, schedules: 5 })]
     expect(before.verdict, before.text).toBe('violated')
     expect(after.verdict, after.text).toBe('holds')
+  })
+
+  describe('whose own schedules pass', () => {
+    const forgetful = connectQuorum('no tombstones')
+    /** Refuses the trace's deletion, which reaches only one node. */
+    const deleteAtMajority: typeof forgetful.delete = (cluster, node, ...rest) => {
+      cluster.requireMajority(node)
+      return forgetful.delete?.(cluster, node, ...rest)
+    }
+    const writeSkew = (): Replay => findTrace(transactions, 'isolated', { ...snapshots, workload: 'write-skew' })
+
+    it.each<readonly [string, string | Constants, Model, object]>([
+      ['isolated', { ...snapshots, workload: 'write-skew' }, transactions, connectStore(() => createOptimisticStore('ranges untracked'))],
+      ['ordered', 'no-sequencer-check', chubby, connectLock('counter in memory')],
+      ['durable', 'acknowledged-before-replicated', replication, connectPrimaryBackup('promotes any')],
+      ['noResurrection', 'no-tombstones', dynamo, { ...forgetful, nodes: 3, delete: deleteAtMajority }],
+    ])('of %s with %j is reproduced by the search', async (property, source, model, faulty) => {
+      const trace = findTrace(model, property, source)
+      expect((await define(faulty).check({ trace, only: [] })).verdict).toBe('holds')
+      const { anomalies, text } = await define(faulty).check({ trace })
+      const name = `${property} of ${model.name}`
+      expect(anomalies).toMatchObject([{ name, verdict: 'reproduced', run: { scenario: name, foundBy: 'search' } }])
+      expect(text).toMatch(/the\s+search\s+found\s+this\s+in/)
+    })
+
+    it('is searched only for its own property, whose replay string needs no claim', async () => {
+      const phantoms = define({ ...connectStore(() => createOptimisticStore('ranges untracked')), guarantee: 'read-committed' })
+      const { replay: saved = '' } = (await phantoms.check({ trace: writeSkew() })).anomalies[0] ?? {}
+      expect((await phantoms.check({ replay: saved })).verdict).toBe('violated')
+      const { trace } = writeSkew()
+      const weak = { ...trace, constants: { ...trace.constants, check: 'read-committed' } }
+      await define(connectStore(() => createOptimisticStore('ranges untracked'))).assert({ trace: weak, schedules: 10 })
+    })
+
+    it('is inconclusive if the search is interrupted, or the adapter fails in it', async () => {
+      const controller = new AbortController()
+      const onProgress = (text: string) => text.startsWith('dirty-write') && controller.abort()
+      const stopped = await define(store).check({ trace: writeSkew(), signal: controller.signal, onProgress })
+      expect(stopped.anomalies).toMatchObject([{ verdict: 'not-run', run: { verdict: 'inconclusive' } }])
+      const broken = await define({ ...store, scan: () => 7 }).check({ trace: writeSkew() })
+      expect([broken.verdict, broken.anomalies[0]?.reason]).toEqual([
+        'inconclusive',
+        expect.stringContaining('the search failed in phantom'),
+      ])
+    })
+
+    it('is prevented if the adapter lacks a hook that only the search needs, and the reason says so', async () => {
+      const trace = findTrace(chubby, 'ordered', 'no-sequencer-check')
+      const { verdict, anomalies } = await define({ ...lock, restart: undefined }).check({ trace, schedules: 5 })
+      expect([verdict, anomalies[0]?.reason]).toEqual([
+        'holds',
+        expect.stringContaining('the adapter lacks a function for grant-forgotten'),
+      ])
+    })
+  })
+
+  it('with a lock timeout is reproduced by its own schedule, however long the wait', async () => {
+    const trace = findTrace(transactions, 'isolated', 'timeout-aborts-statement-only')
+    const { anomalies, text } = await define(lockingStore('timeout ignored')).check({ trace })
+    expect(anomalies).toMatchObject([{ verdict: 'reproduced', run: { foundBy: 'trace' } }])
+    expect(text).toContain('time passes while T2 waits')
+    for (const variant of ['timeout', '']) await define(lockingStore(variant)).assert({ trace, schedules: 2 })
   })
 
   it('can be reproduced, but not prevented, if one message overtakes another', async () => {

@@ -19,12 +19,15 @@ import type { SystemSpec } from './contract.ts'
 import type { SystemProfile } from './execution.ts'
 import { decodeSchedule } from './replay-string.ts'
 import { createKind } from './schedule-runner.ts'
-import { describeOutcome, isGap, isViolation, type SystemResult, showSystem } from './show-system.ts'
-import { type AnomalyResult, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
+import { describeOutcome, type SystemResult, showSystem } from './show-system.ts'
+import { type AnomalyResult, isGap, isViolation, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
 
 /** Selects what a system replays. By default, that is the whole catalogue of its model. */
 export interface SystemCheckOptions extends SharedCheckOptions {
-  /** A counterexample to replay instead: a trace or its file. For a model of your own, pass the result of `replay(model, trace)`. */
+  /**
+   * A counterexample to replay instead: a trace or its file. For a model of your own, pass the result of `replay(model, trace)`. If its
+   * schedules pass, the catalogue is searched for a violation of its property; `only`, `skip` and `schedules` apply to that search.
+   */
   readonly trace?: string | URL | TraceDocument | Replay
   /** Overrides the guarantee that the adapter claims. */
   readonly guarantee?: string | readonly string[]
@@ -205,17 +208,20 @@ function listSharedState({ remote, hasRealClock, hasOperations }: SystemProfile)
 }
 
 async function runSelection(check: SystemCheck, spec: SystemSpec, options: SystemCheckOptions): Promise<readonly AnomalyResult[]> {
-  const [single, unused] = (['trace', 'replay', 'only', 'skip', 'schedules'] as const).filter((name) => options[name] !== undefined)
-  if ((single === 'trace' || single === 'replay') && unused !== undefined)
-    throw badOption(`"${unused}" applies to the catalogue; remove it or "${single}"`)
-  if (options.trace !== undefined) return [await check.runTrace(openTrace(options.trace, contracts[spec.model].model))]
-  if (options.replay !== undefined) return [await check.runSaved(decodeSchedule(options.replay, spec.model))]
+  const [unused] = (['trace', 'only', 'skip', 'schedules'] as const).filter((name) => options[name] !== undefined)
+  if (options.replay !== undefined) {
+    if (unused === 'trace') throw badOption('"replay" applies to the catalogue; remove it or "trace"')
+    if (unused !== undefined) throw badOption(`"${unused}" applies to the catalogue; remove it or "replay"`)
+    return [await check.runSaved(decodeSchedule(options.replay, spec.model))]
+  }
   const names = [...check.kind.listAnomalies().map(({ name }) => name), randomSchedules]
-  const only = [options.only ?? names].flat()
+  const only = options.only === undefined ? undefined : [options.only].flat()
   const skip = [options.skip ?? []].flat()
-  const unknown = [...only, ...skip].find((name) => !names.includes(name))
+  const unknown = [...(only ?? []), ...skip].find((name) => !names.includes(name))
   if (unknown !== undefined) throw badOption(`unknown anomaly "${unknown}"${suggest(unknown, names, names.length)}`)
-  return check.runCatalogue(only, skip, options.schedules)
+  const selection = { only, skip, limit: options.schedules }
+  if (options.trace === undefined) return check.runCatalogue(selection)
+  return [await check.runTrace(openTrace(options.trace, contracts[spec.model].model), selection)]
 }
 
 function openTrace(source: NonNullable<SystemCheckOptions['trace']>, model: Model): Replay {

@@ -310,6 +310,14 @@ export class SystemExecution {
     if (this.isControl) await this.#run.awaitUnseenWork(isDone, realLimitMs / 5)
   }
 
+  /** Like `waitForTimeouts`, but in virtual time also waits for timers that take days. */
+  async waitForLongTimeouts(isDone: () => boolean): Promise<void> {
+    await this.waitForTimeouts(isDone)
+    // A server may need real time, for example to end a session, and a client may sleep until the end of a long lease.
+    if (this.hasOperations) await this.#ignoreIo(() => this.#run.awaitUnseenWork(isDone, this.#realTimeoutMs / 5))
+    if (!isDone() && !this.isRealTime) await this.#wait(isDone, hookTimeoutMs, maxBackgroundAdvances)
+  }
+
   /** Lets background work, such as replication, take place. */
   async waitForBackground(isDone: () => boolean = () => false, maxAdvances: number = maxBackgroundAdvances): Promise<void> {
     await this.#wait(isDone, this.#run.isRealTime ? this.#blockedAfterMs : timeoutMs, maxAdvances)
@@ -360,10 +368,7 @@ export class SystemExecution {
    * @param circumstance a clause that says why the system is then at fault. Without it, the adapter may be.
    */
   async requireProgress(isDone: () => boolean, circumstance?: string): Promise<void> {
-    await this.waitForTimeouts(isDone)
-    // A server may need real time, for example to end a session, and a client may sleep until the end of a long lease.
-    if (this.hasOperations) await this.#ignoreIo(() => this.#run.awaitUnseenWork(isDone, this.#realTimeoutMs / 5))
-    if (!isDone() && !this.isRealTime) await this.#wait(isDone, hookTimeoutMs, maxBackgroundAdvances)
+    await this.waitForLongTimeouts(isDone)
     if (isDone()) return
     const problem = `"${this.pendingCalls[0]?.text}" never returned`
     // In real time, a reply or a retry may only be late.

@@ -8,6 +8,8 @@ import type { SystemSchedule } from './schedule.ts'
 export interface SavedSchedule {
   readonly model: string
   readonly anomaly: string
+  /** The guarantee that the schedule has violated, if that is a trace's, which the system need not claim. */
+  readonly guarantee?: string | undefined
   readonly schedule: SystemSchedule
   /** The measurements of the control runs, which a replay uses instead of repeating those runs. */
   readonly profile: SystemProfile

@@ -147,11 +147,12 @@ export class ScheduleRunner {
   }
 
   /** Returns the replay string of a schedule. */
-  save(anomaly: string, schedule: SystemSchedule): string {
+  save(anomaly: string, schedule: SystemSchedule, guarantee?: string): string {
     const { profile, kind } = this
     return encodeSchedule({
       model: this.#spec.model,
       anomaly,
+      guarantee,
       schedule,
       profile,
       kindProfile: kind.profile,

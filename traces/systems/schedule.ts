@@ -9,6 +9,8 @@ export interface SystemStep {
   readonly operation: string
   /** The client that takes the step; absent for a fault. */
   readonly client?: string
+  /** The client whose wait for a lock ends in a `timeOut` step. */
+  readonly waiter?: string
   readonly node?: number
   /** Whether the node that served a recorded read was the current primary. */
   readonly isAtPrimary?: boolean

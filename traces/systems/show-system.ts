@@ -6,7 +6,7 @@ import { recordedRun } from '../replay/recorded-run.ts'
 import type { RealRun } from '../replay/replayer.ts'
 import type { RunTextOptions } from '../replay/show-run.ts'
 import type { SystemCommand } from './execution.ts'
-import type { AnomalyResult } from './system-check.ts'
+import { type AnomalyResult, isGap, isViolation } from './system-check.ts'
 
 /** The result of replaying the catalogue, or a trace, on a system. */
 export interface SystemResult extends SharedCheckResult {
@@ -29,14 +29,6 @@ const verdictMarks = { holds: span('✓ ', 'green'), violated: span('✗ ', 'red
 /** The most commands that are shown below one step. A client that polls can send hundreds. */
 const maxCommands = 12
 const maxCommandWidth = 160
-
-export function isViolation({ verdict, isForbidden }: AnomalyResult): boolean {
-  return verdict === 'reproduced' && isForbidden
-}
-
-export function isGap({ verdict }: AnomalyResult): boolean {
-  return verdict === 'not-run'
-}
 
 export function showSystem(result: Omit<SystemResult, 'text'>, { width, colours }: RunTextOptions): string {
   const { name, guarantees, anomalies } = result

@@ -147,12 +147,17 @@ export function planStoreTrace(replayed: Replay): KnownAnomaly {
   const ownLevel = constants['check'] === 'own-level' ? guaranteedLevels[constants['control'] as ControlName] : null
   const level = property === 'OTV' ? 'monotonic-atomic-view' : (ownLevel ?? isolationLevelOf(String(constants['check'])) ?? 'serializable')
   const schedule = model === 'transactions' ? planBundledTrace(replayed) : planStarterTrace(replayed)
-  return { name: property, violates: meaningOf(level).base, schedules: [{ ...schedule, steps: completeTransactions(schedule.steps) }] }
+  const steps = completeTransactions(schedule.steps)
+  // If the holder of a lock commits after a timeout, it overwrites the key at which the other's write is missing.
+  const rolledBack = steps.map((step) => (step.operation === 'commit' && step.of === undefined ? { ...step, operation: 'rollback' } : step))
+  const variants = steps.some(({ operation }) => operation === 'timeOut') ? [steps, rolledBack] : [steps]
+  return { name: property, violates: meaningOf(level).base, schedules: variants.map((variant) => ({ ...schedule, steps: variant })) }
 }
 
 function planBundledTrace(replayed: Replay): SystemSchedule {
   const steps = transactionsPlan(replayed).steps.flatMap(({ step, of, allowed: [expected] }): readonly SystemStep[] => {
-    // The store decides when a wait times out.
+    if (step.kind === 'expire') return [{ operation: 'timeOut', waiter: step.what, of }]
+    // The store has its own limit on waits.
     if (step.kind !== 'operation' || step.operation === 'limitWaits') return []
     const common = { client: step.actor, of }
     if (step.argument === null) return [{ ...common, operation: step.operation === 'readRows' ? 'scan' : step.operation }]

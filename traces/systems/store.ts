@@ -107,6 +107,10 @@ async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: Syst
       await execution.waitForBackground(() => false, idleRounds)
       continue
     }
+    if (step.operation === 'timeOut') {
+      await awaitLockTimeout(step, execution)
+      continue
+    }
     const isBlocked = execution.pendingCalls.some((call) => call.step.client === step.client)
     const mayUnblock = step.operation === 'commit' || step.operation === 'rollback'
     submit(step)
@@ -125,6 +129,16 @@ async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: Syst
     observer,
     [...keys].sort().map((key) => ({ operation: 'read', key })),
   )
+}
+
+/** Lets time pass until the store ends a client's wait. In virtual time, a wait that goes on shows that the store has no timeout. */
+async function awaitLockTimeout(step: SystemStep, execution: SystemExecution): Promise<void> {
+  const isOver = (): boolean => execution.isIdle(step.waiter)
+  if (isOver()) return
+  await execution.call(step, `time passes while ${step.waiter} waits`, async () => null)
+  await execution.waitForLongTimeouts(isOver)
+  if (!isOver() && execution.isRealTime)
+    throw new Error(`the wait of ${step.waiter} did not time out; lower the store's lock timeout, or raise blockedAfterMs`)
 }
 
 async function beginTransaction(spec: UntypedSpec, store: unknown): Promise<OpenTransaction> {

@@ -36,9 +36,9 @@ export interface AnomalyResult {
   readonly schedules: number
   /** The run that shows the verdict, with its steps and history. Null if there is none. */
   readonly run: RealRun | null
-  /** The value of the option `replay` that runs only the violating schedule. It is absent for a trace, or if no claim is violated. */
+  /** The value of the option `replay` that runs only the violating schedule. It is absent if there is none, or if that is a trace's. */
   readonly replay?: string
-  /** The commands that the violating run sent to servers. They are absent for a trace, or if no claim is violated. */
+  /** The commands that the violating run sent to servers. They are present only with `replay`. */
   readonly commands?: readonly SystemCommand[]
 }
 
@@ -52,6 +52,17 @@ interface AnomalyPlan {
   readonly limit?: number | undefined
   /** Whether a failure keeps all its steps, because they are those of a trace or a replay string. */
   readonly isExact?: boolean
+  /** The guarantee of the trace for which the catalogue is searched. Replay strings record it. */
+  readonly guarantee?: string | undefined
+}
+
+/** The part of the catalogue that runs. */
+export interface CatalogueSelection {
+  /** The names of the anomalies to run. By default, these are all of them, or for a trace those that its guarantee forbids. */
+  readonly only?: readonly string[] | undefined
+  readonly skip: readonly string[]
+  /** The maximum number of schedules per anomaly. */
+  readonly limit?: number | undefined
 }
 
 interface ClaimViolation {
@@ -76,6 +87,14 @@ const interleavingBudget = { schedules: 3, runs: 180, cost: 400 } as const
 
 /** The name of the last entry of every catalogue. */
 export const randomSchedules = 'random-schedules'
+
+export function isViolation({ verdict, isForbidden }: AnomalyResult): boolean {
+  return verdict === 'reproduced' && isForbidden
+}
+
+export function isGap({ verdict }: AnomalyResult): boolean {
+  return verdict === 'not-run'
+}
 
 /**
  * Returns the claimed guarantees as a list.
@@ -115,18 +134,23 @@ export class SystemCheck {
   /**
    * Replays anomalies of the catalogue. The schedule of one anomaly often shows another as well, so a violation that is not the
    * schedule's own is reported only if no row accounts for it.
+   * @param guarantee the guarantee of a trace, which takes the place of the claims
    */
-  async runCatalogue(only: readonly string[], skip: readonly string[], limit?: number): Promise<readonly AnomalyResult[]> {
+  async runCatalogue(selection: CatalogueSelection, guarantee?: string): Promise<readonly AnomalyResult[]> {
     const anomalies = this.kind.listAnomalies()
-    const skipped = anomalies.filter(({ name, violates }) => skip.includes(name) && this.#forbids(this.claims, violates))
-    const plan = { claims: this.claims, excused: skipped.map(({ violates }) => violates), limit }
+    const { only = [...anomalies.map(({ name }) => name), randomSchedules], skip, limit } = selection
+    const claims = guarantee === undefined ? this.claims : [guarantee]
+    const skipped = anomalies.filter(({ name, violates }) => skip.includes(name) && this.#forbids(claims, violates))
+    const plan = { claims, excused: skipped.map(({ violates }) => violates), limit, guarantee }
     const results: AnomalyResult[] = []
     for (const anomaly of anomalies.filter(({ name }) => only.includes(name))) {
-      const isForbidden = this.#forbids(this.claims, anomaly.violates)
+      const isForbidden = this.#forbids(claims, anomaly.violates)
       if (skip.includes(anomaly.name)) results.push({ ...this.#toResult(anomaly.name, 'skipped', 'on request'), isForbidden })
       else results.push(await this.#runAnomaly(anomaly, plan))
+      // A trace has room for only one violation.
+      if (guarantee !== undefined && results.some(isViolation)) break
     }
-    const isExplained = results.some(({ verdict, isForbidden }) => isForbidden && verdict === 'reproduced')
+    const isExplained = results.some(isViolation)
     if (only.includes(randomSchedules)) {
       if (skip.includes(randomSchedules)) results.push(this.#toResult(randomSchedules, 'skipped', 'on request'))
       else if (isExplained || this.#incidental.size > 0)
@@ -137,17 +161,51 @@ export class SystemCheck {
     return results
   }
 
-  /** Replays a counterexample. It is reproduced if the run violates the trace's property or the claims. */
-  async runTrace(replayed: Replay): Promise<AnomalyResult> {
+  /**
+   * Replays a counterexample. It is reproduced if the run violates the trace's property or the claims. A run may pass only because the
+   * system has refused a request, so the catalogue must also fail to violate that property before the trace is prevented.
+   */
+  async runTrace(replayed: Replay, selection: CatalogueSelection): Promise<AnomalyResult> {
     const { trace } = replayed
     if (trace.kind === 'path' || trace.kind === 'sometimes' || trace.loop !== undefined) throw unobservableError(trace)
     const anomaly = { ...this.kind.planTrace(replayed), name: `${trace.property} of ${trace.model}` }
     const own = await this.#runAnomaly(anomaly, { claims: [anomaly.violates, ...this.claims], isExact: true })
     const result = own.verdict === 'reproduced' ? own : ((await this.#incidental.get(anomaly.name)?.()) ?? own)
+    if (result.verdict === 'prevented') return this.#searchCatalogue(result, anomaly.violates, selection)
     const run = result.run ?? this.#toRun(anomaly.name, 'not-run', result.reason, null)
     // A call that never returns is attributed to the first claim, which is the trace's own.
     const otherProperty = result.violatedClaim === anomaly.violates ? 'progress' : result.violatedClaim
-    return { ...result, run: otherProperty === undefined ? run : Object.assign(run, { otherProperty }) }
+    return {
+      ...result,
+      run: Object.assign(run, otherProperty && { otherProperty }, result.verdict === 'reproduced' && { foundBy: 'trace' }),
+    }
+  }
+
+  /** Runs the catalogue for the guarantee of a trace whose own schedules have passed, and returns the trace's result. */
+  async #searchCatalogue(passed: AnomalyResult, guarantee: string, selection: CatalogueSelection): Promise<AnomalyResult> {
+    const forbidden = this.kind.listAnomalies().filter(({ violates }) => this.kind.implies(guarantee, violates))
+    const { only = [...forbidden.map(({ name }) => name), randomSchedules] } = selection
+    const results = await this.runCatalogue({ ...selection, only }, guarantee)
+    const searched = results.reduce((sum, { schedules }) => sum + schedules, 0)
+    const conclude = (source: AnomalyResult, reason: string, changes: Partial<RealRun> = {}): AnomalyResult => {
+      const { violatedClaim: _, ...result } = source
+      const run = Object.assign(source.run ?? this.#toRun('', source.verdict, '', null), { scenario: passed.name, reason }, changes)
+      return { ...result, name: passed.name, isForbidden: true, reason, schedules: passed.schedules + searched, run }
+    }
+    const found = results.find(isViolation)
+    if (found !== undefined)
+      return conclude(found, `${found.reason}; the trace's schedules passed, and the search found this in ${found.name}`, {
+        foundBy: 'search',
+      })
+    const gaps = results.filter(isGap)
+    // An anomaly without a run lacks a hook, unless the check has been stopped.
+    const failed = gaps.find(({ run }) => run !== null || this.#findStopReason() !== null)
+    if (failed !== undefined)
+      return conclude(failed, `the trace's schedules passed, but the search failed in ${failed.name}: ${failed.reason}`)
+    const omitted = gaps.length === 0 ? '' : `, but the adapter lacks a function for ${joinWithAnd(gaps.map(({ name }) => name))}`
+    return only.length === 0
+      ? passed
+      : conclude(passed, `${passed.reason}; a search of ${plural(searched, 'schedule')} found no violation${omitted}`)
   }
 
   /**
@@ -155,14 +213,14 @@ export class SystemCheck {
    * and the schedule is repeated with their measurements.
    */
   async runSaved(saved: SavedSchedule): Promise<AnomalyResult> {
-    const { anomaly: name, schedule } = saved
-    const plan = { claims: this.claims, isExact: true }
+    const { anomaly: name, schedule, guarantee } = saved
+    const plan = { claims: guarantee === undefined ? this.claims : [guarantee, ...this.claims], isExact: true, guarantee }
     if (this.#findMissingHook(schedule) === null) {
       await this.runner.restore(saved)
       const trial = await this.#run(name, schedule, true)
       if (findViolatedClaim(trial, plan) !== null) return this.#toViolation(name, trial, plan, 1)
     }
-    const own = await this.#runAnomaly({ name, violates: this.claims[0] as string, schedules: [schedule] }, plan)
+    const own = await this.#runAnomaly({ name, violates: plan.claims[0] as string, schedules: [schedule] }, plan)
     return (await this.#incidental.get(name)?.()) ?? own
   }
 
@@ -342,8 +400,10 @@ export class SystemCheck {
 
   #toViolation(name: string, trial: Trial, plan: AnomalyPlan, schedules: number): AnomalyResult {
     const { reason } = findViolatedClaim(trial, plan) as ClaimViolation
-    const replay = this.runner.save(name, trial.schedule)
-    return { ...this.#toResult(name, 'reproduced', reason, trial, schedules), replay, commands: trial.commands }
+    const replay = this.runner.save(name, trial.schedule, plan.guarantee)
+    const result = this.#toResult(name, 'reproduced', reason, trial, schedules)
+    if (plan.guarantee !== undefined && reason === trial.deadlock) Object.assign(result.run ?? {}, { otherProperty: 'progress' })
+    return { ...result, replay, commands: trial.commands }
   }
 
   #findMissingHook({ steps }: SystemSchedule): readonly [verdict: 'skipped' | 'not-run', reason: string] | null {

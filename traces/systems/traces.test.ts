@@ -92,10 +92,11 @@ describe('a trace of transactions', () => {
     expect(reads?.map(({ predicted }) => predicted)).toEqual([1, 100])
   })
 
-  it('leaves a lock timeout to the store', () => {
+  it('waits for a lock timeout, and then also tries to roll back the open transactions', () => {
     const constants = { control: 'two-phase-locking', deadlocks: 'timeout', workload: 'dirty-write' }
     const plan = planStoreTrace(follow(transactions, 'isolated', constants, 'begin 0, write 0, begin 1, timeOut 1'))
-    expect(format(plan)).toBe('1. T1 begin, 2. T1 write x 1, 3. T2 begin, 4. T2 write x 2, T1 commit, T2 commit')
+    expect(format(plan)).toBe('1. T1 begin, 2. T1 write x 1, 3. T2 begin, 4. T2 write x 2, - timeOut, T1 commit, T2 commit')
+    expect(format(plan, 1)).toMatch(/- timeOut, T1 rollback, T2 rollback$/)
   })
 
   it.each([

@@ -106,6 +106,7 @@ export function createLockingStore(variant = ''): TestStore {
         if (variant === 'no wait') throw new Error('locked')
         await new Promise<void>((resolve, reject) => {
           waiters.push(resolve)
+          if (variant === 'timeout ignored' && isWrite) setTimeout(() => reject(new Error('lock timeout')), 3_600_000)
           if (variant === 'timeout') setTimeout(() => reject(new Error('lock timeout')), 50_000)
         })
         if (variant === 'wakes all') break
@@ -123,7 +124,12 @@ export function createLockingStore(variant = ''): TestStore {
         return data.get(key)
       },
       put: async (key, value) => {
-        await lock(key, true)
+        try {
+          await lock(key, true)
+        } catch (error) {
+          if (variant === 'timeout ignored') return
+          throw error
+        }
         if (!undo.has(key) || variant === 'undo overwritten') undo.set(key, data.get(key))
         data.set(key, value)
       },
