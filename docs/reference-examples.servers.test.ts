@@ -15,7 +15,7 @@ it.each([
   ['races', 1, /RaceError: /],
   ['race-clients', 1, /RaceError: .*count/],
   ['operations', 1, /RaceError: .*add throws "injected failure/s],
-  ['cluster', 1, /ClusterError: converged is violated.*1 call and 1 fault/s],
+  ['cluster', 1, /ClusterError: eventual is violated: lost write.*1 call and 1 fault/s],
   ['steering', 1, /diverged.*observed\s+state/s],
 ])('the first example of %s.md exits with status %i', (name, expectedStatus, expectedErrors) => {
   const page = readFileSync(join(root, `docs/reference/${name}.md`), 'utf8')
