@@ -1,14 +1,18 @@
 /**
  * `npm run bench -- cluster`: how soon the default options find each planted bug, the speed of a pass beside that of a bare event loop
- * with as many messages, and the growth of the heap. With `--drivers FOLDER`, it instead runs the default `check raft --driver` on every
+ * with as many messages, the growth of the heap, and the cost of the level `eventual` beside a property that only compares the replicas.
+ * With `--drivers FOLDER`, it instead runs the default `check raft --driver` on every
  * executable in the folder.
  */
 import { readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ClusterError, checkCluster } from 'counterpoint/cluster'
+import { ClusterError, type ClusterOptions, checkCluster } from 'counterpoint/cluster'
 import { checkDriver } from 'counterpoint/drivers'
+import { counter, keyValue, log, set } from 'counterpoint/histories'
+import type { Untyped } from '../cluster/disk.ts'
 import { protocols, type TestProtocol } from '../cluster/testing/protocols.ts'
+import { createCounter, createLog, createMap, createSet } from '../cluster/testing/stores.ts'
 import { shellQuote } from '../core/text/shell-quote.ts'
 import { median } from './statistics.ts'
 import { formatCount, printTable } from './table.ts'
@@ -26,6 +30,8 @@ if (drivers === undefined) {
   printTable(['correct protocol', 'runs/s', 'messages/run', 'time over bare loop', 'heap growth in second half, KiB'], passes)
   console.log()
   printTable(['bug', 'seeds that find it', 'median runs', 'most runs'], finds)
+  console.log()
+  printTable(['correct store', 'CPU time of eventual over a comparison of the replicas'], await measureEventual())
 } else
   for (const name of readdirSync(drivers)) {
     const startedMs = performance.now()
@@ -59,4 +65,32 @@ async function measurePass({ create }: TestProtocol): Promise<string[]> {
   const ratio = (checkedMs - startedMs) / (performance.now() - checkedMs)
   const growth = ((heaps[1] ?? 0) - (heaps[0] ?? 0)) / 1024
   return [formatCount((1000 * runs) / (checkedMs - startedMs)), formatCount(messages / runs), ratio.toFixed(1), growth.toFixed(0)]
+}
+
+async function measureEventual(): Promise<string[][]> {
+  const stores = [
+    ['map', createMap(), keyValue, (node: Untyped): unknown => [node.get('k0'), node.get('k1')]],
+    ['set', createSet(), set, (node: Untyped): unknown => [...node.read()].sort()],
+    ['counter', createCounter(), counter, (node: Untyped): unknown => node.read()],
+    ['log', createLog(), log, (node: Untyped): unknown => node.read()],
+  ] as const
+  const rows: string[][] = []
+  for (const [name, store, spec, read] of stores) {
+    const measure = async (options: Partial<ClusterOptions<Untyped>>): Promise<number> => {
+      const before = process.cpuUsage()
+      await checkCluster({ ...store, ...options, runs, quiet: true })
+      const { user, system } = process.cpuUsage(before)
+      return user + system
+    }
+    const ratios: number[] = []
+    for (const seed of seeds.slice(0, smoke ? 1 : 3)) {
+      const comparing = await measure({
+        seed,
+        eventually: { agree: (nodes) => new Set(nodes.map((node) => String(read(node)))).size === 1 },
+      })
+      ratios.push((await measure({ seed, consistency: { spec, levels: ['eventual'] } })) / comparing)
+    }
+    rows.push([name, median(ratios).toFixed(2)])
+  }
+  return rows
 }
