@@ -308,12 +308,17 @@ describe.each<[string, string, Update, Verdict, CaveatKind[]]>([
   const start = () => ({ value: spec.initial as number | null })
   const errors = () => 'fail' as const
 
-  async function recordAgreement(): Promise<Agreement> {
+  // `eventual` does not check the results of updates.
+  const verdictAt = (level: LevelName): Verdict => (level === 'eventual' && model === 'counter' ? 'holds' : verdict)
+
+  async function recordAgreement(level: LevelName = 'linearizable'): Promise<Agreement> {
     const [record, cell] = [recorder({ errors }), start()]
     const client = record.client()
     for (const input of [1, 2, 5]) await client.call(f, input, () => update(cell, input)).catch(() => {})
-    await client.call('read', null, () => cell.value)
-    return new Agreement(checkRecordedConsistency(record, 'linearizable', spec), verdict, kinds)
+    await client.call('read', null, () => cell.value, { final: true })
+    const checked = checkRecordedConsistency(record, level, spec)
+    const isUncompared = level === 'eventual' && verdictAt(level) === 'holds'
+    return new Agreement(checked, verdictAt(level), isUncompared ? [...kinds, 'uncompared-reads'] : kinds)
   }
 
   it('gets the verdict of its recorded history from fast-check', async () => {
@@ -329,7 +334,20 @@ describe.each<[string, string, Update, Verdict, CaveatKind[]]>([
     await (await recordAgreement()).expectTest(() => fc.assert(property, { numRuns: 25, seed: 1, endOnFailure: true }))
   })
 
-  it('gets the verdict of its recorded history from checkCluster', async () => {
+  it.each(['linearizable', 'sequential', 'eventual'] as const)(
+    'gets the verdict of its recorded history from checkCluster at %s',
+    async (level) => {
+      const agreement = await recordAgreement(level)
+      const calls = { read: (cell: ReturnType<typeof start>) => cell.value, [f]: update }
+      const check = () =>
+        checkCluster({ nodes: 1, runs: 10, faults: [], start, calls, errors, consistency: { spec, levels: [level] }, quiet: true })
+      if (update === refuse) await expect(check()).rejects.toThrow('write never succeeded')
+      else if (verdictAt(level) === 'violated') await expect(check()).rejects.toThrow(`${level} is violated`)
+      else agreement.expectResult({ verdict: 'holds', warnings: (await check()).warnings })
+    },
+  )
+
+  it('gets the verdict of its recorded history from the short form of checkCluster', async () => {
     const agreement = await recordAgreement()
     const calls = { read: (cell: ReturnType<typeof start>) => cell.value, [f]: update }
     const check = () => checkCluster({ nodes: 1, runs: 10, faults: [], start, calls, errors, linearizable: spec, quiet: true })
@@ -433,6 +451,19 @@ describe('the deliberate exceptions', () => {
     const options = { nodes: 1, runs: 2, faults: [], start: () => ({}), calls: { write: () => {} }, linearizable: register, quiet: true }
     expect(await checkCluster(options)).toMatchObject({ untested: ['linearizable'] })
     expect(verify(createHistory(write(1)), register)).toMatchObject({ verdict: 'holds', warnings: [] })
+  })
+
+  it('checkCluster requires the final reads to agree about a write whose outcome is unknown', async () => {
+    const history = createHistory(write(1, 'info'), read(1), read(null)).map((event) => ({ ...event, final: true }))
+    expect(verify(history, register, { level: 'eventual' }).verdict).toBe('holds')
+    const calls = {
+      write: (cell: { value: number | null }, input: number) => store(cell, input) ?? refuse(),
+      read: ({ value = null }) => value,
+    }
+    const consistency = { spec: register, levels: ['eventual'] } as const
+    await expect(checkCluster({ start: () => ({ value: null }), calls, consistency, faults: [], quiet: true })).rejects.toThrow(
+      'divergent reads',
+    )
   })
 
   it('only a recorder shows that a call is still pending', async () => {

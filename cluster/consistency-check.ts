@@ -211,8 +211,10 @@ export class ConsistencyCheck {
     }
   }
 
-  /** Calls the clients in a sentence of `verify` by the names of their nodes. */
+  /** Calls the clients in a sentence of `verify` by the names of their nodes, and omits an object that has no name. */
   #nameNodes(sentence: string): string {
-    return sentence.replaceAll(/\bprocess (?!order\b)/g, this.#simulator.roles === undefined ? 'node ' : '')
+    return sentence
+      .replaceAll(/ (?:to|from|in|on) the object\b/g, '')
+      .replaceAll(/\bprocess (?!order\b)/g, this.#simulator.roles === undefined ? 'node ' : '')
   }
 }

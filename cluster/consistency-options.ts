@@ -128,6 +128,7 @@ function validateCalls(consistency: ClusterConsistency, calls: readonly CallSumm
     fail(`${level} needs the call ${needed}, with which the check makes the final reads; add it to calls`)
   }
   const listNodes = (isRead: boolean): number[] => calls.flatMap(({ name, nodes }) => (spec.observers.has(name) === isRead ? nodes : []))
+  if (listNodes(false).length === 0) fail(`no call updates the ${spec.name}, so its reads would show nothing; add one to calls`)
   const level = levels.find((each) => each === 'read-your-writes' || each === 'writes-follow-reads')
   if (level !== undefined && !listNodes(true).some((node) => listNodes(false).includes(node)))
     fail(`${level} cannot be tested, because each node is a client, and none gets both an update and a read; give one both calls`)

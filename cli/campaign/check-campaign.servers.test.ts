@@ -40,6 +40,21 @@ describe('check with a campaign', () => {
     expect(spawnSync(process.execPath, [locate('replay.mjs'), replay], { cwd: locate('..'), encoding: 'utf8' }).stdout).toBe(`${message}\n`)
   })
 
+  it('judges the levels of consistency over the runs of all workers', async () => {
+    const check = (levels: string) =>
+      setUp({
+        'campaign.mjs': `import { growOnlySet } from ${JSON.stringify(join(root, 'dist/api/histories.js'))}
+          export default {
+            start: ({ disk }) => disk,
+            calls: { add: (disk, item) => void disk.set(item, true), read: (disk) => [...disk.keys()] },
+            consistency: { spec: growOnlySet, levels: [${levels}] },
+          }`,
+      }).check('--runs 100 --workers 2')
+    expect(await check("'read-your-writes'")).toMatchObject({ status: 0, document: { runs: 100, untested: [] } })
+    expect(await check("'eventual'")).toMatchObject({ status: 1, stdout: expect.stringContaining('lost write') })
+    expect(await check("'causal'")).toMatchObject({ status: 2, stderr: expect.stringContaining('causal applied in no run') })
+  })
+
   it('loses no run if a process is killed', async () => {
     const { locate, check } = setUp({ '../hold': '' })
     const disturbed = check('--runs 200 --workers 2')
