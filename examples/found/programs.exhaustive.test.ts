@@ -1,8 +1,9 @@
 /**
- * Network stacks and file stores under crashes and network faults. Each client in programs/ exports `add(item)`.
- * A `replay` only saves time: without it, the search finds each bug within 40 runs.
+ * Network stacks, sync engines and file stores under crashes and network faults. Each client in programs/ exports `add(item)`, and most
+ * export `list()`. A `replay` only saves time: without it, the search finds each bug within 60 runs.
  */
 import { type ClusterProgramOptions, checkCluster } from 'counterpoint/cluster'
+import { growOnlySet } from 'counterpoint/histories'
 import { describe, expect, it } from 'vitest'
 import { reportViolation, skipped, withVersion } from './found.ts'
 
@@ -21,11 +22,16 @@ const common = {
   quiet: true,
 } satisfies Partial<Options>
 
-const durability: NonNullable<ClusterProgramOptions<'client'>['eventually']> = {
-  async noItemLost({ client: [client] }, history) {
-    const items: number[] = await client.list()
-    return history.every(({ type, value }) => type !== 'ok' || items.includes(value))
-  },
+/** Returns the options that check the clients as replicas of a set. The list of an MQTT client may repeat an item, as QoS 1 allows. */
+function checkAsSet(level: 'eventual' | 'no-lost-writes') {
+  return {
+    calls: {
+      add: { nodes: 'client', run: async (client, item) => void (await client.add(item)) },
+      read: { nodes: 'client', run: async (client) => [...new Set(await client.list())] },
+    },
+    consistency: { spec: growOnlySet, levels: [level] },
+    quiet: true,
+  } satisfies Partial<Options>
 }
 
 const cleanPass = { untested: [], warnings: [] }
@@ -50,15 +56,14 @@ describe.skipIf(skipped !== '')(`network stacks${skipped}`, () => {
 
   it(`${withVersion('mqtt')} resolves a retried subscription before it exists, unless resubscribe is off`, async (context) => {
     const check = checkCluster({
-      ...common,
+      ...checkAsSet('no-lost-writes'),
       programs: createMqttPrograms({ QOS: 1, RESUBSCRIBE: true }),
-      eventually: durability,
       replay: 'c1.q4Z62tDSxNjU2NLY1BzufSPc3jcxMbI0NcISCClF-QWYXjFA9YuhKSHfQIISh2fyS0vgfjHQQ_GNsZEJUuCixkhiSgqmywzNkaIlVkepOD85OxXkLKNaAA',
     })
-    expect(await reportViolation(check, context)).toContain('noItemLost is violated')
+    expect(await reportViolation(check, context)).toContain('no-lost-writes is violated: lost write')
 
     const programs = createMqttPrograms({ QOS: 1, RESUBSCRIBE: false })
-    expect(await checkCluster({ ...common, programs, eventually: durability, runs: 15 })).toMatchObject(cleanPass)
+    expect(await checkCluster({ ...checkAsSet('no-lost-writes'), programs, runs: 15 })).toMatchObject(cleanPass)
   })
 
   it(`${withVersion('@automerge/automerge-repo-network-websocket')} crashes if its handshake is reset`, async (context) => {
@@ -73,12 +78,12 @@ describe.skipIf(skipped !== '')(`network stacks${skipped}`, () => {
 
   it(`${withVersion('@hocuspocus/provider')} stops reconnecting if its first message is late`, async (context) => {
     const check = checkCluster({
-      ...common,
+      ...checkAsSet('eventual'),
       programs: { server: { entry: './programs/hocuspocus-server.js' }, client: { entry: './programs/hocuspocus-client.js', count: 2 } },
-      eventually: { converged: ({ client: [first, second] }) => first.list().join() === second.list().join() },
+      faults: ['delay', 'partition', 'pause'],
       replay: 'c1.q4Z62tTQzNTSyNzQkBjfmxobm1piCYKU1JzESrhPjGA-MUD1ipmBkYEZIf9AAhPmHSNivWNmYmZqiRS-qJGSmJKCGc6GRkgxE6ujVJyfnJ0KcpdRLQA',
     })
-    expect(await reportViolation(check, context)).toMatch(/converged is violated.*4401/s)
+    expect(await reportViolation(check, context)).toMatch(/eventual is violated: lost write.*4401/s)
   })
 
   const createSocketIoOptions = (clientPackage: string): Options => ({
@@ -103,9 +108,45 @@ describe.skipIf(skipped !== '')(`network stacks${skipped}`, () => {
   })
 })
 
+describe.skipIf(skipped !== '')(`sync engines${skipped}`, () => {
+  /** Both sides keep the document in memory, so neither may crash. */
+  const createYjsPrograms = (env: { HANDSHAKE_TIMEOUT: number }): Options['programs'] => ({
+    server: { entry: './programs/y-websocket-server.cjs', spare: ['crash'] },
+    client: { entry: './programs/y-websocket-client.js', count: 2, spare: ['crash'], isolate: ['lib0'], env },
+  })
+
+  it(`${withVersion('y-websocket')} never reconnects after a stalled handshake, unless ws has a timeout`, async (context) => {
+    const check = checkCluster({
+      ...checkAsSet('eventual'),
+      programs: createYjsPrograms({ HANDSHAKE_TIMEOUT: 0 }),
+      replay:
+        'c1.q4Z62tLUzMzA2MjClBjfG1uaW1piCYKMxJw0_4LUPEzPG6D6xtCMRP8Yofonv7QE7h0DPVNkDxkaGSGFL2qkJKakYIazoTFSzMTqKKVllhQ7J-bkFCtZlRSVpuooFecnZ6eCHGqko5RZHFxakFpUllkMCjSQfC0A',
+    })
+    expect(await reportViolation(check, context)).toMatch(
+      /^eventual is violated.*never answered:\n.*GET \/document \(WebSocket\) from client-0/s,
+    )
+
+    const programs = createYjsPrograms({ HANDSHAKE_TIMEOUT: 5000 })
+    expect(await checkCluster({ ...checkAsSet('eventual'), programs, runs: 60 })).toMatchObject(cleanPass)
+  })
+
+  const createLegendPrograms = (env: { AWAITS_LIST: boolean }): Options['programs'] => ({
+    server: { entry: './programs/legend-state-server.js' },
+    client: { entry: './programs/legend-state-client.js', env },
+  })
+
+  it(`${withVersion('@legendapp/state')} drops an item that is added before its first list returns`, async (context) => {
+    const check = checkCluster({ ...checkAsSet('eventual'), programs: createLegendPrograms({ AWAITS_LIST: false }), faults: [] })
+    expect(await reportViolation(check, context)).toContain('eventual is violated: lost write')
+
+    const programs = createLegendPrograms({ AWAITS_LIST: true })
+    expect(await checkCluster({ ...checkAsSet('no-lost-writes'), programs, faults: [], runs: 30 })).toMatchObject(cleanPass)
+  })
+})
+
 describe.skipIf(skipped !== '')(`file stores whose process is killed${skipped}`, () => {
   const checkStore = (entry: string) =>
-    checkCluster({ ...common, programs: { client: { entry } }, eventually: durability, faults: ['crash'], runs: 100 })
+    checkCluster({ ...checkAsSet('no-lost-writes'), programs: { client: { entry } }, faults: ['crash'], runs: 100 })
 
   it(`${withVersion('node-persist')} leaves an empty file that it cannot read`, async (context) => {
     expect(await reportViolation(checkStore('./programs/node-persist.js'), context)).toContain('does not look like a valid storage file')
