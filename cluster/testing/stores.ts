@@ -184,10 +184,20 @@ export function createLock(leaseMs: number = Number.POSITIVE_INFINITY, bug?: 'fo
       if (Date.now() >= lock.untilMs || (hasRestarted && bug === 'forgets-owner')) lock.owner = null
       hasRestarted = false
       if (f === 'use') return token < lock.seen && bug !== 'ignores-tokens' ? [lock, false] : [{ ...lock, seen: token }, true]
-      if (f === 'release') return lock.owner === from ? [{ ...lock, owner: null }, true] : [lock, false]
+      // Without the token, a late release would free a lock that its node has acquired again.
+      if (f === 'release') return lock.owner === from && lock.token === token ? [{ ...lock, owner: null }, true] : [lock, false]
       if (lock.owner !== null && lock.owner !== from) return [lock, false]
       return [{ ...lock, owner: from, token: lock.token + 1, untilMs: Date.now() + leaseMs }, lock.token + 1]
     })
-    return { acquire: () => ask({ f: 'acquire' }), release: () => ask({ f: 'release' }), use: (token: number) => ask({ f: 'use', token }) }
+    const acquire = async (): Promise<unknown> => {
+      const token = await ask({ f: 'acquire' })
+      if (token !== false) context.disk.set('token', token)
+      return token
+    }
+    return {
+      acquire,
+      release: () => ask({ f: 'release', token: context.disk.get('token') }),
+      use: (token: number) => ask({ f: 'use', token }),
+    }
   }
 }
