@@ -36,7 +36,7 @@ export interface CallSummary {
   readonly hasKey: boolean
 }
 
-interface ConsistencyOptions {
+interface OptionsWithConsistency {
   readonly consistency?: ClusterConsistency
   readonly linearizable?: Spec<Untyped>
   readonly calls?: object
@@ -64,7 +64,7 @@ const rules: OptionRules<ClusterConsistency> = {
 }
 
 /** Returns the guarantee of validated options in its long form, if they have one. */
-export function resolveConsistency({ consistency, linearizable, calls = {} }: ConsistencyOptions): ClusterConsistency | undefined {
+export function resolveConsistency({ consistency, linearizable, calls = {} }: OptionsWithConsistency): ClusterConsistency | undefined {
   const given = consistency ?? (linearizable && { spec: linearizable, levels: ['linearizable'] as const })
   // Whether a fenced lock may expire depends on the calls that the test has, and not on those that one run happens to make.
   return given && { ...given, spec: resolveLockExpiry(given.spec, (f) => Object.hasOwn(calls, f)) }
@@ -81,7 +81,7 @@ export function listFinalCalls({ spec, levels }: ClusterConsistency, names: read
 }
 
 /** @throws UserError `bad-option` */
-export function validateConsistency(options: ConsistencyOptions, calls: readonly CallSummary[]): void {
+export function validateConsistency(options: OptionsWithConsistency, calls: readonly CallSummary[]): void {
   const { consistency, linearizable } = options
   if (consistency !== undefined) {
     if (linearizable !== undefined) fail("linearizable is short for consistency; remove it, and add 'linearizable' to consistency.levels")

@@ -35,7 +35,7 @@ export interface VerifyOperationsOptions extends LevelOptions, LimitOptions {
   readonly evidence?: 'small' | 'any'
 }
 
-type CheckOptions = VerifyOperationsOptions & { readonly assumptions?: Assumptions }
+type LevelCheckOptions = VerifyOperationsOptions & { readonly assumptions?: Assumptions }
 
 /** Describes a level's guarantee in one sentence, with a citation. */
 export function describeLevel(level: LevelName): string {
@@ -45,7 +45,7 @@ export function describeLevel(level: LevelName): string {
 }
 
 /** Checks operations in invocation order. The options must have been validated. */
-export function checkLevel(operations: readonly Operation[], spec: Spec, options: CheckOptions & SharedCheckOptions): ConsistencyResult {
+export function checkLevel(operations: readonly Operation[], spec: Spec, options: LevelCheckOptions & SharedCheckOptions): ConsistencyResult {
   const resolved = resolveLockExpiry(spec, (name) => operations.some(({ f }) => f === name))
   return checkFromInitialStates(undefined, operations, resolved, options, createPoll(operations, options))
 }
@@ -70,7 +70,7 @@ export function checkFromInitialStates<S extends Value>(
   starts: ReadonlyMap<string, Value> | undefined,
   operations: readonly Operation[],
   spec: Spec<S>,
-  options: CheckOptions,
+  options: LevelCheckOptions,
   poll: () => void = () => {},
 ): ConsistencyResult {
   return checkWithUnknownArguments(operations, spec as unknown as Spec, (known, spent) =>
@@ -82,7 +82,7 @@ function checkOperations(
   starts: ReadonlyMap<string, Value> | undefined,
   operations: readonly Operation[],
   spec: Spec,
-  options: CheckOptions,
+  options: LevelCheckOptions,
   poll: () => void,
 ): ConsistencyResult {
   const started = clock.now()
@@ -130,7 +130,7 @@ function decideLevel(
   operations: readonly Operation[],
   spec: Spec,
   level: LevelName,
-  options: CheckOptions,
+  options: LevelCheckOptions,
   starts: ReadonlyMap<string, Value> | undefined,
   poll: () => void,
 ): KeyedDecision {
