@@ -1,13 +1,19 @@
 /** Recognizes the options of `checkCluster` where a trace or a walk needs a target. */
-import { validateClusterOptions, warnOfUnusedOptions } from '../../cluster/options.ts'
+import { type AnyClusterOptions, validateClusterOptions, warnOfUnusedOptions } from '../../cluster/options.ts'
 import { badOption } from '../../core/errors.ts'
+import { suggest } from '../../core/names.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import type { DriverHostOptions } from '../../traces/drivers/driver-host.ts'
 import type { DriverCommand } from '../../traces/drivers/driver-process.ts'
 import { raftModelNames } from '../../traces/drivers/raft/constants.ts'
 import { findEditableProtocol } from '../../traces/replay/editable/vocabulary.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
-import { createHost, type GivenOptions } from './host.ts'
+import { listOwnProperties } from '../../traces/steering/protocol-guide.ts'
+import { planners } from '../../traces/steering/protocol-phases.ts'
+import { addMonitor, createHost, type GivenOptions } from './host.ts'
+
+export const transactionsAdvice =
+  'traces of transactions do not replay on the options of checkCluster; describe the store with defineSystem, as in docs/tutorial/first-system.md'
 
 /**
  * @param name the name of the nodes in reports
@@ -19,17 +25,58 @@ export function describeCluster(name: string, options: GivenOptions, callerFiles
   return { name, options, createHost: () => createHost(options, callerFiles) }
 }
 
+/** The bundled models besides those of Raft whose traces guide a search on any nodes. */
+export const protocolModelNames: readonly string[] = Object.keys(planners)
+
 /**
- * Returns whether a trace is replayed by a search near it, because it stems from a Raft model and the options have `raft`. If they also
- * have `see`, a trace of the editable model is compared step by step instead, like that of any other model of the user's.
+ * Returns whether a trace is replayed by a search near it, because it stems from a bundled or editable protocol. If the options have `see`,
+ * the trace is compared step by step instead, like that of any model of the user's, unless it is of a bundled Raft model and they have `raft`.
  * @throws UserError `bad-option` if the options give no way to replay such a trace
  */
-export function isRaftReplay({ name, options }: ClusterDescription, { model, file, initial }: TraceDocument): boolean {
-  if (findEditableProtocol(model) === 'raft') return options.raft !== undefined && options.see === undefined
-  if (file !== undefined || !raftModelNames.includes(model) || !('server[0]' in initial)) return false
-  if (options.raft === undefined && options.see === undefined && !('driver' in options))
+export function isNearbyReplay({ name, options }: ClusterDescription, { model, file, initial }: TraceDocument): boolean {
+  const editable = findEditableProtocol(model)
+  const protocol = editable ?? (file === undefined ? model : '')
+  const isBundledRaft = editable === null && raftModelNames.includes(protocol) && 'server[0]' in initial
+  if (options.raft !== undefined && isBundledRaft) return true
+  if (options.see !== undefined || ('driver' in options && options.raft === undefined)) return false
+  if (protocol === 'transactions') throw badOption(`${name}: ${transactionsAdvice}`)
+  if (options.raft === undefined && (isBundledRaft || editable === 'raft'))
     throw badOption(`${name}: a trace of ${model} needs the state of each node; add raft: (node) => ({ role, term, vote, log, committed })`)
-  return options.raft !== undefined
+  return editable === 'raft' || protocolModelNames.includes(protocol)
+}
+
+/**
+ * Returns the same nodes without some of their properties, which may be the user's own, consistency levels or those of `raft`.
+ * @throws UserError `bad-option` if a property does not exist. For one of `raft`, `createHost` throws.
+ */
+export function skipProperties(cluster: ClusterDescription, names: readonly string[] = []): ClusterDescription {
+  if (names.length === 0) return cluster
+  const { always = {}, eventually = {}, linearizable, consistency, raft, skipProperties: skipped = [], ...others } = cluster.options
+  const own = listOwnProperties(cluster.options)
+  const ofRaft = names.filter((name) => !own.includes(name))
+  if (raft === undefined && ofRaft[0] !== undefined)
+    throw badOption(`--skip-property: ${cluster.name} has no property "${ofRaft[0]}"${suggest(ofRaft[0], own)}`)
+  if (raft === undefined && own.every((name) => names.includes(name)))
+    throw badOption(`skipping ${names.join(', ')} leaves no property to check; skip fewer`)
+  const keep = <T>(properties: Readonly<Record<string, T>>): Record<string, T> =>
+    Object.fromEntries(Object.entries(properties).filter(([name]) => !names.includes(name)))
+  const levels = consistency?.levels.filter((level) => !names.includes(level)) ?? []
+  const options: AnyClusterOptions = {
+    ...others,
+    always: keep(always),
+    ...(cluster.options.eventually && { eventually: keep(eventually) }),
+    ...(linearizable && !names.includes('linearizable') && { linearizable }),
+    ...(consistency && levels.length > 0 && { consistency: { ...consistency, levels } }),
+    ...(raft && { raft, skipProperties: [...skipped, ...ofRaft] }),
+  }
+  return { ...cluster, options, createHost: async () => addMonitor(await cluster.createHost(), options) }
+}
+
+/** Returns whether `skipProperties` accepts a property that a run has violated. */
+export function canSkipProperty({ options }: ClusterDescription, name: string): boolean {
+  const own = listOwnProperties(options)
+  if (own.includes(name)) return own.length > 1 || options.raft !== undefined
+  return !['noFailure', 'starts', 'maxEvents'].includes(name)
 }
 
 /**

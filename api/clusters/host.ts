@@ -27,11 +27,14 @@ export function isClusterOptions(value: unknown): value is GivenOptions {
 
 /** @param callerFiles the paths or URLs of the files that entries are relative to */
 export async function createHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
-  const { raft, skipProperties } = options
-  if (raft === undefined) return createNodeHost(options, callerFiles)
+  return addMonitor(await createNodeHost(options, callerFiles), options)
+}
+
+/** Gives a host the monitor of the option `raft`, if there is one, in place of any other. */
+export async function addMonitor(host: NodeHost, { raft, skipProperties }: AnyClusterOptions): Promise<NodeHost> {
+  if (raft === undefined) return host
   const { createRaftMonitor } = await import('../../traces/steering/raft-monitor.ts')
-  const monitor = createRaftMonitor(raft, skipProperties)
-  return Object.assign(await createNodeHost(options, callerFiles), { monitor })
+  return Object.assign(host, { monitor: createRaftMonitor(raft, skipProperties) })
 }
 
 async function createNodeHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {

@@ -1,7 +1,8 @@
 /** Replays a counterexample of a bundled or editable protocol on the options of `checkCluster`, by a search near it. */
-import { warnOfUnusedOptions } from '../../cluster/options.ts'
+import type { ClusterPlan } from '../../cluster/engine/plan.ts'
+import { type ClusterResult, warnOfUnusedOptions } from '../../cluster/options.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
-import { type FailedRun, searchCluster } from '../../cluster/search.ts'
+import { type FailedRun, type StepLocator, searchCluster } from '../../cluster/search.ts'
 import { enforceFailOnWarning } from '../../core/caveats.ts'
 import { clock } from '../../core/clock.ts'
 import { linkDeprecatedMembers } from '../../core/deprecated-members.ts'
@@ -14,20 +15,21 @@ import type { TargetReplayOptions } from '../../traces/fuzz/walked-target.ts'
 import { translateEditableTrace } from '../../traces/replay/editable/translate-trace.ts'
 import type { RealRun } from '../../traces/replay/replayer.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
-import { type RaftReplay, replayOnRaftNodes } from '../../traces/steering/raft-replay.ts'
-import { findFamilyDriver, isRaftReplay } from './description.ts'
+import { type NearbyReplay, type OrdinarySearches, replayNearby, withHost } from '../../traces/steering/nearby-search.ts'
+import { createProtocolGuide } from '../../traces/steering/protocol-guide.ts'
+import { createRaftGuide } from '../../traces/steering/raft-guide.ts'
+import { findFamilyDriver, isNearbyReplay, protocolModelNames } from './description.ts'
 import { createClusterError, createStepLocator } from './drawing.ts'
 import type { GivenOptions } from './host.ts'
 
 /** The options of a cluster that one replay may override. */
-export type RaftReplaySettings = Pick<GivenOptions, 'runs' | 'seed' | 'signal' | 'onProgress' | 'breakAt' | 'html'>
+export type NearbyReplaySettings = Pick<GivenOptions, 'runs' | 'seed' | 'signal' | 'onProgress' | 'breakAt' | 'html'>
 
-export interface RaftReplayOutcome extends RaftReplay {
+export interface NearbyReplayOutcome extends NearbyReplay {
   readonly run: RealRun
+  /** See `TraceGuide.isOutOfScope`. */
+  readonly isOutOfScope: boolean
 }
-
-/** The options that shape the random plans of `checkCluster`, or select one of them. */
-const planOptions = ['clockSkewMs', 'durationMs', 'replay'] as const
 
 /** Returns the result of `replayOnTarget`, or `null` if the trace is not one that a search replays on these options. */
 export async function searchNearTrace(
@@ -35,9 +37,9 @@ export async function searchNearTrace(
   trace: TraceDocument,
   options: TargetReplayOptions,
 ): Promise<RealRun | null> {
-  if (isRaftReplay(cluster, trace)) {
+  if (isNearbyReplay(cluster, trace)) {
     validateOptions('replayOnTarget', options as Pick<TargetReplayOptions, 'signal' | 'breakAt'>, { signal: true, breakAt: stepNumberRule })
-    const { run, warnings } = await replayRaftTrace(cluster, trace, options)
+    const { run, warnings } = await replayProtocolTrace(cluster, trace, options)
     if (run.verdict === 'prevented') enforceFailOnWarning('replayOnTarget', { warnings }, cluster.options)
     return run
   }
@@ -46,54 +48,67 @@ export async function searchNearTrace(
   validateOptions('replayOnTarget', options as Pick<TargetReplayOptions, 'signal'>, { signal: true })
   const startedMs = clock.now()
   const { replayOnDriver } = await import('../../traces/drivers/replay-driver.ts')
-  const { verdict, ...result } = await replayOnDriver(trace, { ...driver.command, ...options })
+  const { verdict, foundBy, ...result } = await replayOnDriver(trace, { ...driver.command, ...options })
   const warnings = [...result.warnings, ...driver.warnings]
   return createRun(result.driver, trace, startedMs, {
     ...result,
     verdict: verdict === 'not-reproduced' ? 'inconclusive' : verdict,
+    ...(foundBy !== undefined && { foundBy: foundBy === 'trace' ? foundBy : 'search' }),
     warnings,
   })
 }
 
-export async function replayRaftTrace(
-  { name, options: given, createHost }: ClusterDescription,
+/** @param searches holds the results of the ordinary search, for further replays with the same cluster and settings */
+export async function replayProtocolTrace(
+  cluster: ClusterDescription,
   trace: TraceDocument,
-  settings: RaftReplaySettings,
-): Promise<RaftReplayOutcome> {
+  settings: NearbyReplaySettings,
+  searches?: OrdinarySearches,
+): Promise<NearbyReplayOutcome> {
   const startedMs = clock.now()
-  const options = { ...given, ...settings }
+  const { name } = cluster
+  const options = { ...cluster.options, ...settings }
   const locateStep = options.breakAt === undefined ? undefined : await createStepLocator(options.breakAt)
-  const host = await createHost()
-  try {
-    const result = await replayOnRaftNodes(translateEditableTrace(trace), options, host)
-    const { failed } = result
-    const unused = planOptions.filter((option) => options[option] !== undefined)
-    const warnings = [
-      ...result.warnings,
-      ...warnOfUnusedOptions(unused),
-      ...(locateStep !== undefined && failed === undefined ? ['No run violated a property, so there was none to stop in.'] : []),
-    ]
-    const error = failed && (await createClusterError(failed, options.html))
-    if (failed !== undefined && locateStep !== undefined) {
-      // A program's modules belong to the sandbox that has loaded them, so the debugged run needs a host of its own.
-      const fresh = await createHost()
-      await searchCluster({ ...options, replay: encodePlan(failed.run.simulator.replayPlan) }, fresh, locateStep).finally(() =>
-        fresh.close?.(),
-      )
-    }
-    const details = { history: listHistory(failed), ...(error && { replay: error.replay, report: error.message }) }
-    const run = Object.assign(createRun(name, trace, startedMs, { ...result, warnings }), details)
-    return { ...result, warnings, run }
-  } finally {
-    await host.close?.()
-  }
+  const schedule = translateEditableTrace(trace)
+  const guide = protocolModelNames.includes(schedule.model)
+    ? createProtocolGuide(schedule, options, name)
+    : createRaftGuide(schedule, options)
+  const result = await replayNearby(schedule, guide, { ...cluster, options }, searches)
+  const { failed } = result
+  const warnings = [
+    ...result.warnings,
+    ...warnOfUnusedOptions(options.replay === undefined ? [] : ['replay']),
+    ...(locateStep !== undefined && failed === undefined ? ['No run violated a property, so there was none to stop in.'] : []),
+  ]
+  const error = failed && (await createClusterError(failed, options.html))
+  if (failed !== undefined && locateStep !== undefined)
+    await repeatRun({ ...cluster, options }, failed.run.simulator.replayPlan, locateStep)
+  const details = { history: listHistory(failed), ...(error && { replay: error.replay, report: error.message }) }
+  const run = Object.assign(createRun(name, trace, startedMs, { ...result, warnings }), details)
+  return { ...result, warnings, run, isOutOfScope: guide.isOutOfScope === true }
+}
+
+/** Executes one run again. Options that do not set `nodes` get those of the run, since its trace may have needed more than the default. */
+export function repeatRun(
+  { options, createHost }: ClusterDescription,
+  plan: ClusterPlan,
+  locateStep?: StepLocator,
+): Promise<ClusterResult | FailedRun> {
+  const size = options.programs === undefined && { nodes: plan.nodes }
+  return withHost(createHost, (host) => searchCluster({ ...size, ...options, replay: encodePlan(plan) }, host, locateStep))
 }
 
 function createRun(
   target: string,
   trace: TraceDocument,
   startedMs: number,
-  { verdict, reason, otherProperty, warnings = [] }: Pick<RealRun, 'verdict' | 'reason' | 'otherProperty' | 'warnings'>,
+  {
+    verdict,
+    reason,
+    otherProperty,
+    foundBy,
+    warnings = [],
+  }: Pick<RealRun, 'verdict' | 'reason' | 'otherProperty' | 'foundBy' | 'warnings'>,
 ): RealRun {
   return linkDeprecatedMembers('RealRun', {
     target,
@@ -101,6 +116,7 @@ function createRun(
     verdict,
     reason,
     ...(otherProperty !== undefined && { otherProperty }),
+    ...(foundBy !== undefined && { foundBy }),
     at: null,
     steps: [],
     history: [],

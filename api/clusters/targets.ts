@@ -16,7 +16,7 @@ import { type GivenOptions, isClusterOptions } from './host.ts'
 type AnyNodesProperty<Result> = (nodes: Untyped, history: readonly CallEvent[], files: Untyped) => Result
 
 /**
- * The options of `checkCluster` for any kind of node, as the target of a model. They must have `see` or `raft`.
+ * The options of `checkCluster` for any kind of node, as the target of a model.
  * @hidden
  */
 export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eventually' | 'inspect' | 'raft' | 'see'> {
@@ -30,7 +30,7 @@ export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eve
 /**
  * Opens a target, runs a trace on it and closes it, as `counterpoint replay --on` does. On an `implementation` or the options of
  * `checkCluster`, a counterexample that the edited model no longer has is a walk, to which the code conforms or from which it diverges.
- * A counterexample of a bundled or editable Raft model guides random runs of a cluster whose options have `raft`.
+ * A counterexample of a bundled or editable model of Raft, Dynamo, replication or Chubby guides random runs of a cluster instead.
  *
  * @throws UserError `bad-trace` if the trace does not fit the model, `bad-option` if the target does not support it
  * @example

@@ -18,14 +18,15 @@ export function addDriverOptions(command: Commander, about: string): Commander {
   if (commandsWithSkip.includes(command.name()))
     command.option(
       '--skip-property <name>',
-      'with a node driver, do not check this property, so that it hides no others (repeatable)',
+      `with a node driver${command.name() === 'replay' ? ' or the options of checkCluster' : ''}, do not check this property, so that it hides no others (repeatable)`,
       collect,
     )
   return command.hook('preAction', () => {
     const { driver, driverTimeout, skipProperty } = command.opts<DriverFlags>()
     if (driver === undefined && driverTimeout !== undefined)
       throw badOption('--driver-timeout requires --driver; add it, or remove the timeout')
-    if (driver === undefined && skipProperty !== undefined)
+    // The modes of replay decide whether the flag applies.
+    if (driver === undefined && skipProperty !== undefined && command.name() !== 'replay')
       throw badOption('--skip-property requires a node driver; add --driver, or remove --skip-property')
   })
 }

@@ -73,7 +73,11 @@ describe('replay of a Raft trace on the options of checkCluster', () => {
     [[trace, '--on', correct, '--model', 'raft'], /--model does not apply/],
     [[trace, '--on', correct, '--html', trace], /overwrite/],
     [['--on', correct, '--only', 'vote-not-persistd'], /no known bug.*vote-not-persisted/],
-    [['--on', correct, '--model', 'dynamo'], /replay only raft/],
+    [['--on', correct, '--model', 'paxos'], /replay only raft/],
+    [['--on', correct, '--model', 'transactions'], /describe the store with defineSystem/],
+    [['--on', correct, '--model', 'dynamo'], /add consistency: { spec: keyValue, levels: \['eventual'\] }/],
+    [[trace, '--on', correct, '--skip-property', 'voteStay'], /unknown "voteStay".*voteStays/],
+    [[trace, '--skip-property', 'voteStays'], /--skip-property requires a node driver, or/],
     [['--driver', driver], /add --model/],
   ])('rejects bad usage (%#)', async (args, message) => {
     const { status, stderr } = await runCli(['replay', ...args])
@@ -95,24 +99,36 @@ describe('replay without a trace', () => {
     ])
     expect(status).toBe(1)
     expect(stdout).toMatch(
-      /✗ vote-not-persisted +reproduced: electionSafety is violated\n\? votes-counted-not-voters +not reached: the trace needs 5 nodes[\s\S]*✓ commit-on-half +prevented/,
+      /✗ vote-not-persisted +reproduced: electionSafety is violated\n✓ votes-counted-not-voters +prevented\n✓ commit-on-half +prevented/,
     )
     expect(stdout).toContain('check raft --bug vote-not-persisted')
   })
 
   it('passes only if every bug is prevented', async () => {
-    const statusFor = async (...bugs: string[]) => (await runCli(['replay', '--on', correct, '--runs', '10', ...only(...bugs)])).status
-    expect([await statusFor('commit-on-half'), await statusFor('commit-on-half', 'votes-counted-not-voters')]).toEqual([0, 3])
+    const small = inFolder('small.mjs')
+    writeFileSync(small, `import nodes from '${pathToFileURL(correct)}'\nexport default { ...nodes, nodes: 3 }`)
+    const statusFor = async (file: string) =>
+      (await runCli(['replay', '--on', file, '--runs', '10', ...only('commit-on-half', 'votes-counted-not-voters')])).status
+    expect([await statusFor(correct), await statusFor(small)]).toEqual([0, 3])
+  })
+
+  it('repeats a run that has needed more nodes than the default', async () => {
+    const miscounting = inFolder('miscounting.mjs')
+    writeNodes(miscounting, ['votes-counted-not-voters'])
+    const { bugs } = JSON.parse((await runCli(['replay', '--on', miscounting, '--json', ...only('votes-counted-not-voters')])).stdout)
+    expect((await runCli(['replay', '--on', miscounting, '--replay', bugs[0].replay])).status).toBe(1)
+  })
+
+  it('does not check a skipped property of Raft', async () => {
+    const { stdout } = await runCli(['replay', trace, '--on', forgetful, '--runs', '10', '--skip-property', 'electionSafety', '--json'])
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'inconclusive', warnings: [expect.stringMatching(/skipped.*electionSafety/)] })
   })
 
   it("fails on a warning if the file's options say so", async () => {
     const strict = inFolder('strict.mjs')
-    writeFileSync(
-      strict,
-      `import nodes from '${pathToFileURL(correct)}'\nexport default { ...nodes, durationMs: 1000, failOnWarning: true }`,
-    )
+    writeFileSync(strict, `import nodes from '${pathToFileURL(correct)}'\nexport default { ...nodes, replay: 'c1.', failOnWarning: true }`)
     const { status, stdout } = await runCli(['replay', '--on', strict, '--runs', '10', ...only('commit-on-half')])
-    expect([status, stdout]).toEqual([1, expect.stringMatching(/prevented[\s\S]*durationMs/)])
+    expect([status, stdout]).toEqual([1, expect.stringMatching(/prevented[\s\S]*no effect: replay/)])
   })
 
   it('tries the known bugs on a node driver', async () => {
@@ -121,5 +137,45 @@ describe('replay without a trace', () => {
       1,
       { verdict: 'violated', bugs: [{ name: 'vote-not-persisted', verdict: 'reproduced' }] },
     ])
+  })
+})
+
+describe('replay of the known bugs of Dynamo', () => {
+  const file = inFolder('quorum.mjs')
+  const replay = (...args: string[]) => runCli(['replay', '--on', file, '--model', 'dynamo', '--runs', '10', ...args])
+  const bugs = ['--only', 'ties-unbroken', '--only', 'buffered-writes', '--only', 'name-kept-without-data']
+  beforeAll(() =>
+    writeFileSync(
+      file,
+      `import { describeQuorumStore } from '${new URL('../../traces/steering/testing/protocol-clusters.ts', import.meta.url)}'
+export default { ...describeQuorumStore(), always: { neverDeleted: (_, history) => history.every(({ f }) => f !== 'delete') } }`,
+    ),
+  )
+
+  it('suggests skipping a property that fills several rows, which share the ordinary search', async () => {
+    const { status, stdout } = await replay(...bugs)
+    expect([status, stdout]).toEqual([1, expect.stringMatching(/neverDeleted, in a random run.*--skip-property neverDeleted/s)])
+  })
+
+  it('passes without that property, although a bug needs a lost disk', async () => {
+    const { status, stdout } = await replay(...bugs, '--skip-property', 'neverDeleted', '--json')
+    const rows = [
+      { verdict: 'skipped', reason: expect.stringContaining('loses its disk') },
+      { verdict: 'prevented' },
+      { verdict: 'prevented' },
+    ]
+    expect([status, JSON.parse(stdout).bugs]).toMatchObject([0, rows])
+  })
+
+  it('does not pass if every bug is skipped', async () => {
+    expect((await replay('--only', 'name-kept-without-data')).status).toBe(3)
+  })
+
+  it.each([
+    [['eventul'], /no property "eventul".*"eventual"/],
+    [['eventual', 'neverDeleted'], /leaves no property/],
+  ])('refuses to skip %j', async (names, message) => {
+    const { status, stderr } = await replay(...names.flatMap((name) => ['--skip-property', name]))
+    expect([status, stderr.replace(/\s+/g, ' ')]).toEqual([2, expect.stringMatching(message)])
   })
 })

@@ -1,18 +1,21 @@
-/** `counterpoint replay --on` with the options of `checkCluster`: searches near a Raft trace, or repeats the run of a replay string. */
+/** `counterpoint replay --on` with the options of `checkCluster`: searches near a protocol's trace, or repeats the run of a replay string. */
 
-import { findFamilyDriver } from '../../api/clusters/description.ts'
+import { findFamilyDriver, skipProperties } from '../../api/clusters/description.ts'
 import { createClusterError, createStepLocator, drawHtmlReport } from '../../api/clusters/drawing.ts'
-import { replayRaftTrace } from '../../api/clusters/nearby-replay.ts'
-import { type FailedRun, searchCluster } from '../../cluster/search.ts'
+import { repeatRun, replayProtocolTrace } from '../../api/clusters/nearby-replay.ts'
+import { decodePlan } from '../../cluster/replay-string.ts'
+import type { FailedRun } from '../../cluster/search.ts'
 import { pick } from '../../core/collections.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
+import { describeSkipped } from '../../traces/drivers/property-selection.ts'
 import { describeVerdict } from '../../traces/replay/show-run.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
 import { type InputFile, type OutputFile, redirectForOutputs, saveHtml, validateOutputs } from '../output/files.ts'
 import { commandLines } from '../output/next-commands.ts'
+import { driverOptions } from '../output/reproduce.ts'
 import { type ResultFlags, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { warningsText } from '../output/warnings.ts'
@@ -25,6 +28,7 @@ export interface ClusterReplayFlags extends ResultFlags {
   readonly seed?: number
   readonly html?: string
   readonly breakAt?: number
+  readonly skipProperty?: readonly string[]
 }
 
 /** The result of a search or a repeated run. */
@@ -32,6 +36,7 @@ interface ClusterReplayOutcome {
   readonly verdict: keyof typeof checkVerdicts
   readonly reason: string
   readonly otherProperty?: string
+  readonly foundBy?: 'trace' | 'search'
   readonly failed?: FailedRun | undefined
   readonly runs: number
   readonly warnings: readonly string[]
@@ -39,7 +44,7 @@ interface ClusterReplayOutcome {
 
 const checkVerdicts = { reproduced: 'violated', prevented: 'holds', inconclusive: 'inconclusive' } as const
 
-/** Searches near a bundled model's trace, on Raft nodes or on the node driver that the options name. */
+/** Searches near a bundled model's trace, on the nodes of the options or on the node driver that they name. */
 export async function replayNearTrace(
   cluster: ClusterDescription,
   { trace, file }: LoadedTrace,
@@ -49,7 +54,7 @@ export async function replayNearTrace(
   const driver = findFamilyDriver(cluster)
   if (driver === null)
     return runAndReport(cluster, [['trace', file]], flags, io, (settings) =>
-      replayRaftTrace(withoutReport(cluster), trace, { ...pick(flags, ['runs', 'seed', 'breakAt']), ...settings }),
+      replayProtocolTrace(applyFlags(cluster, flags), trace, { ...pick(flags, ['runs', 'seed', 'breakAt']), ...settings }),
     )
   const [{ withDriverProcess }, { replayOnNodes }] = await Promise.all([
     import('../../traces/drivers/driver-process.ts'),
@@ -62,16 +67,11 @@ export async function replayNearTrace(
 }
 
 /** Repeats the run of a replay string. Changed code may run differently, so a run without a violation is inconclusive. */
-export function replayStringOnCluster(
-  { createHost, ...cluster }: ClusterDescription,
-  replay: string,
-  flags: ClusterReplayFlags,
-  io: Io,
-): Promise<number> {
+export function replayStringOnCluster(cluster: ClusterDescription, replay: string, flags: ClusterReplayFlags, io: Io): Promise<number> {
   return runAndReport(cluster, [], flags, io, async (settings) => {
     const locateStep = flags.breakAt === undefined ? undefined : await createStepLocator(flags.breakAt)
-    const host = await createHost()
-    const result = await searchCluster({ ...cluster.options, ...settings, replay }, host, locateStep).finally(() => host.close?.())
+    const { options, ...nodes } = applyFlags(cluster, flags)
+    const result = await repeatRun({ ...nodes, options: { ...options, ...settings } }, decodePlan(replay), locateStep)
     if (!('run' in result))
       return { verdict: 'inconclusive', reason: 'the run violates no property any more', runs: 1, warnings: result.warnings }
     return {
@@ -84,9 +84,12 @@ export function replayStringOnCluster(
   })
 }
 
-/** The command line writes the report itself, once it has checked the path. */
-export function withoutReport({ options: { html: _, ...options }, ...cluster }: ClusterDescription): ClusterDescription {
-  return { ...cluster, options }
+/** Removes the skipped properties, and the option `html`: the command line writes the report itself, once it has checked the path. */
+export function applyFlags(
+  { options: { html: _, ...options }, ...cluster }: ClusterDescription,
+  { skipProperty }: Pick<ClusterReplayFlags, 'skipProperty'>,
+): ClusterDescription {
+  return skipProperties({ ...cluster, options }, skipProperty)
 }
 
 async function runAndReport(
@@ -106,7 +109,8 @@ async function runAndReport(
   )
   if (outcome === null) return exitStatus.interrupted
 
-  const { verdict, reason, otherProperty, failed, runs, warnings } = outcome
+  const { verdict, reason, otherProperty, foundBy, failed, runs } = outcome
+  const warnings = [...outcome.warnings, ...describeSkipped({ skipProperties: flags.skipProperty ?? [] })]
   const error = failed && (await createClusterError(failed, undefined))
   const { property = null, replay = null, message: report = null } = error ?? {}
   const printing = textOptionsFor(io)
@@ -117,6 +121,7 @@ async function runAndReport(
   })
   const repeat: readonly CommandOption[] = [
     ['--on', name],
+    ...driverOptions(pick(flags, ['skipProperty'])),
     ['--replay', replay ?? undefined],
   ]
   const debug = replay === null ? '' : commandLines([{ what: 'debug', command: `${commandText('replay', [], repeat)} --break-at STEP` }])
@@ -127,6 +132,6 @@ async function runAndReport(
     if (failed === undefined) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(html)}\n`)
     else saveHtml(await drawHtmlReport(failed), html, json, io)
   }
-  const document = { target: name, verdict, reason, property, otherProperty, runs, replay, report, warnings }
+  const document = { target: name, verdict, reason, property, otherProperty, foundBy, runs, replay, report, warnings }
   return reportResult({ verdict: checkVerdicts[verdict], warnings, document, formatText, save }, { json, failOnWarning }, io)
 }

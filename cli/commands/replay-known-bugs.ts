@@ -1,19 +1,21 @@
 /** `counterpoint replay` without a trace, on nodes: replays the counterexample of each known bug of a bundled model, and prints a row for each. */
 
-import { findFamilyDriver } from '../../api/clusters/description.ts'
-import { replayRaftTrace } from '../../api/clusters/nearby-replay.ts'
+import { canSkipProperty, findFamilyDriver, protocolModelNames, transactionsAdvice } from '../../api/clusters/description.ts'
+import { replayProtocolTrace } from '../../api/clusters/nearby-replay.ts'
 import { check, isUserError, type Model } from '../../checker/index.ts'
-import { countBy, pick } from '../../core/collections.ts'
+import { countBy, pick, sortBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { type DriverProcess, withDriverProcess } from '../../traces/drivers/driver-process.ts'
+import { describeSkipped } from '../../traces/drivers/property-selection.ts'
 import { raftModelNames } from '../../traces/drivers/raft/constants.ts'
 import { replayInSession } from '../../traces/drivers/replay-driver.ts'
 import { DriverSession } from '../../traces/drivers/session.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
+import type { OrdinarySearches } from '../../traces/steering/nearby-search.ts'
 import { layOut } from '../../traces/systems/show-system.ts'
 import type { Io, TextOutputOptions } from '../io.ts'
 import { loadBundledModel } from '../loading/load-model.ts'
@@ -24,7 +26,7 @@ import { type ResultFlags, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
 import { warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
-import { withoutReport } from './replay-cluster.ts'
+import { applyFlags } from './replay-cluster.ts'
 
 export interface KnownBugFlags extends DriverFlags, ResultFlags {
   readonly model?: string
@@ -40,6 +42,9 @@ interface KnownBugReplay {
   readonly reason: string
   /** The property that the nodes violate, if it is not the trace's. */
   readonly otherProperty?: string | undefined
+  /** The property that the nodes violate, and the search that found it, if the nodes are those of `checkCluster`. */
+  readonly violated?: string | undefined
+  readonly foundBy?: 'trace' | 'search' | undefined
   /** The replay string of the violating run, if the nodes are those of `checkCluster`. */
   readonly replay?: string | undefined
   readonly warnings: readonly string[]
@@ -50,6 +55,8 @@ interface KnownBugTarget {
   readonly name: string
   /** The options that select them in a printed command. */
   readonly options: readonly CommandOption[]
+  /** Returns whether `--skip-property` accepts a property. By default it accepts any. */
+  canSkip?(property: string): boolean
   replay(trace: TraceDocument, signal: AbortSignal): Promise<KnownBugReplay>
 }
 
@@ -59,30 +66,38 @@ interface KnownBugRow extends KnownBugReplay {
   readonly property: string | undefined
 }
 
-const checkVerdicts = { reproduced: 'violated', prevented: 'holds', 'not-reached': 'inconclusive' } as const
+/** A bug is `skipped` if it does not concern the nodes, and then does not keep the other rows from passing. */
+const checkVerdicts = { reproduced: 'violated', prevented: 'holds', 'not-reached': 'inconclusive', skipped: 'inconclusive' } as const
 
-/** Replays the known bugs of a Raft model on the nodes of a file, or those of any protocol on the node driver that it names. */
+/** Replays the known bugs of a protocol's model on the nodes of a file, or on the node driver that it names. */
 export async function replayKnownBugsOnCluster(cluster: ClusterDescription, flags: KnownBugFlags, io: Io): Promise<number> {
   const { name } = cluster
   const driver = findFamilyDriver(cluster)
   if (driver !== null)
     return withDriverProcess({ cwd: io.cwd, ...driver.command }, (process) => replayKnownBugsOnDriver(process, flags, io, driver.warnings))
   const { model = 'raft' } = flags
-  if (cluster.options.raft === undefined)
+  const models = [...raftModelNames, ...protocolModelNames]
+  if (model === 'transactions') throw badOption(`${name}: ${transactionsAdvice}`)
+  if (!models.includes(model)) throw badOption(`--model ${model}: the nodes of ${name} replay only ${models.join(', ')}`)
+  if (cluster.options.raft === undefined && raftModelNames.includes(model))
     throw badOption(
-      `${name}: the known bugs of Raft need the state of each node; add raft: (node) => ({ role, term, vote, log, committed })`,
+      `${name}: the known bugs of Raft need the state of each node; add raft: (node) => ({ role, term, vote, log, committed }), or choose another --model: ${protocolModelNames.join(', ')}`,
     )
-  if (!raftModelNames.includes(model)) throw badOption(`--model ${model}: the nodes of ${name} replay only ${raftModelNames.join(', ')}`)
+  const nodes = applyFlags(cluster, flags)
+  const searches: OrdinarySearches = new Map()
   const replay: KnownBugTarget['replay'] = async (trace, signal) => {
-    const { verdict, reason, otherProperty, warnings, run } = await replayRaftTrace(withoutReport(cluster), trace, {
-      ...pick(flags, ['runs', 'seed']),
-      signal,
-    })
-    return { verdict: verdict === 'inconclusive' ? 'not-reached' : verdict, reason, otherProperty, replay: run.replay, warnings }
+    const result = await replayProtocolTrace(nodes, trace, { ...pick(flags, ['runs', 'seed']), signal }, searches)
+    return {
+      verdict: result.verdict !== 'inconclusive' ? result.verdict : result.isOutOfScope ? 'skipped' : 'not-reached',
+      ...pick(result, ['reason', 'otherProperty', 'foundBy']),
+      violated: result.failed?.run.simulator.violation?.property,
+      replay: result.run.replay,
+      warnings: [...result.warnings, ...describeSkipped({ skipProperties: flags.skipProperty ?? [] })],
+    }
   }
   return replayKnownBugs(
     model,
-    { name, options: [['--on', name]], replay },
+    { name, options: [['--on', name], ...driverOptions(flags)], replay, canSkip: (property) => canSkipProperty(nodes, property) },
     { failOnWarning: cluster.options.failOnWarning ?? false, ...flags },
     io,
   )
@@ -126,7 +141,7 @@ async function replayKnownBugs(modelName: string, target: KnownBugTarget, flags:
   })
   const isInterrupted = rows.length < names.length
   const has = (verdict: KnownBugRow['verdict']): boolean => rows.some((row) => row.verdict === verdict)
-  const verdict = has('reproduced') ? 'violated' : has('not-reached') || isInterrupted ? 'inconclusive' : 'holds'
+  const verdict = has('reproduced') ? 'violated' : has('not-reached') || !has('prevented') || isInterrupted ? 'inconclusive' : 'holds'
   const warnings = [...new Set(rows.flatMap((row) => row.warnings))]
   const document = { model: model.name, target: target.name, verdict, bugs: rows.map(({ warnings: _, ...row }) => row), warnings }
   const formatText = (printing: TextOutputOptions): string =>
@@ -166,29 +181,40 @@ function formatRows(
   const nameWidth = Math.max(0, ...rows.map(({ name }) => name.length))
   const table = rows.flatMap((row) => {
     const { mark, style } = verdictMarks[checkVerdicts[row.verdict]]
-    return layOut([span(`${mark} `, style), span(row.name.padEnd(nameWidth + 2))], nameWidth + 4, describeRow(row), width)
+    return layOut(
+      [row.verdict === 'skipped' ? span('- ') : span(`${mark} `, style), span(row.name.padEnd(nameWidth + 2))],
+      nameWidth + 4,
+      describeRow(row),
+      width,
+    )
   })
   const counts = Object.entries(
     countBy(rows, (row) => (row.otherProperty === undefined ? row.verdict.replace('-', ' ') : 'led to another violation')),
   )
   const { mark, style } = verdictMarks[verdict]
-  const caveat = verdict === 'violated' ? '. One mistake can show in several rows' : '. Each bug was tried only near its counterexample'
+  const caveat = verdict === 'violated' ? '. One mistake can show in several rows' : '. The runs are a sample, and no proof'
   const total = `${plural(rows.length, 'known bug')}: ${counts.map(([text, count]) => `${count} ${text}`).join(', ') || 'none replayed'}${caveat}`
   const heading = [span(visible(target.name), 'bold'), span(` · known bugs of ${model.name}`)]
   return renderLines([heading, [], ...table, [], ...wrap([span(`${mark} `, ['bold', style]), span(total)], { width, indent: 2 })], colour)
 }
 
-function describeRow({ verdict, reason, property, otherProperty, replay }: KnownBugRow): string {
+function describeRow({ verdict, reason, property, otherProperty, foundBy, replay }: KnownBugRow): string {
   if (verdict === 'prevented') return verdict
   if (verdict === 'not-reached') return `not reached: ${reason.replace(/^not reproduced.*?, but inconclusive: /, '')}`
-  if (otherProperty !== undefined) return `another violation: ${otherProperty}`
+  if (verdict === 'skipped') return `skipped: ${reason}`
+  if (otherProperty !== undefined) return `another violation: ${otherProperty}${foundBy === 'search' ? ', in a random run' : ''}`
   return `reproduced: ${replay === undefined ? `${property} is violated` : reason.split(':')[0]}`
 }
 
-/** Returns the commands that show the first violation in full. */
-function formatCommands(model: Model, target: KnownBugTarget, rows: readonly KnownBugRow[], { runs, seed }: KnownBugFlags): string {
+/** Returns the commands that show the first violation in full, and that look past a property which fills several rows. */
+function formatCommands(
+  model: Model,
+  target: KnownBugTarget,
+  rows: readonly KnownBugRow[],
+  { runs, seed, only = [], skip = [] }: KnownBugFlags,
+): string {
   const violated = rows.filter(({ verdict }) => verdict === 'reproduced')
-  const row = violated.find(({ otherProperty }) => otherProperty === undefined) ?? violated[0]
+  const [row] = sortBy(violated, [({ foundBy }) => foundBy === 'search', ({ otherProperty }) => otherProperty !== undefined])
   if (row === undefined) return ''
   const file = `${row.name}.json`
   const search: readonly CommandOption[] = [
@@ -197,8 +223,16 @@ function formatCommands(model: Model, target: KnownBugTarget, rows: readonly Kno
     ['--strategy', 'bfs'],
     ['--out', file],
   ]
+  const options: readonly CommandOption[] = [...target.options, ['--runs', runs], ['--seed', seed]]
+  const counts = countBy(violated, (one) => one.violated ?? one.otherProperty ?? one.property)
+  const [frequent] = sortBy(Object.keys(counts), (name) => -(counts[name] as number))
+  const selection = [...only.map((name): CommandOption => ['--only', name]), ...skip.map((name): CommandOption => ['--skip', name])]
+  const rerun = commandText('replay', [], [...options, ['--model', model.name], ...selection, ['--skip-property', frequent]])
   return commandLines([
     { what: 'save', command: commandText('check', [model.name], search) },
-    { what: 'replay', command: commandText('replay', [file], [...target.options, ['--runs', runs], ['--seed', seed]]) },
+    { what: 'replay', command: commandText('replay', [file], options) },
+    ...(frequent !== undefined && (counts[frequent] as number) > 1 && (target.canSkip?.(frequent) ?? true)
+      ? [{ what: `look past ${frequent}`, command: rerun }]
+      : []),
   ])
 }

@@ -1,7 +1,7 @@
 /** `counterpoint replay`: re-executes a trace in its model, and reports whether its violation or witness still occurs. */
 
 import type { Command as Commander } from 'commander'
-import { findFamilyDriver, isRaftReplay } from '../../api/clusters/description.ts'
+import { findFamilyDriver, isNearbyReplay } from '../../api/clusters/description.ts'
 import type { Replay } from '../../api/traces.ts'
 import type { State, Verdict } from '../../checker/index.ts'
 import { isLiveness, modelForTrace } from '../../checker/internal.ts'
@@ -35,7 +35,7 @@ import { loadTrace, readDocument, replayLoaded } from './trace-file.ts'
 interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags, SpecificationFlags {}
 
 type Flag = keyof Flags
-type ModeWithTrace = 'model' | 'target' | 'raftCluster' | 'driverCluster' | 'nodeDriver' | 'implementationDriver'
+type ModeWithTrace = 'model' | 'target' | 'cluster' | 'driverCluster' | 'nodeDriver' | 'implementationDriver'
 type ModeWithoutTrace = 'knownBugsOnDriver' | 'knownBugsOnCluster' | 'replayString' | 'catalogue'
 
 const commonFlags: readonly Flag[] = ['json', 'failOnWarning']
@@ -50,7 +50,8 @@ const catalogueFlags: readonly Flag[] = ['only', 'skip', 'schedules', 'replay']
 const reasons = {
   ...Object.fromEntries(catalogueFlags.map((name) => [name, 'cannot be combined with a trace'])),
   ...Object.fromEntries(guidedSearchFlags.map((name) => [name, 'requires a node driver (--driver)'])),
-  seed: 'requires a search near a bundled trace, on a node driver or Raft nodes',
+  seed: 'requires a search near a bundled trace, on a node driver or the options of checkCluster',
+  skipProperty: 'requires a node driver, or a bundled protocol on the options of checkCluster',
   breakAt: 'requires --on with an adapter or the options of checkCluster',
 }
 
@@ -63,8 +64,8 @@ export const replayModes: Record<ModeWithTrace | ModeWithoutTrace, Mode<Flag>> =
     reasons,
     conflicts: { breakAt: ['runs'] },
   },
-  raftCluster: { flags: [...nearbyFlags, 'on', 'breakAt'], reason: 'does not apply to a replay on these nodes' },
-  driverCluster: { flags: [...nearbyFlags, 'on', 'out', 'record'], reason: 'does not apply to a replay on these nodes' },
+  cluster: { flags: [...nearbyFlags, 'on', 'skipProperty', 'breakAt'], reason: 'does not apply to a replay on these nodes' },
+  driverCluster: { flags: [...nearbyFlags, 'on', 'skipProperty', 'out', 'record'], reason: 'does not apply to a replay on these nodes' },
   nodeDriver: {
     flags: [...nearbyFlags, ...nodeDriverFlags, ...guidedSearchFlags, 'out', 'record'],
     reason: 'cannot be combined with a node driver',
@@ -74,9 +75,13 @@ export const replayModes: Record<ModeWithTrace | ModeWithoutTrace, Mode<Flag>> =
     reason: 'cannot be combined with an implementation driver',
   },
   knownBugsOnDriver: { flags: [...knownBugFlags, ...nodeDriverFlags], reason: 'does not apply to the known bugs on a driver' },
-  knownBugsOnCluster: { flags: [...knownBugFlags, 'on'], reason: 'requires a trace' },
-  replayString: { flags: [...commonFlags, 'on', 'replay', 'breakAt', 'html'], reason: 'cannot be combined with --replay' },
-  catalogue: { flags: [...commonFlags, ...catalogueFlags, 'on', 'level'], reason: 'requires a trace' },
+  knownBugsOnCluster: { flags: [...knownBugFlags, 'on', 'skipProperty'], reason: 'requires a trace' },
+  replayString: { flags: [...commonFlags, 'on', 'replay', 'skipProperty', 'breakAt', 'html'], reason: 'cannot be combined with --replay' },
+  catalogue: {
+    flags: [...commonFlags, ...catalogueFlags, 'on', 'level'],
+    reason: 'requires a trace',
+    reasons: { skipProperty: reasons.skipProperty },
+  },
 }
 
 export const defineReplay: Command = (command, io, end) => {
@@ -126,7 +131,7 @@ Examples:
   counterpoint replay trace.json --on postgres --level 'repeatable read'
   counterpoint replay --on ./my-store.ts
   counterpoint replay trace.json --on ./raft-nodes.ts --break-at 6
-  counterpoint replay --on ./raft-nodes.ts
+  counterpoint replay --on ./quorum-nodes.ts --model dynamo
   counterpoint replay trace.json --driver 'python3 driver.py' --out real.json
 
 Exit status: 0 the violation no longer occurs, 1 it still occurs, 2 bad usage or
@@ -190,11 +195,11 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
 
 /** Loads the target of `--on`, and replays the trace in the way that its kind selects. */
 async function replayOnTarget(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {
-  validateEarly(command, ['target', 'raftCluster', 'driverCluster'], 'cannot be combined with --on')
+  validateEarly(command, ['target', 'cluster', 'driverCluster'], 'cannot be combined with --on')
   const loaded = await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model)
   const target = await loadTarget(flags.on as string, toTargetOptions(flags), io.cwd)
-  if (isCluster(target) && (isRaftReplay(target, loaded.trace) || findFamilyDriver(target) !== null)) {
-    validateFlags(command, findFamilyDriver(target) === null ? replayModes.raftCluster : replayModes.driverCluster)
+  if (isCluster(target) && (isNearbyReplay(target, loaded.trace) || findFamilyDriver(target) !== null)) {
+    validateFlags(command, findFamilyDriver(target) === null ? replayModes.cluster : replayModes.driverCluster)
     return (await import('./replay-cluster.ts')).replayNearTrace(target, loaded, flags, io)
   }
   validateFlags(command, replayModes.target)

@@ -11,14 +11,13 @@ import { describeRaftObjects, describeRaftPrograms } from './testing/raft-cluste
 const findTrace = (model: Model, bug: string) => check(model, { bugs: [bug], strategy: 'bfs' }).violations[0]?.trace as TraceDocument
 const traceOf = memoize((bug: string) => findTrace(raft, bug))
 const replayBug = (bug: string, nodes: Parameters<typeof replayOnTarget>[2]) => replayOnTarget(raft, traceOf(bug), nodes)
-const sizeFor = (bug: string) => ({ nodes: bug === 'votes-counted-not-voters' ? 5 : 3 })
 const bugs = Object.keys(raft.bugs)
 
 describe.each([[[]], [['pre-vote', 'no-op', 'lease']], [['ticks', 'lazy-replication', 'no-op']]])(
   'a library with the features %j',
   (features) => {
     it.each(bugs)('violates the property of %s if it has that bug', async (bug) => {
-      const run = await replayBug(bug, { ...describeRaftObjects(...features, bug), ...sizeFor(bug) })
+      const run = await replayBug(bug, describeRaftObjects(...features, bug))
       expect([run.verdict, run.otherProperty]).toEqual(['reproduced', undefined])
     })
 
@@ -82,6 +81,29 @@ describe('a replay of a Raft trace', () => {
     ])
   })
 
+  it('does not call a bug prevented if only the ordinary search finds a violation', async () => {
+    const nodes = describeRaftObjects()
+    const calls = { ...nodes.calls, compact: (node: object) => void Object.assign(node, { isCorrupt: true }) }
+    const run = await replayBug('vote-not-persisted', {
+      ...nodes,
+      calls,
+      always: { intact: (all) => !all.some((node: { isCorrupt?: true }) => node.isCorrupt) },
+      runs: 10,
+    })
+    expect(run).toMatchObject({
+      verdict: 'reproduced',
+      foundBy: 'search',
+      otherProperty: 'intact',
+      reason: expect.stringContaining('in a random run'),
+    })
+  })
+
+  it('leaves the calls whose argument comes from a trace out of the ordinary search', async () => {
+    const nodes = describeRaftObjects()
+    const calls = { ...nodes.calls, members: () => expect.unreachable() }
+    expect((await replayBug('vote-not-persisted', { ...nodes, calls, runs: 10 })).verdict).toBe('prevented')
+  })
+
   it('says if a violation needs a restart that the trace lacks', async () => {
     const { reason } = await replayBug('votes-kept-across-terms', describeRaftObjects('term-not-persisted'))
     expect(reason).toMatch(/^electionSafety is violated after a restart that the trace lacks/)
@@ -106,7 +128,7 @@ describe('a replay of a Raft trace', () => {
       { start: (context: never) => correct.start({ ...(context as object), onMessage: () => {} } as never) },
       /no run reached step 4.*no leader was elected at all/,
     ],
-    ['the cluster is too small', 'votes-counted-not-voters', {}, /needs 5 nodes, but the cluster has 3/],
+    ['the cluster is too small', 'votes-counted-not-voters', { nodes: 3 }, /needs 5 nodes, but the cluster has 3/],
     ['no call writes', 'commit-on-half', { calls: {} }, /needs the call write/],
     [
       'every write throws',

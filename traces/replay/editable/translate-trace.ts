@@ -12,10 +12,12 @@ const translators: Readonly<Record<string, (trace: TraceDocument) => Translation
   raft: translateRaft,
   dynamo: translateDynamo,
   chubby: translateChubby,
+  // The actions that matter to real nodes have the same names in both models.
+  replication: ({ constants, initial, steps }) => ({ constants, initial, steps }),
 }
 
 /**
- * Returns the translation of a trace of the editable `raft`, `dynamo` or `chubby`, and any other trace as it is.
+ * Returns the translation of a trace of the editable `raft`, `dynamo`, `replication` or `chubby`, and any other trace as it is.
  * @throws UserError `bad-trace` if a step has no counterpart, `bad-option` if real nodes cannot show the property
  */
 export function translateEditableTrace(trace: TraceDocument): TraceDocument {

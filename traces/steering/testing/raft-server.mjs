@@ -1,5 +1,5 @@
 // A program that runs a Raft node with a file and real sockets. The first argument is `tcp` or `http`, and the others are the node's switches.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import http from 'node:http'
 import net from 'node:net'
 import { RaftNode } from './raft-node.mjs'
@@ -10,7 +10,10 @@ const peers = [0, 1, 2].filter((other) => other !== id)
 const sockets = new Map()
 const storage = {
   load: () => (existsSync('/raft.json') ? JSON.parse(readFileSync('/raft.json', 'utf8')) : {}),
-  save: (state) => writeFileSync('/raft.json', JSON.stringify(state)),
+  save(state) {
+    writeFileSync('/raft.new', JSON.stringify(state))
+    renameSync('/raft.new', '/raft.json')
+  },
 }
 
 /** Keeps a connection to a peer. Messages are lost while there is none. */

@@ -1,0 +1,240 @@
+/**
+ * Makes one random run of real nodes near a script. It knows neither their protocol, nor their timers, nor the format of their messages.
+ *
+ * The shortest counterexample has fewer nodes, smaller quorums and fewer round trips than a real cluster, and counts time in ticks. So each
+ * run draws its own style, as in swarm testing (Groce et al., ISSTA 2012): who plays which node, how long a tick is, and how readily
+ * messages arrive that the trace lacks.
+ */
+import { ids } from '../../checker/index.ts'
+import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
+import { sortBy } from '../../core/collections.ts'
+import type { RandomStream } from '../../core/random-stream.ts'
+import type { Phase, Script } from './protocol-phases.ts'
+
+/** The started nodes of a run. */
+export interface SteeredCluster {
+  readonly steering: Steering
+  /** The faults that the options allow. */
+  readonly faults: readonly string[]
+  /** The nodes that get each call of a script, and the name of that call in the options. */
+  readonly callers: ReadonlyMap<string, readonly number[]>
+  readonly names: ReadonlyMap<string, string>
+}
+
+/** The most messages that one exchange delivers, and the most timers that fire while time passes once. Both end endless activity. */
+const maxExchangeLength = 24
+const maxTimers = 30
+/** The range of a lease or a deadline that no timer reveals. */
+const deadlinesMs = [200, 60_000] as const
+
+/** Takes the phases of a script, and then lets the nodes run freely until they have recovered. */
+export function steerScript(cluster: SteeredCluster, script: Script, random: RandomStream): Promise<void> {
+  return new ScriptPolicy(cluster, script, random).run()
+}
+
+class ScriptPolicy {
+  readonly #cluster: SteeredCluster
+  readonly #steering: Steering
+  readonly #script: Script
+  readonly #random: RandomStream
+  readonly #nodes: readonly number[]
+  /**
+   * The nodes that play each node of the model, followed by any that play none. The first of a group gets its calls, and the messages within
+   * a group arrive at once.
+   */
+  readonly #groups: number[][]
+  /** The clients for which the model has no node. Their messages arrive at once. */
+  readonly #outsiders: readonly number[]
+  /** The nodes whose timers no longer fire. */
+  readonly #stalled: Set<number> = new Set()
+  /** The probability of each departure from the trace, such as a further call, message or timeout. */
+  readonly #noise: number
+  /** The probability that a delivery goes on until the two nodes have nothing more to say. */
+  readonly #eagerness: number
+  /** The probability that a random node answers a call at once, as a larger quorum requires. */
+  readonly #help: number
+  #tickMs: number | undefined
+
+  constructor(cluster: SteeredCluster, script: Script, random: RandomStream) {
+    this.#cluster = cluster
+    this.#steering = cluster.steering
+    this.#script = script
+    this.#random = random
+    this.#nodes = ids(cluster.steering.simulator.plan.nodes)
+    this.#outsiders = this.#findOutsiders()
+    this.#groups = this.#assignGroups()
+    this.#noise = random.pick([0, 0.1, 0.3])
+    this.#eagerness = random.pick([0, 0.5, 1])
+    this.#help = random.pick([0, 0, 0.5, 1])
+  }
+
+  async run(): Promise<void> {
+    const [steering, random] = [this.#steering, this.#random]
+    // The trace begins with nodes that know each other, and that may have had to elect a leader.
+    if (random.chance(0.3)) await this.#passTime(this.#drawDuration(), this.#nodes, () => this.#flush(this.#nodes))
+    if (random.chance(0.8)) await this.#flush(this.#nodes)
+    for (const phase of this.#varyPhases()) {
+      await this.#perform(phase)
+      for (const group of this.#groups) await this.#flush(group)
+      await this.#flush(this.#nodes, ({ from, to }) => this.#outsiders.includes(from) || this.#outsiders.includes(to))
+      if (!random.chance(this.#noise)) continue
+      if (steering.pending.length > 0 && random.chance(0.6)) await steering.deliver(random.pick(steering.pending))
+      else await this.#passTime(this.#drawDuration(), [random.pick(this.#nodes)])
+    }
+    const lossRate = random.pick([0, 0, 0.5, 1])
+    for (const message of steering.pending.toReversed())
+      if (random.chance(lossRate)) await this.#drop(message)
+      else if (random.chance(this.#noise) && steering.pending.includes(message)) await steering.deliver(message)
+    if (random.chance(0.5)) for (const node of this.#cluster.callers.get('read') ?? []) await this.#call([node], 'read')
+    await steering.release()
+  }
+
+  /** A violation in the model's state may become visible to clients only through a further call, or a later write may hide it. */
+  #varyPhases(): Phase[] {
+    const random = this.#random
+    const { phases } = this.#script
+    const calls = phases.filter((phase) => phase.kind === 'call')
+    const added = ids(calls.length === 0 ? 0 : random.pick([0, 0, 1, 2])).map(() => random.pick(calls))
+    const kept = phases.filter(() => !random.chance(this.#noise / 2))
+    return [...kept, ...added.map((call) => (random.chance(0.5) ? call : { ...call, node: random.below(this.#groups.length) }))]
+  }
+
+  /** The nodes that get reads and writes are mere clients if the others are enough to play the servers. */
+  #findOutsiders(): number[] {
+    const { nodes, clientCall, hasPrimary } = this.#script
+    const { callers, steering } = this.#cluster
+    if (clientCall !== undefined) return []
+    const users = this.#nodes.filter((node) => ['read', 'write'].some((name) => callers.get(name)?.includes(node)))
+    const areClients = this.#nodes.length - users.length >= nodes && !(hasPrimary && users.includes(0))
+    return this.#nodes.filter((node) => steering.simulator.roles?.[node]?.isClient || (areClients && users.includes(node)))
+  }
+
+  #assignGroups(): number[][] {
+    const { nodes, clientCall, hasPrimary } = this.#script
+    const ranks = this.#nodes.map(() => this.#random.next())
+    const shuffled = sortBy(this.#nodes, (node) => ranks[node])
+    if (clientCall !== undefined) {
+      const callers = this.#cluster.callers.get(clientCall) ?? shuffled
+      const clients = shuffled.filter((node) => callers.includes(node)).slice(0, nodes - 1)
+      const others = this.#nodes.filter((node) => !clients.includes(node))
+      return [...ids(nodes - 1).map((i) => clients.slice(i, i + 1)), sortBy(others, (node) => callers.includes(node))]
+    }
+    const isServer = (node: number): boolean => !this.#outsiders.includes(node)
+    const primary = hasPrimary ? this.#nodes.find(isServer) : undefined
+    const servers = sortBy(shuffled.filter(isServer), (node) => node !== primary)
+    const groups = servers.slice(0, nodes).map((node) => [node])
+    for (const node of servers.slice(nodes))
+      if (this.#random.chance(0.7)) this.#random.pick(groups).push(node)
+      else groups.push([node])
+    return groups
+  }
+
+  async #perform(phase: Phase): Promise<void> {
+    const [steering, random] = [this.#steering, this.#random]
+    if (phase.kind === 'tick') {
+      this.#tickMs ??= this.#drawDuration()
+      const step = steering.steps.length
+      await this.#passTime(this.#tickMs, random.chance(0.5) ? this.#nodes : [])
+      // The models omit most renewals of a lease, and delay only their replies.
+      const master = this.#script.clientCall === undefined ? [] : (this.#groups.at(-1) as number[])
+      return this.#flush(this.#nodes, ({ to, sentIn }) => master.includes(to) && sentIn > step)
+    }
+    const group = this.#groups[phase.node] ?? []
+    const peers = ('peers' in phase ? phase.peers : 'peer' in phase ? [phase.peer] : []).flatMap((peer) => this.#groups[peer] ?? [])
+    const listMessages = (): HeldMessage[] => steering.pending.filter(({ from, to }) => group.includes(from) && peers.includes(to))
+    switch (phase.kind) {
+      case 'call':
+        return this.#call(group, phase.name, phase.client)
+      case 'deliver':
+      case 'drop': {
+        const message = random.chance(0.7) ? listMessages().at(-1) : random.pick(listMessages())
+        if (message === undefined) return
+        if (phase.kind === 'drop') return this.#drop(message)
+        await steering.deliver(message)
+        const step = steering.steps.length
+        if (random.chance(this.#eagerness)) await this.#flush([...group, ...peers], ({ sentIn }) => sentIn >= step)
+        return
+      }
+      case 'exchange':
+        if (peers.some((peer) => !group.includes(peer)) && (listMessages().length === 0 || random.chance(0.3)))
+          await this.#awaitMessage(group, peers)
+        return this.#flush([...group, ...peers])
+      case 'timeout':
+        return random.chance(0.8) ? this.#passTime(this.#drawDuration(), group) : undefined
+      case 'stall':
+        for (const node of group) this.#stalled.add(node)
+        return
+      default:
+        for (const node of group) await steering[phase.kind](node)
+    }
+  }
+
+  /** Makes a call on a group's first node if that gets the call, and otherwise on a client, whose messages then arrive at once. */
+  async #call(group: readonly number[], name: string, client = 0): Promise<void> {
+    const callers = this.#cluster.callers.get(name)
+    if (callers === undefined) return this.#awaitMessage(group, this.#nodes)
+    const node = group.find((one) => callers.includes(one)) ?? (callers[client % callers.length] as number)
+    // Steered messages take no time, but a call must not get the same timestamp as one that it has heard of.
+    const { steps } = this.#steering
+    if (steps.findLast(({ kind }) => kind === 'deliver' || kind === 'wait')?.kind === 'deliver') await this.#steering.wait(1)
+    const sentIn = steps.length + 1
+    await this.#steering.call(node, this.#cluster.names.get(name) ?? name)
+    const isNew = (message: HeldMessage): boolean => message.sentIn >= sentIn
+    if (!group.includes(node)) await this.#flush(this.#nodes, (message) => isNew(message) && [message.from, message.to].includes(node))
+    if (this.#random.chance(this.#help)) await this.#flush([node, ...group, this.#random.pick(this.#nodes)], isNew)
+  }
+
+  /** Delivers the messages among some nodes, and those that follow from them. */
+  async #flush(nodes: readonly number[], matches: (message: HeldMessage) => boolean = () => true): Promise<void> {
+    for (let left = maxExchangeLength; left > 0; left--) {
+      const next = this.#steering.pending.find((message) => nodes.includes(message.from) && nodes.includes(message.to) && matches(message))
+      if (next === undefined) return
+      await this.#steering.deliver(next)
+    }
+  }
+
+  async #drop(message: HeldMessage): Promise<void> {
+    if (this.#allows('drop', message.from) && this.#allows('drop', message.to) && this.#steering.pending.includes(message))
+      await this.#steering.drop(message)
+  }
+
+  /** Lets time pass until one of `senders` sends a message to one of `receivers`. */
+  #awaitMessage(senders: readonly number[], receivers: readonly number[]): Promise<void> {
+    const isAwaited = ({ from, to }: HeldMessage): boolean => senders.includes(from) && receivers.includes(to)
+    return this.#passTime(Number.POSITIVE_INFINITY, senders, (sent) => sent.some(isAwaited))
+  }
+
+  /**
+   * Lets up to `ms` pass, while the timers of `active` fire in order. Those of other nodes are late, if the options allow a pause.
+   * @param afterTimer receives the messages that a timer has sent, and returns `true` to stop
+   */
+  async #passTime(ms: number, active: readonly number[], afterTimer?: (sent: readonly HeldMessage[]) => unknown): Promise<void> {
+    const steering = this.#steering
+    const { simulator } = steering
+    const endMs = simulator.nowMs + ms
+    const running = this.#nodes.filter((node) => (active.includes(node) && !this.#stalled.has(node)) || !this.#allows('pause', node))
+    const dueOf = (node: number): number => steering.peekTimer(node)?.dueMs ?? Number.POSITIVE_INFINITY
+    for (let left = maxTimers; left > 0; left--) {
+      if (!this.#cluster.faults.includes('delay')) await this.#flush(this.#nodes)
+      const [node] = sortBy(running, dueOf)
+      if (node === undefined || dueOf(node) >= endMs) {
+        if (Number.isFinite(endMs) && endMs > simulator.nowMs) await steering.wait(Math.ceil(endMs - simulator.nowMs))
+        return
+      }
+      const sent = await steering.advance(node, 1)
+      if ((await afterTimer?.(sent)) === true) return
+    }
+  }
+
+  /** Draws a duration near one of the nodes' timers, or near a deadline that they may compare with their clocks. */
+  #drawDuration(): number {
+    const random = this.#random
+    const timersMs = Object.values(this.#steering.simulator.timersMs)
+    if (timersMs.length === 0 || random.chance(0.2)) return random.logUniform(...deadlinesMs)
+    return Math.ceil(random.pick(timersMs) * random.pick([0.6, 1.1, 1.1, 2.1, 3.1]))
+  }
+
+  #allows(fault: 'drop' | 'pause', node: number): boolean {
+    return this.#cluster.faults.includes(fault) && !this.#steering.simulator.isSpared(node, fault)
+  }
+}
