@@ -13,8 +13,9 @@ class TutorialProject {
   readonly blocks: readonly CodeBlock[]
   readonly #folder: string = createProject(['@electric-sql/pglite', 'fast-check', 'tsx'])
 
+  /** @param page the page's path in docs/ */
   constructor(page: string) {
-    this.blocks = readCodeBlocks(`tutorial/${page}`)
+    this.blocks = readCodeBlocks(page)
     saveFiles(this.blocks, this.#folder)
   }
 
@@ -212,5 +213,27 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
 
 it.each(readdirSync(join(import.meta.dirname, 'tutorial')))('%s finds its bug, and passes after its fix', async (page) => {
   const follow = tutorials[page] ?? expect.unreachable(`add the steps of ${page} to this test`)
-  await follow(new TutorialProject(page))
+  await follow(new TutorialProject(`tutorial/${page}`))
+})
+
+it('the guide to replicated services finds a bug in each, and passes after their fixes', () => {
+  const project = new TutorialProject('how-to/test-a-replicated-service.md')
+  const bugs = {
+    'quorum-store.mjs': 'no-tombstones',
+    'sibling-store.mjs': 'siblings-dropped',
+    'replica-set.mjs': 'fencing-assumed',
+    'lease-service.mjs': 'lease-from-receipt',
+  }
+  const readSource = (file: string): string => readFileSync(join(root, 'traces/steering/testing', file), 'utf8')
+  for (const [file, bug] of Object.entries(bugs)) project.save(file, readSource(file).replaceAll(', bug) {', `, bug = '${bug}') {`))
+  expect(project.runSection('A quorum store', 1, 1)).toContain(project.readBlock('A quorum store', 2).trim())
+  expect(project.runSection('Siblings', 1)).toContain('reproduced: eventual is violated\n')
+  expect(project.runSection('A replicated store', 1, 1)).toContain('✗ reproduced: eventual')
+  expect(project.runSection('A lease service', 1, 1)).toContain('✗ reproduced: exclusive')
+  expect(project.runTests(1, 'known-bugs.test.mjs')).toContain('fail 3')
+
+  for (const file of Object.keys(bugs)) project.save(file, readSource(file))
+  expect(project.runTests(0, 'known-bugs.test.mjs')).toContain('pass 3')
+  project.runSection('Siblings', 0)
+  expect(project.runSection('Try every known bug', 0, 0, 0)).not.toContain('warning')
 })
