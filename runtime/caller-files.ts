@@ -1,5 +1,11 @@
 import { fileURLToPath } from 'node:url'
+import { getOrMake } from '../core/get-or-make.ts'
 import { isPackageCode } from '../core/package-folders.ts'
+
+/** The frames of a framework and of Node's streams can lie between the user's code and a write to a socket. */
+const maxCallerFrames = 50
+/** The cached results of `isForeignFile`. */
+const foreignFiles = new Map<string, boolean>()
 
 /** Returns the frames that called `callee`, innermost first. It skips source maps, which are slow. */
 export function listCallSites(callee: (...args: never[]) => unknown, limit: number): NodeJS.CallSite[] {
@@ -23,5 +29,29 @@ export function listCallerFiles(callee: (...args: never[]) => unknown, limit: nu
 
 /** Returns whether the file or URL of a stack frame belongs neither to Node nor to Counterpoint. */
 export function isForeignFile(file: string): boolean {
-  return /[\\/]/.test(file) && !file.startsWith('node:') && !isPackageCode(file.startsWith('file:') ? fileURLToPath(file) : file)
+  return getOrMake(foreignFiles, file, () => /[\\/]/.test(file) && !file.startsWith('node:') && !isPackageCode(toPath(file)))
+}
+
+/**
+ * Returns the source line, as `file:line`, of the innermost frame of the user's project. Without one, it prefers the caller of the innermost
+ * package, which is usually a transport. It applies the source maps of the current stack formatter.
+ */
+export function locateCaller(): string | undefined {
+  const fileOf = (site: NodeJS.CallSite): string => site.getScriptNameOrSourceURL() ?? ''
+  const sites = listCallSites(locateCaller, maxCallerFrames).filter((site) => !site.isAsync() && isForeignFile(fileOf(site)))
+  const packages = sites.map((site) => findPackageName(fileOf(site)))
+  const site = sites[packages.indexOf(undefined)] ?? sites.find((_, i) => packages[i] !== packages[0]) ?? sites[0]
+  if (site === undefined) return undefined
+  const formatted = String(Error.prepareStackTrace?.({ name: 'Error', message: '' }, [site]))
+  const [, file = fileOf(site), line = site.getLineNumber()] = /(?: \(|at )((?:file:|\/|\w:).*):(\d+):\d+\)?$/.exec(formatted) ?? []
+  return `${toPath(file)}:${line}`
+}
+
+function toPath(file: string): string {
+  return file.startsWith('file:') ? fileURLToPath(file) : file
+}
+
+/** Returns the installed package that contains a file. Links are resolved, so the packages of a workspace belong to the project. */
+export function findPackageName(file: string): string | undefined {
+  return /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(file.replaceAll('\\', '/'))?.[1]
 }

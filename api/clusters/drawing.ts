@@ -6,6 +6,7 @@ import { encodePlan } from '../../cluster/replay-string.ts'
 import { ClusterError, listUnanswered } from '../../cluster/report.ts'
 import type { FailedRun, StepLocator } from '../../cluster/search.ts'
 import { thrownText } from '../../core/errors.ts'
+import { visible } from '../../core/text/text.ts'
 import { requireInspector } from '../../runtime/breakpoint.ts'
 
 /** Returns the error for a violation, and writes its report if `html` is a path. */
@@ -29,16 +30,24 @@ export async function drawDiagram({ run: { simulator } }: FailedRun): Promise<st
   return showReplay(drawClusterLog(simulator, maxDrawnSteps.text), { width: 120, states: false })
 }
 
-export async function drawHtmlReport({ run }: FailedRun): Promise<string> {
+/** @param command the command that repeats the run, if the command line has found it. Otherwise the report shows the options of a test. */
+export async function drawHtmlReport({ run }: FailedRun, command?: string): Promise<string> {
   const { simulator } = run
   const [{ drawClusterLog, maxDrawnSteps }, { traceReport }, { reportHtml }] = await Promise.all([
     import('../../traces/drawing/cluster-log.ts'),
     import('../../reports/html/trace-report.ts'),
     import('../../reports/html/report.ts'),
   ])
-  const next = [{ what: 'Repeat this run with the option', command: `replay: '${encodePlan(simulator.replayPlan)}'` }]
-  const facts = listUnanswered(run).map(({ atMs, text }) => ({ name: 'never answered', value: `${text}, at ${formatMs(atMs)}` }))
-  return reportHtml(traceReport(drawClusterLog(simulator, maxDrawnSteps.html), { next, ...(facts.length > 0 && { facts }) }))
+  const option = `replay: '${encodePlan(simulator.replayPlan)}'`
+  const next = [
+    { what: 'Repeat this run with the option', command: option },
+    command === undefined
+      ? { what: 'To stop in the debugger before the selected step, add the option', command: 'breakAt:', takesStep: true }
+      : { what: 'Stop in the debugger before the selected step', command: `${command} --break-at`, takesStep: true },
+  ]
+  const { header, views } = traceReport(drawClusterLog(simulator, maxDrawnSteps.html), { next })
+  const about = listUnanswered(run).map(({ atMs, text }) => visible(`Never answered: ${text}, at ${formatMs(atMs)}.`))
+  return reportHtml({ header: { ...header, ...(header.opening && { opening: { ...header.opening, about } }) }, views })
 }
 
 /**

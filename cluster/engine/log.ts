@@ -5,19 +5,27 @@ import { formatCount } from '../../core/text/quantities.ts'
 import { sideOf } from './network.ts'
 import type { PlannedFault } from './plan.ts'
 
+/** The key of `Located`. It is a symbol so that runs, which are compared as JSON, do not differ by their call stacks. */
+export const sourceLine: unique symbol = Symbol('sourceLine')
+
+interface Located {
+  /** The line of code that sent a message, as `file:line`. */
+  readonly [sourceLine]?: string | undefined
+}
+
 /** A TCP segment. Its connection may change it until the run ends. */
 export interface LoggedSegment {
   /** The description of a segment without messages, such as `SYN` or `part of POST /charge`. */
   label: string
   /** The HTTP and WebSocket messages that end in the segment, or the writes of any other protocol. */
-  readonly messages: ({ readonly text: string } | { readonly data: Json })[]
+  readonly messages: (Located & ({ readonly text: string } | { readonly data: Json }))[]
   /** Whether the segment reached its node, but no open socket. */
   isDiscarded: boolean
   /** Whether the segment has the last data that its socket has received. */
   isLastReceived?: boolean
 }
 
-export interface LoggedMessage {
+export interface LoggedMessage extends Located {
   readonly from: number
   readonly to: number
   readonly content: Json

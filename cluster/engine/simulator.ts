@@ -10,9 +10,10 @@ import { Heap } from '../../core/heap.ts'
 import { mixHash, RandomStream } from '../../core/random-stream.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { enterDirectly, type StepEntry } from '../../runtime/breakpoint.ts'
+import { locateCaller } from '../../runtime/caller-files.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import type { RandomSource } from '../../runtime/randomness.ts'
-import { describeFault, formatMs, type LoggedMessage, type LoggedRequest, type LoggedSegment, type LoggedStep } from './log.ts'
+import { describeFault, formatMs, type LoggedMessage, type LoggedRequest, type LoggedSegment, type LoggedStep, sourceLine } from './log.ts'
 import { LinkFaults, type OrderedChannel } from './network.ts'
 import {
   type CallOrFault,
@@ -69,6 +70,8 @@ export interface Transmission {
   /** The value to show in reports. */
   readonly content: unknown
   readonly segment?: LoggedSegment
+  /** The line of code that sent the message, if that is no longer on the stack. */
+  readonly source?: string | undefined
   readonly channel?: OrderedChannel | undefined
   /** Called for each copy that reaches a running node. */
   readonly deliver: (receiver: Incarnation) => void
@@ -610,8 +613,14 @@ export class ClusterSimulator {
   }
 
   /** Adds a message to the current step of the log, if there is one. */
-  #logSend({ from, to, content, segment }: Transmission): LoggedMessage | null {
-    const logged = this.log && { from, to, content: snapshotValue(content), segment }
+  #logSend({ from, to, content, segment, source }: Transmission): LoggedMessage | null {
+    const logged = this.log && {
+      from,
+      to,
+      content: snapshotValue(content),
+      segment,
+      [sourceLine]: segment ? undefined : (source ?? locateCaller()),
+    }
     if (logged !== null) this.log?.at(-1)?.sent.push(logged)
     return logged
   }

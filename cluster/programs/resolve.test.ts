@@ -1,8 +1,8 @@
 import { dirname } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { findPackageName } from '../../runtime/caller-files.ts'
 import { createProject } from '../testing/project.ts'
 import { ModuleCompiler } from './module-compiler.ts'
-import { findPackageName } from './package-name.ts'
 import { isDeclaredModule, isTypeScript, type RequestKind } from './resolve.ts'
 
 describe('a specifier', () => {

@@ -4,8 +4,8 @@ import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { moduleResolve } from 'import-meta-resolve'
 import { listAncestors } from '../../io/ancestors.ts'
+import { findPackageName } from '../../runtime/caller-files.ts'
 import { realProcess } from '../sandbox/process.ts'
-import { findPackageName } from './package-name.ts'
 
 /** Jest gives tests a copy of `node:module`, which leads to its own loader. */
 export const realModule: typeof import('node:module') = realProcess.getBuiltinModule('node:module')

@@ -13,7 +13,7 @@ import { simulateMethods } from './context.ts'
 import { releaseWithNode, simulateConstructor } from './node-resources.ts'
 import { scheduleImmediate } from './timers.ts'
 
-interface Envelope {
+interface PortMessage {
   readonly data: unknown
   /** The ports that the message transfers. */
   readonly ports: readonly SimulatedPort[]
@@ -58,7 +58,7 @@ class SimulatedPort extends NodeEventTarget {
   /** The asynchronous context of the port's events. */
   readonly #scope: AsyncResource = new AsyncResource('SimulatedPort')
   /** The unread messages. Once either port is closed, they end with `close`. */
-  #queue: (Envelope | 'close')[] = []
+  #queue: (PortMessage | 'close')[] = []
   /** The other port, or `null` once either port is closed. */
   #peer: SimulatedPort | null = null
   #isStarted = false
@@ -162,7 +162,7 @@ class SimulatedPort extends NodeEventTarget {
     return successor
   }
 
-  #enqueue(item: Envelope | 'close'): void {
+  #enqueue(item: PortMessage | 'close'): void {
     this.#queue.push(item)
     if (this.#isStarted || item === 'close') this.#scheduleDelivery()
   }

@@ -13,6 +13,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { currentNode } from './context.ts'
+import { recordWriter } from './http.ts'
 
 /** Node's `fetch` reads this object, which under Jest is not that of the test. */
 const realGlobal: typeof globalThis = runInThisContext('globalThis')
@@ -160,6 +161,8 @@ class Exchange {
         ? https.request(url, { agent: false })
         : http.request(url, { method, path, agent: getOrMake(agents, this.#node, () => new http.Agent(agentOptions)) })
     this.#request = request
+    // A body is written only after the caller of `fetch` has left the stack.
+    recordWriter(this.#node, request)
     request.on('error', (error) => this.#fail(translateError(error)))
     request.on('response', (response) => this.#receive(response))
     request.on('upgrade', (response, socket, head) => this.#upgrade(response, socket, head))

@@ -3,11 +3,14 @@ import http from 'node:http'
 import type { Socket } from 'node:net'
 import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { locateCaller } from '../../runtime/caller-files.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { simulateMethods } from './context.ts'
 
 const agents = new WeakMap<Incarnation, http.Agent>()
+/** The line of code that last wrote to each request or response. Node passes the data to the socket later, from its own code. */
+const sourceLines = new WeakMap<object, string>()
 
 interface ResponseInternals extends http.ServerResponse {
   /** The status line and the headers, as `_storeHeader` has formatted them. */
@@ -16,6 +19,8 @@ interface ResponseInternals extends http.ServerResponse {
 }
 
 interface HttpSocket extends Socket {
+  /** The request or response that is being written. */
+  _httpMessage?: object | null
   parser?: { remove?(): void; close?(): void } | null
 }
 
@@ -33,6 +38,13 @@ export function simulateHttp(patches: Patches): void {
       Reflect.apply(Reflect.get(agent, 'addRequest'), agent, [Object.assign(request, { agent }), ...args])
     },
   })
+  const send = Reflect.get(http.OutgoingMessage.prototype, '_send')
+  simulateMethods(patches, http.OutgoingMessage.prototype, {
+    _send(node, ...args: unknown[]) {
+      recordWriter(node, this)
+      return send.apply(this, args)
+    },
+  })
   const prototype = http.ServerResponse.prototype as ResponseInternals
   const storeHeader = prototype._storeHeader
   simulateMethods(patches, prototype, {
@@ -48,6 +60,17 @@ export function simulateHttp(patches: Patches): void {
         this._header = this._header.replace(/\r\n(Connection:|\r\n)/, `\r\nDate: ${new Date(node.dateMs).toUTCString()}$&`)
     },
   })
+}
+
+/** Records the calling line of code as the writer of a request or response, if the run has a log. */
+export function recordWriter({ simulator }: Incarnation, message: http.OutgoingMessage): void {
+  const line = simulator.log === null ? undefined : locateCaller()
+  if (line !== undefined) sourceLines.set(message, line)
+}
+
+/** Returns the line of code whose data is being written to a socket. */
+export function locateWriter(socket: HttpSocket): string | undefined {
+  return sourceLines.get(socket._httpMessage ?? socket) ?? locateCaller()
 }
 
 /**

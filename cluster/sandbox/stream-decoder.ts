@@ -2,7 +2,7 @@
  * Reads one direction of a TCP connection for the log, as HTTP/1 and WebSocket messages if it contains those. Each message is attached to
  * the latest segment that carries a part of it. Headers and masks are left out.
  */
-import type { LoggedSegment } from '../engine/log.ts'
+import { type LoggedSegment, sourceLine } from '../engine/log.ts'
 import { formatBinary, isText, snapshotValue } from '../engine/values.ts'
 
 /** A parser that yields whenever it needs more bytes. */
@@ -18,6 +18,8 @@ interface OpenMessage {
   readonly title: string
   /** The text to show instead of a body that is unreadable, or has random boundaries. */
   readonly placeholder: string | undefined
+  /** The line of code that began the message. */
+  readonly source: string | undefined
   body: Buffer
   segment: LoggedSegment | null
   /** The sender's event that last added to the message. */
@@ -30,6 +32,8 @@ export class StreamDecoder {
   #segment!: LoggedSegment
   #event = 0
   #message!: OpenMessage
+  /** The line of code that wrote the next bytes. */
+  source: string | undefined
   readonly #onRequest: (text: string) => void
 
   /** @param onRequest receives the method and path of each HTTP request */
@@ -65,7 +69,7 @@ export class StreamDecoder {
       yield* this.#awaitBytes(1)
     }
     for (;;) {
-      this.#segment.messages.push({ data: snapshotValue(yield* this.#read(this.#unread.length)) })
+      this.#segment.messages.push({ data: snapshotValue(yield* this.#read(this.#unread.length)), [sourceLine]: this.source })
       yield
     }
   }
@@ -114,7 +118,7 @@ export class StreamDecoder {
   }
 
   #begin(title: string, placeholder: string | undefined): void {
-    this.#message = { title, placeholder, body: Buffer.alloc(0), segment: null, event: this.#event }
+    this.#message = { title, placeholder, source: this.source, body: Buffer.alloc(0), segment: null, event: this.#event }
     this.#append(Buffer.alloc(0))
   }
 
@@ -127,7 +131,7 @@ export class StreamDecoder {
     message.event = this.#event
     const body = message.placeholder ?? formatBody(message.body)
     this.#segment.label = `part of ${message.title || 'a message'}`
-    this.#segment.messages.push({ text: `${message.title} ${body}`.trim() || '(blank)' })
+    this.#segment.messages.push({ text: `${message.title} ${body}`.trim() || '(blank)', [sourceLine]: message.source })
   }
 
   *#awaitBytes(count: number): Parser {

@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { type BindOptions, type RemoteInfo, Socket } from 'node:dgram'
 import { fillRecord } from '../../core/groups.ts'
+import { locateCaller } from '../../runtime/caller-files.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import {
@@ -179,8 +180,10 @@ function send(this: Socket, caller: Incarnation, unbound: UnboundAddresses, data
       scopes.get(socket)?.runInAsyncScope(() => socket.emit('message', Buffer.from(bytes), sender))
     }
   }
+  const source = node.simulator.log === null ? undefined : locateCaller()
   const transmit = (): void => {
-    for (const to of unbound.route(ports, node, port, address)) node.simulator.transmit({ from: node.id, to, content: bytes, deliver })
+    for (const to of unbound.route(ports, node, port, address))
+      node.simulator.transmit({ from: node.id, to, content: bytes, source, deliver })
   }
   // At the start of a run, the other nodes have yet to bind their ports.
   if (node.simulator.nowMs > 0) transmit()

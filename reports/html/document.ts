@@ -5,7 +5,7 @@
 
 import type { Json } from '../../core/json.ts'
 import type { Participant } from '../../core/participant.ts'
-import type { ChangeText, Phrase, StepComparison, StepMark } from '../../traces/drawing/phrases.ts'
+import type { ChangeText, MessageSource, Phrase, StepComparison, StepMark } from '../../traces/drawing/phrases.ts'
 
 /**
  * The content of an HTML report, which `reportHtml` turns into a page.
@@ -54,6 +54,8 @@ export interface NextCommand {
   /** The command's label, such as `Replay it`. */
   readonly what: string
   readonly command: string
+  /** Whether the page appends the number of the selected step to the command. Pages without steps omit such a command. */
+  readonly takesStep?: boolean
 }
 
 /** The severity of a verdict. It is rendered with a symbol and a word as well as a colour. */
@@ -103,6 +105,10 @@ export interface Lane {
 }
 
 export interface DrawnStep {
+  /** The number to show, if it is not the step's position. */
+  readonly number?: string
+  /** The lines of code that sent the step's messages, in a run of real nodes. */
+  readonly messageSources?: readonly MessageSource[]
   readonly action: string
   /** The action and its arguments, with messages by name: `receive(1, m2)`. */
   readonly text: string

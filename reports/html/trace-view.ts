@@ -23,9 +23,15 @@ import { markOf, operationTexts, shortChanges, stepWords, textOf } from '../../t
 import type { DrawnStep, Lane, Partition, PropertyStrip, TraceMessage, TraceView } from './document.ts'
 
 export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawable(replayed)): TraceView {
-  const { trace } = drawn
+  const { trace, stepNumbers, messageSources } = drawn
+  const path = pathView(includeFailedStep(drawn))
   return {
-    ...pathView(includeFailedStep(drawn)),
+    ...path,
+    steps: path.steps.map((step, i) => ({
+      ...step,
+      ...(stepNumbers?.[i] !== undefined && { number: stepNumbers[i] }),
+      ...(messageSources?.[i]?.length && { messageSources: messageSources[i] }),
+    })),
     properties: 'program' in replayed ? stripsOf(replayed) : recordedStrips(drawn),
     loop: trace.loop ?? null,
     exports: { json: writeTrace(selfContained(drawn)), mmd: traceMermaid(replayed), 'itf.json': traceItf(drawn) },

@@ -5,7 +5,7 @@ import type { RealRun } from '../replay/replayer.ts'
 import type { ReplayedStep } from '../replay/scenario.ts'
 import type { SteeredLog } from '../steering/cluster-adapter.ts'
 import { type ClusterStepValue, describeDifference, formatMessages } from '../steering/observation.ts'
-import { drawClusterLog, maxDrawnSteps } from './cluster-log.ts'
+import { drawClusterLog, maxDrawnSteps, subdivideNumbers } from './cluster-log.ts'
 import type { Drawable } from './drawable.ts'
 import { literal } from './literal.ts'
 import type { ComparedValue, StepComparison } from './phrases.ts'
@@ -26,7 +26,10 @@ export function drawClusterComparison({ simulator, stepCounts }: SteeredLog, { s
   const compared = steps.map(compareStep)
   const findComparison = (serial: number): StepComparison =>
     compared[stepCounts.findIndex((count) => serial < count)] ?? (compared.at(-1) as StepComparison)
-  return { drawn, comparisons: [0, ...drawn.serials].map(findComparison) }
+  const comparisons = [0, ...drawn.serials].map(findComparison)
+  // As for `breakAt`, the whole numbers are those of the model's steps. The initial state is the first with the number 0.
+  const stepNumbers = subdivideNumbers(comparisons.map(({ of }, i) => (i === 0 ? 0 : of))).slice(1)
+  return { drawn: { ...drawn, stepNumbers }, comparisons }
 }
 
 function compareStep({ planned, outcome, isAllowed }: ReplayedStep): StepComparison {

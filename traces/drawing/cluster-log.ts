@@ -1,17 +1,21 @@
 /** Converts the log of a simulated cluster to a trace that the text diagram and the HTML report can draw. */
-import { formatMs, type LoggedMessage, type LoggedRequest } from '../../cluster/engine/log.ts'
+import { relative } from 'node:path'
+import { formatMs, type LoggedMessage, type LoggedRequest, sourceLine } from '../../cluster/engine/log.ts'
 import { endOf } from '../../cluster/engine/plan.ts'
 import type { ClusterSimulator } from '../../cluster/engine/simulator.ts'
 import type { ClusterViolation } from '../../cluster/engine/violation.ts'
-import { sortBy } from '../../core/collections.ts'
+import { sortBy, uniqBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { type Json, sameJson } from '../../core/json.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
+import { clip, visible } from '../../core/text/text.ts'
 import { requireStep } from '../../runtime/breakpoint.ts'
 import type { StepRecord, TraceDocument } from '../document/format.ts'
 import { findPeriodicSteps, listMessageSteps, type MessageStep } from './cluster-messages.ts'
 import { type Drawable, storedDrawable } from './drawable.ts'
+import { literal } from './literal.ts'
+import type { MessageSource } from './phrases.ts'
 
 type DocumentStep = TraceDocument['steps'][number]
 
@@ -85,7 +89,8 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number, en
   }) as Drawable
   const serials = firstSteps.map(({ serial }) => serial)
   const stepNumbers = firstSteps.map((step) => numbers.get(step) as string)
-  return { ...drawn, serials, stepNumbers, hidesState: true, spellsOutLanes: roles.length > 0 }
+  const messageSources = firstSteps.map((step) => (shown.has(step) ? listSources(step) : []))
+  return { ...drawn, serials, stepNumbers, messageSources, hidesState: true, spellsOutLanes: roles.length > 0 }
 }
 
 /**
@@ -125,6 +130,14 @@ export function subdivideNumbers(wholes: readonly number[]): string[] {
 /** Returns whether the last logged step has caused the violation. */
 function endsInViolation({ log, nowMs }: ClusterSimulator): boolean {
   return log?.at(-1)?.atMs === nowMs
+}
+
+function listSources({ taken, sent }: MessageStep): MessageSource[] {
+  const sources = [...taken, ...sent].flatMap(({ content, [sourceLine]: line }, i) =>
+    line === undefined ? [] : [{ message: clip(literal(content), 40), source: visible(relative('', line)), isSent: i >= taken.length }],
+  )
+  // A broadcast is listed once.
+  return uniqBy(sources, (source) => JSON.stringify(source))
 }
 
 function describeGap(count: number, periodicCount: number): string {

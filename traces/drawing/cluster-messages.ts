@@ -1,8 +1,7 @@
 /** Rewrites the log of a cluster in the application's terms: the messages that TCP segments carry, instead of the segments. */
-import type { LoggedMessage, LoggedStep } from '../../cluster/engine/log.ts'
+import { type LoggedMessage, type LoggedStep, sourceLine } from '../../cluster/engine/log.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { groupsOf } from '../../core/groups.ts'
-import type { Json } from '../../core/json.ts'
 import { tags } from '../../core/value-tags.ts'
 
 /** A step with the messages to draw. A message is the same object where it is sent and where it arrives. */
@@ -28,7 +27,7 @@ export function listMessageSteps(log: readonly LoggedStep[], endsInViolation: bo
   const listArrows = (message: LoggedMessage): LoggedMessage[] =>
     getOrMake(arrows, message, () => {
       if (!isEssential(message) && !explanatory.has(message)) return []
-      return listContents(message).map((content) => ({ from: laneOf(message.from), to: laneOf(message.to), content }))
+      return listContents(message).map((part) => ({ ...part, from: laneOf(message.from), to: laneOf(message.to) }))
     })
   return log.flatMap((step): MessageStep[] => {
     const { received, lost } = step
@@ -64,8 +63,7 @@ export function findPeriodicSteps(steps: readonly MessageStep[], quietMs: number
     JSON.stringify([text, [taken, sent].map((messages) => messages.map(({ content }) => content)), outputs, state, node])
   const describeShape = (step: MessageStep): string =>
     `${[step.node, ...[...step.taken, ...step.sent].map(({ from, to }) => `${from}>${to}`)]} ${describe(step).replace(numberPattern, '0')}`
-  // The last step stays, since it shows how long the run has waited.
-  const candidates = steps.slice(0, -1).filter(({ atMs }) => atMs > quietMs)
+  const candidates = steps.filter(({ atMs }) => atMs > quietMs)
   const series = [...groupsOf(candidates, describeShape).values()].flatMap((alike) => {
     const equal = [...groupsOf(alike, describe).values()]
     return equal.some((group) => group.length >= minPeriods && group.at(-1) === alike.at(-1)) ? equal : [alike]
@@ -104,8 +102,12 @@ function isEssential({ from, to, segment }: LoggedMessage): boolean {
   return segment === undefined || ((segment.messages.length > 0 || segment.isLastReceived === true) && from >= 0 && to >= 0)
 }
 
-function listContents({ content, segment }: LoggedMessage): Json[] {
-  if (segment === undefined) return [content]
-  const messages = segment.messages.length > 0 ? segment.messages : [{ text: segment.label }]
-  return messages.map((message) => ('text' in message ? { [tags.literal]: message.text } : message.data))
+function listContents(message: LoggedMessage): Pick<LoggedMessage, 'content' | typeof sourceLine>[] {
+  const { segment } = message
+  if (segment === undefined) return [message]
+  if (segment.messages.length === 0) return [{ content: { [tags.literal]: segment.label } }]
+  return segment.messages.map((part) => ({
+    content: 'text' in part ? { [tags.literal]: part.text } : part.data,
+    [sourceLine]: part[sourceLine],
+  }))
 }

@@ -3,15 +3,22 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { NextCommand } from '../document.ts'
 
-export function NextCommands({ next }: { readonly next: readonly NextCommand[] }): JSX.Element | null {
+interface Properties {
+  readonly next: readonly NextCommand[]
+  /** The number of the selected step, or 0 if there is none. */
+  readonly step?: string
+}
+
+export function NextCommands({ next: commands, step = '0' }: Properties): JSX.Element | null {
+  const next = commands.filter(({ takesStep }) => !takesStep || step !== '0')
   if (next.length === 0) return null
   return (
     <section class="next" aria-labelledby="next">
       <h2 id="next">What to run next</h2>
-      {next.map(({ what, command }) => (
+      {next.map(({ what, command, takesStep }) => (
         <div key={what}>
           <p class="faint">{what}</p>
-          <Command text={command} what={what} />
+          <Command text={takesStep ? `${command} ${step}` : command} what={what} />
         </div>
       ))}
     </section>

@@ -1,7 +1,9 @@
 /** Lists a step's violations, messages and state changes. */
+
 import type { JSX } from 'preact'
 import type { ChangeText } from '../../../../traces/drawing/phrases.ts'
 import type { PropertyStrip, TraceView } from '../../document.ts'
+import { formatStepNumber } from './rows.ts'
 
 interface Properties {
   readonly view: Pick<TraceView, 'steps' | 'messages' | 'lanes' | 'properties'>
@@ -17,7 +19,7 @@ export function Changes({ view, step }: Properties): JSX.Element {
   return (
     <section aria-label="this step" class="changes">
       <h2>
-        {step === 0 ? 'Initially' : `Step ${step}`} <code>{taken?.text ?? ''}</code>
+        {step === 0 ? 'Initially' : `Step ${formatStepNumber(view, step)}`} <code>{taken?.text ?? ''}</code>
       </h2>
       <ul>
         {violated.map((property) => (

@@ -1,15 +1,17 @@
 /** Lists the messages in flight after a step. */
+
 import type { JSX } from 'preact'
 import { kindOf } from '../../../../traces/drawing/literal.ts'
 import type { TraceView } from '../../document.ts'
+import { formatStepNumber } from './rows.ts'
 
 const listedMax = 12
 
 export function InFlight({
-  view: { messages, lanes },
+  view: { messages, lanes, steps },
   step,
 }: {
-  readonly view: Pick<TraceView, 'messages' | 'lanes'>
+  readonly view: Pick<TraceView, 'messages' | 'lanes' | 'steps'>
   readonly step: number
 }): JSX.Element | null {
   const waiting = messages.filter(({ isCall, sent, ended }) => !isCall && sent <= step && (ended === null || ended > step))
@@ -27,7 +29,7 @@ export function InFlight({
             <span>
               <bdi>{nameOf(from)}</bdi> → <bdi>{nameOf(to)}</bdi>
             </span>{' '}
-            <span class="faint">{sent === 0 ? 'from the start' : `since step ${sent}`}</span>
+            <span class="faint">{sent === 0 ? 'from the start' : `since step ${formatStepNumber({ steps }, sent)}`}</span>
           </li>
         ))}
         {waiting.length > listedMax && <li class="faint">and {waiting.length - listedMax} more</li>}

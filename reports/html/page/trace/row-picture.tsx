@@ -4,7 +4,7 @@ import type { WordRun } from '../../../../traces/drawing/lane-state.ts'
 import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
 import type { DrawnStep } from '../../document.ts'
 import { fitChanges, fitWords } from './fit-text.ts'
-import type { Row } from './rows.ts'
+import { formatStepNumber, type Row } from './rows.ts'
 import { countLetters, type DiagramData, laneX, type Scale, top, wordWidth } from './scale.ts'
 
 /** A lane's status over a range of states. */
@@ -40,14 +40,15 @@ export function RowPicture({ row, changed, at, view, scale, violated, onStep, on
       ? [{ text: 'initially', is: 'aside' }]
       : row.kind === 'run'
         ? [{ text: `${row.last - row.first + 1} local steps: expand`, is: 'message' }]
-        : [...(step?.words ?? []), ...describeSource(step?.source)]
+        : [...(step?.words ?? []), ...describeSource(step?.source ?? step?.messageSources?.find(({ isSent }) => isSent)?.source)]
   const letters = countLetters(scale)
   // The initial row consists of an aside, so it must not be dropped.
   const lines = row.kind === 'start' ? [words] : fitWords(words, letters, textLines + (step?.isNarrated ? 1 : 0))
   const changes = step?.brief ?? []
   const { shown, more } = fitChanges(step?.isNarrated ? [] : changes, Math.floor((width - textX - 8) / codeWidth))
   const isViolated = row.kind !== 'run' && violated.has(row.kind === 'start' ? 0 : row.step)
-  const number = row.kind === 'start' ? '0' : row.kind === 'run' ? `${row.first}–${row.last}` : String(row.step)
+  const positions = row.kind === 'start' ? [0] : row.kind === 'run' ? [row.first, row.last] : [row.step]
+  const number = positions.map((position) => formatStepNumber(view, position)).join('–')
   const firstLine = middle + (shown.length === 0 ? 5 : -3) - (lines.length - 1) * 8
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: a shortcut for the mouse; the slider and the keys reach every step, too
@@ -100,7 +101,7 @@ export function RowPicture({ row, changed, at, view, scale, violated, onStep, on
   )
 }
 
-/** Returns the name of an action's file and its line as an aside. The state's panel has the whole path. */
+/** Returns the file name and line of an action or a send as an aside. The state's panel has the whole path. */
 function describeSource(source: string | undefined): Phrase[] {
   return source === undefined ? [] : [{ text: ` · ${source.replace(/^.*[\\/]/, '')}`, is: 'aside' }]
 }

@@ -53,3 +53,8 @@ export function rowIndex(rows: readonly Row[]): readonly number[] {
   }
   return index
 }
+
+/** Returns the number to show for the step at a position. Position 0 is the initial state. */
+export function formatStepNumber({ steps }: { readonly steps: readonly DrawnStep[] }, step: number): string {
+  return steps[step - 1]?.number ?? String(step)
+}

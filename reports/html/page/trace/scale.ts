@@ -3,7 +3,7 @@ import { laneTitle, laneWords, type WordRun } from '../../../../traces/drawing/l
 import { findDisplayedStatuses } from '../../../../traces/drawing/participants.ts'
 import type { TraceView } from '../../document.ts'
 import { fitWords } from './fit-text.ts'
-import type { Row } from './rows.ts'
+import { formatStepNumber, type Row } from './rows.ts'
 import { type StateRecord, statesOf } from './states.ts'
 
 /** A trace view with the status runs of each lane. */
@@ -46,7 +46,8 @@ const maxSentenceLines = 6
 export function scaleOf({ lanes, words, loop, steps }: Pick<DiagramData, 'lanes' | 'words' | 'loop' | 'steps'>, width: number): Scale {
   const count = Math.max(1, lanes.length)
   // Leave room for step numbers, the violation marker and a lasso's back arrow.
-  const left = 32 + 8 * String(steps.length).length + (loop === null ? 0 : 22)
+  const digits = steps.reduce((most, _, i) => Math.max(most, formatStepNumber({ steps }, i + 1).length), 1)
+  const left = 32 + 8 * digits + (loop === null ? 0 : 22)
   const longest = Math.max(
     ...words.flat().map(({ word }) => wordWidth(word) + 12),
     ...lanes.map(({ name }) => name.length * nameLetterWidth + 12),

@@ -1,6 +1,8 @@
 /** A slider over the states of a trace, coloured by the value of its property. */
+
 import type { JSX } from 'preact'
 import type { PropertyStrip, TraceView } from '../../document.ts'
+import { formatStepNumber } from './rows.ts'
 import { stripRuns } from './strip-runs.ts'
 
 interface Properties {
@@ -11,7 +13,7 @@ interface Properties {
   readonly onStep: (step: number) => void
 }
 
-/** The most states for which each gets a numbered cell. */
+/** The most states for which each gets a cell. Only whole numbers fit into one. */
 const numberedMax = 60
 /** The most states whose numbers fit on a phone. */
 const narrowMax = 12
@@ -28,7 +30,7 @@ export function Scrubber({ view, step, name, onStep }: Properties): JSX.Element 
         <span class="here" />
         {cells.map((cell) => (
           <span key={cell.from} class={`cell ${toneOf(cell.holds)}`} style={{ flexGrow: cell.to - cell.from + 1 }}>
-            {isNumbered ? cell.from : ''}
+            {isNumbered ? formatStepNumber(view, cell.from).replace(/.*\..*/, '') : ''}
           </span>
         ))}
       </span>

@@ -1,22 +1,25 @@
 /** Shows each property's value over time as a horizontal strip. */
 import type { JSX } from 'preact'
-import type { PropertyStrip } from '../../document.ts'
+import type { DrawnStep, PropertyStrip } from '../../document.ts'
 import { Folded } from '../folded.tsx'
 import { kindName } from '../kinds.ts'
+import { formatStepNumber } from './rows.ts'
 import { stripRuns } from './strip-runs.ts'
 
 interface Properties {
   readonly strips: readonly PropertyStrip[]
   /** The index of the report's main property, or null. */
   readonly own?: number | null
+  /** The steps, if their numbers may differ from their positions. */
+  readonly steps?: readonly DrawnStep[]
   readonly step: number
   readonly onStep: (step: number) => void
 }
 
-export function Strips({ strips, own = null, step, onStep }: Properties): JSX.Element {
+export function Strips({ strips, own = null, steps = [], step, onStep }: Properties): JSX.Element {
   const isOtherViolation = ({ message, kind }: PropertyStrip, i: number): boolean => i !== own && message !== '' && kind !== 'sometimes'
   const others = strips.filter((strip, i) => !isOtherViolation(strip, i))
-  const draw = (strip: PropertyStrip): JSX.Element => <Strip key={strip.name} strip={strip} step={step} onStep={onStep} />
+  const draw = (strip: PropertyStrip): JSX.Element => <Strip key={strip.name} strip={strip} steps={steps} step={step} onStep={onStep} />
   return (
     <section aria-label="properties over time" class="strips">
       {strips.some(isOtherViolation) && <h2>{own === null ? 'Violated' : 'Also violated'}</h2>}
@@ -45,7 +48,7 @@ function othersText(others: readonly PropertyStrip[], isFirst: boolean): string 
   return held === others.length ? `${noun} ${verb} throughout this trace` : `${noun}: ${held} ${verb} throughout this trace`
 }
 
-function Strip({ strip, step, onStep }: Omit<Properties, 'strips'> & { readonly strip: PropertyStrip }): JSX.Element {
+function Strip({ strip, steps = [], step, onStep }: Omit<Properties, 'strips'> & { readonly strip: PropertyStrip }): JSX.Element {
   const { name, kind, sentence, holds, first, message } = strip
   const states = holds.length
   const isWitness = kind === 'sometimes'
@@ -61,7 +64,7 @@ function Strip({ strip, step, onStep }: Omit<Properties, 'strips'> & { readonly 
         </span>
         {first !== null && (
           <button type="button" class={isWitness ? 'good' : 'bad'} onClick={() => onStep(first)} title={message}>
-            {isWitness ? '✓' : '✗'} {verb} {first === 0 ? 'initially' : `after step ${first}`}
+            {isWitness ? '✓' : '✗'} {verb} {first === 0 ? 'initially' : `after step ${formatStepNumber({ steps }, first)}`}
           </button>
         )}
       </div>
@@ -91,7 +94,7 @@ function Strip({ strip, step, onStep }: Omit<Properties, 'strips'> & { readonly 
       {message !== '' && (
         <p class={`strip-sentence ${isWitness ? 'good' : 'bad'}`}>
           <span class="sign">{isWitness ? '✓' : '✗'}</span>{' '}
-          {first === null ? 'forever: ' : first === 0 ? 'initially: ' : `after step ${first}: `}
+          {first === null ? 'forever: ' : first === 0 ? 'initially: ' : `after step ${formatStepNumber({ steps }, first)}: `}
           <bdi>{message}</bdi>
         </p>
       )}

@@ -1,4 +1,5 @@
 /** The trace tab: the space-time diagram, the selected state, and property values over time. */
+
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { ReportHeader, TraceView } from '../../document.ts'
@@ -11,6 +12,7 @@ import { ComparisonCard } from './comparison-card.tsx'
 import { DiagramViewport, useDiagram } from './diagram-viewport.tsx'
 import { Exports } from './exports.tsx'
 import { Legend } from './legend.tsx'
+import { formatStepNumber } from './rows.ts'
 import { toDiagramData } from './scale.ts'
 import { Scrubber } from './scrubber.tsx'
 import { StateCard, stateName } from './state-card.tsx'
@@ -29,6 +31,8 @@ export function TracePage({ view, header }: Properties): JSX.Element {
   // The header describes the model's trace, and a run of real nodes ends at its verdict.
   const step = Math.min(place.step ?? (view.comparisons === undefined ? (header.opening?.step ?? 0) : last), last)
   const comparison = view.comparisons?.[step]
+  // Nodes that a model has steered can stop only before a step of the model.
+  const stopNumber = comparison === undefined ? formatStepNumber(view, step) : String(comparison.of)
   const compared = place.compared === null ? null : Math.min(place.compared, last)
   const states = useMemo(() => statesOf(view), [view])
   const drawn = useMemo(() => toDiagramData(view, states), [view, states])
@@ -47,7 +51,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
           <Scrubber view={view} step={step} name={stepName(view, step)} onStep={toStep} />
         </WalkButtons>
         <output>
-          {step} of {last}
+          {formatStepNumber(view, step)} of {formatStepNumber(view, last)}
         </output>
         <button
           type="button"
@@ -66,13 +70,13 @@ export function TracePage({ view, header }: Properties): JSX.Element {
           {diagram.to - diagram.from + 1 < diagram.rows.length && (
             <p class="faint on-screen">Only the visible part of the {diagram.rows.length} rows is drawn; scroll to see the rest.</p>
           )}
-          <Strips strips={view.properties} own={0} step={step} onStep={toStep} />
+          <Strips strips={view.properties} steps={view.steps} own={0} step={step} onStep={toStep} />
           <Exports view={view} drawn={drawn} name={header.title} title={`${header.title}: ${header.sentence}`} step={step} />
         </div>
         <div class="side">
           {comparison !== undefined && <ComparisonCard comparison={comparison} />}
           <StateCard view={drawn} states={states} step={step} compared={compared} compare={(to) => go({ compared: to })} />
-          {header.opening !== undefined && <NextCommands next={header.opening.next} />}
+          {header.opening !== undefined && <NextCommands next={header.opening.next} step={stopNumber} />}
         </div>
       </div>
     </div>
@@ -82,5 +86,5 @@ export function TracePage({ view, header }: Properties): JSX.Element {
 /** Returns the screen-reader label of a state and the step that led to it. */
 function stepName({ steps }: TraceView, step: number): string {
   const words = steps[step - 1]?.words.map(({ text }) => text).join('')
-  return words === undefined ? stateName(step) : `${stateName(step)}: ${words}`
+  return words === undefined ? stateName({ steps }, step) : `${stateName({ steps }, step)}: ${words}`
 }

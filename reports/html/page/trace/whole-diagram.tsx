@@ -37,7 +37,7 @@ function drawing(view: DiagramData, rows: readonly Row[], step: number, scale: S
   return {
     width: scale.width,
     height: headHeight + heightOf(view, rows, scale, from, to),
-    part: to - from + 1 === rows.length ? null : `${partText(from, to)}, around the selected one`,
+    part: to - from + 1 === rows.length ? null : `${partText(view, from, to)}, around the selected one`,
     draw: () => (
       <>
         <DiagramHead lanes={view.lanes} scale={scale} />
@@ -49,8 +49,12 @@ function drawing(view: DiagramData, rows: readonly Row[], step: number, scale: S
   }
 }
 
-function partText(from: number, to: number): string {
-  return `the states after steps ${from.toLocaleString('en')} to ${to.toLocaleString('en')}`
+function partText(view: DiagramData, from: number, to: number): string {
+  return `the states after steps ${formatStep(view, from)} to ${formatStep(view, to)}`
+}
+
+function formatStep({ steps }: DiagramData, step: number): string {
+  return steps[step - 1]?.number ?? step.toLocaleString('en')
 }
 
 /** The printed diagram. A table repeats the lane names on each page and avoids splitting rows. */
@@ -63,7 +67,7 @@ export function PrintedDiagram({ view, step }: { readonly view: DiagramData; rea
     <>
       {to - from + 1 < rows.length && (
         <p>
-          Of {view.steps.length.toLocaleString('en')} steps, {partText(from, to)} are printed, around step {step.toLocaleString('en')}.
+          Of {view.steps.length.toLocaleString('en')} steps, {partText(view, from, to)} are printed, around step {formatStep(view, step)}.
         </p>
       )}
       <table class="printed">
