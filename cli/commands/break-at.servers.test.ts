@@ -82,7 +82,7 @@ const files = {
     }
     const { replay, message } = await checkCluster(options).catch((error) => error)
     const last = [...message.matchAll(/^ +(\\d+) +[^m ]/gm)].at(-1)[1]
-    await checkCluster({ ...options, replay, breakAt: Number(last) }).catch((error) => console.log(error.message))`,
+    await checkCluster({ ...options, replay, html: 'programs.html', breakAt: Number(process.argv[2] ?? last) }).catch((error) => console.log(error.message))`,
   'test.mjs': `
     import { readFileSync } from 'node:fs'
     import { readTrace, replayOnTarget } from 'counterpoint/drivers'
@@ -92,6 +92,8 @@ const files = {
 }
 
 let folder = ''
+const readReport = (name: string) =>
+  JSON.parse(/data-kind="report">(.*?)<\/script>/s.exec(readFileSync(join(folder, name), 'utf8'))?.[1] ?? '')
 const replay = (file: string, step: number): string[] => ['replay', 'trace.json', '--on', file, '--break-at', String(step)]
 
 beforeAll(async () => {
@@ -178,6 +180,16 @@ describe('breakAt', () => {
     expect(result).toMatchObject({ pauses: 1, stdout: expect.stringContaining('steps omitted') })
   })
 
+  it('stops before a step that only the HTML report draws, by its number there', async () => {
+    await debugProcess(['--inspect-brk', 'programs.mjs'], folder, async () => {})
+    const steps: { number: string; action: string }[] = readReport('programs.html').views[0].steps
+    const { number = '', action } = steps.find((step) => /\.\d*10$/.test(step.number)) ?? {}
+    const result = await debugProcess(['--inspect-brk', 'programs.mjs', number], folder, async ({ evaluate }) => {
+      expect(await evaluate("'at ' + Math.floor(step.atMs) + ' ms, ' + step.text")).toBe(action)
+    })
+    expect(result).toMatchObject({ pauses: 1 })
+  })
+
   it('is rejected by checkCluster beyond the end of the diagram', async () => {
     const result = await debugProcess(['--inspect-brk', 'cluster.mjs', '99'], folder, async () => {})
     expect(result).toMatchObject({ pauses: 0, stdout: expect.stringContaining('cannot stop before step 99') })
@@ -195,8 +207,13 @@ describe('breakAt', () => {
 
 it('replay --html draws the nodes, and marks their first difference from the model', async () => {
   expect((await start(['replay', 'trace.json', '--on', 'deaf.mjs', '--html', 'report.html'], folder)).status).toBe(3)
-  const data = /data-kind="report">(.*?)<\/script>/s.exec(readFileSync(join(folder, 'report.html'), 'utf8'))?.[1] ?? ''
-  const [nodes, ...others] = JSON.parse(data).views
+  const { header, views } = readReport('report.html')
+  const [nodes, ...others] = views
+  expect(nodes.steps).toMatchObject([
+    { number: '1', messageSources: [{ source: 'bell.mjs:12', isSent: true }] },
+    { number: '2', messageSources: [{ source: 'bell.mjs:12', isSent: false }] },
+  ])
+  expect(header.opening.next[1]).toMatchObject({ command: expect.stringMatching(/trace.json --on deaf.mjs --break-at$/), takesStep: true })
   expect(others).toMatchObject([{ kind: 'replay' }, { kind: 'trace' }])
   expect(JSON.stringify(nodes.steps)).toContain('heard ring 1')
   expect(nodes.comparisons.map(({ of }: { of: number }) => of)).toEqual([0, 1, 2])

@@ -130,7 +130,7 @@ async function runAndReport(
   const save = async (): Promise<void> => {
     if (html === undefined) return
     if (failed === undefined) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(html)}\n`)
-    else saveHtml(await drawHtmlReport(failed), html, json, io)
+    else saveHtml(await drawHtmlReport(failed, commandText('replay', [], repeat)), html, json, io)
   }
   const document = { target: name, verdict, reason, property, otherProperty, foundBy, runs, replay, report, warnings }
   return reportResult({ verdict: checkVerdicts[verdict], warnings, document, formatText, save }, { json, failOnWarning }, io)

@@ -22,7 +22,7 @@ import { executionOf } from '../../traces/drawing/execution.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { runTrace } from '../../traces/fuzz/walked-target.ts'
 import type { Adapter } from '../../traces/replay/adapter.ts'
-import { requireDebuggable, warnOfMissedBreakpoint } from '../../traces/replay/break-at.ts'
+import { isDebuggable, requireDebuggable, warnOfMissedBreakpoint } from '../../traces/replay/break-at.ts'
 import { findEditableProtocol } from '../../traces/replay/editable/vocabulary.ts'
 import { narrateRun } from '../../traces/replay/narrate-run.ts'
 import { recordedRun } from '../../traces/replay/recorded-run.ts'
@@ -71,6 +71,8 @@ const checkVerdicts: Readonly<Record<RealVerdict, Verdict>> = {
 }
 
 interface TargetReplayRequest {
+  /** Whether the target accepts `--break-at`. */
+  readonly canStop: boolean
   readonly loaded: LoadedTrace
   readonly replayed: OpenedTrace
   readonly flags: TargetFlags
@@ -107,7 +109,7 @@ export async function runOnTarget(
       ? found
       : adaptToEditable(found, loaded.trace.model)
   const replayed = replayLoaded(loaded, !isSystem(target) && target.isImplementation ? adaptTrace : replay)
-  const request: TargetReplayRequest = { loaded, flags, replayed }
+  const request: TargetReplayRequest = { loaded, flags, replayed, canStop: !isSystem(target) && isDebuggable(target) }
   if (!isSystem(target) && !target.models.includes(replayed.trace.model))
     throw new UserError(
       'bad-option',
@@ -284,7 +286,7 @@ export function toJsonDocument({
 
 /** Writes the files of `--out`, `--record` and `--html`, and returns a line of output for each. */
 function saveOutputs(
-  { loaded: { file }, replayed, flags }: TargetReplayRequest,
+  { loaded: { file }, replayed, flags, canStop }: TargetReplayRequest,
   run: RealRun,
   recorded: RecordedRun,
   { warnings, log }: ReplayOutcome,
@@ -307,7 +309,7 @@ function saveOutputs(
   }
   if (html !== undefined) {
     const command = commandText('replay', [file], targetOptions(flags))
-    const next = commandsAfterReplay({ file, model: flags.model, target: targetOptions(flags), html })
+    const next = commandsAfterReplay({ file, model: flags.model, target: targetOptions(flags), html, canStop })
     const report = traceReport({ ...replayed, trace }, { command, next })
     const nodes = log === undefined ? null : drawClusterComparison(log, run)
     const views = [...(nodes === null ? [] : [nodesView(nodes)]), ...report.views]

@@ -50,14 +50,18 @@ export function commandsAfterShow({ file, model, html, isAllowed, check }: ShowC
 }
 
 interface ReplayContext extends Omit<ShowContext, 'isAllowed' | 'check'> {
+  /** Whether the target accepts `--break-at`. */
+  readonly canStop?: boolean
   /** The options that select the target. */
   readonly target: readonly CommandOption[]
 }
 
-export function commandsAfterReplay({ file, model, target, html }: ReplayContext): readonly NextCommand[] {
+export function commandsAfterReplay({ file, model, target, html, canStop }: ReplayContext): readonly NextCommand[] {
   const options: readonly CommandOption[] = [['--model', model], ...target]
+  const command = commandText('replay', [file], options)
   return [
-    { what: 'Rerun the replay', command: commandText('replay', [file], options) },
+    { what: 'Rerun the replay', command },
+    ...(canStop ? [{ what: 'Stop in the debugger before the selected step', command: `${command} --break-at`, takesStep: true }] : []),
     { what: 'Show the steps in the model', command: commandText('show', [file], [['--model', model]]) },
     { what: 'Generate this report', command: commandText('replay', [file], [...options, ['--html', fileOr(html, 'report.html')]]) },
   ]

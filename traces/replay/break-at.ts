@@ -6,14 +6,19 @@ import { removeTags } from '../drawing/tagged-values.ts'
 import type { ReplayedStep, Scenario } from './scenario.ts'
 import type { Target } from './target.ts'
 
-/** @throws UserError `bad-option` if the target's steps do not begin in the user's code */
-export function requireDebuggable({
-  name,
-  isInProcess,
-  isImplementation,
-}: Pick<Target, 'name' | 'isInProcess' | 'isImplementation'>): void {
-  if (isInProcess && isImplementation) return
-  throw badOption(`cannot stop before a step of ${name}; give an implementation or the options of checkCluster, or remove the breakpoint`)
+type DebuggedTarget = Pick<Target, 'name' | 'isInProcess' | 'isImplementation'>
+
+/** Returns whether the target's steps begin in the user's code. */
+export function isDebuggable({ isInProcess, isImplementation }: DebuggedTarget): boolean {
+  return Boolean(isInProcess && isImplementation)
+}
+
+/** @throws UserError `bad-option` unless the target is debuggable */
+export function requireDebuggable(target: DebuggedTarget): void {
+  if (isDebuggable(target)) return
+  throw badOption(
+    `cannot stop before a step of ${target.name}; give an implementation or the options of checkCluster, or remove the breakpoint`,
+  )
 }
 
 /** Makes a scenario stop in the debugger before step `number` of its trace, if it has that step. */
