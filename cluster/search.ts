@@ -285,7 +285,7 @@ export class ClusterSearch {
   async #checkRun(index: number, plan: ClusterPlan = this.#drawPlan(index), policy?: SteeringPolicy): Promise<UserWorkload> {
     // Runs 0, 1, 2, 4, 8 and so on are executed twice. A crash can corrupt a shared package at any time, so those need regular audits.
     const isAudited = (index & (index - 1)) === 0 || (index % turningInterval === 0 && this.#test.host.sharesPackages === true)
-    const mode = { keepsLog: isAudited, turnsAfterEvents: index % turningInterval === 0 }
+    const mode = { keepsLog: isAudited, omitsSources: true, turnsAfterEvents: index % turningInterval === 0 }
     const run = await this.#run(plan, mode, policy)
     this.#count(run)
     if (run.simulator.violation !== null) return this.#confirm(run)
@@ -557,9 +557,7 @@ export class ClusterSearch {
     unusedOptions: readonly string[] = this.#test.host.listUnusedOptions?.() ?? [],
   ): ClusterResult {
     if (this.#coverage.runsCutShort > 0)
-      this.#warnings.add(
-        `${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`,
-      )
+      this.#warnings.add(`${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
     const names = [...this.#listProperties(), 'noFailure']
     const warnings = [
       ...this.#warnings,

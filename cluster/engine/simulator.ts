@@ -62,6 +62,8 @@ export interface SimulatorSettings {
   /** The time allowed for recovery. By default it follows the nodes' timers. */
   readonly settleMs?: number | undefined
   readonly keepsLog?: boolean
+  /** Whether the log omits the lines that send messages, which are slow to find and matter only in reports. */
+  readonly omitsSources?: boolean
 }
 
 export interface Transmission {
@@ -496,6 +498,11 @@ export class ClusterSimulator {
     Object.assign(this.log?.at(-1) ?? {}, { isNotable: true })
   }
 
+  /** Returns the line of code that is sending a message, if the log records it. */
+  locateSender(): string | undefined {
+    return this.log === null || this.#settings.omitsSources ? undefined : locateCaller()
+  }
+
   logStderr(text: string): void {
     for (const line of text.split('\n')) if (line.trim() !== '') this.logOutput('console', line.trimEnd())
   }
@@ -619,7 +626,7 @@ export class ClusterSimulator {
       to,
       content: snapshotValue(content),
       segment,
-      [sourceLine]: segment ? undefined : (source ?? locateCaller()),
+      [sourceLine]: segment ? undefined : (source ?? this.locateSender()),
     }
     if (logged !== null) this.log?.at(-1)?.sent.push(logged)
     return logged

@@ -3,7 +3,6 @@ import http from 'node:http'
 import type { Socket } from 'node:net'
 import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
-import { locateCaller } from '../../runtime/caller-files.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { simulateMethods } from './context.ts'
@@ -64,13 +63,13 @@ export function simulateHttp(patches: Patches): void {
 
 /** Records the calling line of code as the writer of a request or response, if the run has a log. */
 export function recordWriter({ simulator }: Incarnation, message: http.OutgoingMessage): void {
-  const line = simulator.log === null ? undefined : locateCaller()
+  const line = simulator.locateSender()
   if (line !== undefined) sourceLines.set(message, line)
 }
 
 /** Returns the line of code whose data is being written to a socket. */
-export function locateWriter(socket: HttpSocket): string | undefined {
-  return sourceLines.get(socket._httpMessage ?? socket) ?? locateCaller()
+export function locateWriter({ simulator }: Incarnation, socket: HttpSocket): string | undefined {
+  return sourceLines.get(socket._httpMessage ?? socket) ?? simulator.locateSender()
 }
 
 /**

@@ -359,7 +359,7 @@ class ConnectionEnd {
   /** During the handshake, Node's version of this method and of `#shutDown` waits, and then calls ours again. */
   #write(isVector: boolean, data: string | BufferedWrite[], encoding: BufferEncoding, done: WriteCallback): void {
     // Data that has waited in the socket's buffer keeps the line of the last direct write.
-    if (this.#decoder !== null) this.#decoder.source = locateWriter(this.#socket) ?? this.#decoder.source
+    if (this.#decoder !== null) this.#decoder.source = locateWriter(this.#node, this.#socket) ?? this.#decoder.source
     if (this.#socket.connecting) callSocketMethod(this.#socket, '_writeGeneric', isVector, data, encoding, done)
     else if (this.#socket.destroyed) done(createUsageError('ERR_SOCKET_CLOSED', 'Socket is closed'))
     else if (this.#isPipeBroken) done(createSocketError('write', 'EPIPE'))

@@ -2,7 +2,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import { type BindOptions, type RemoteInfo, Socket } from 'node:dgram'
 import { fillRecord } from '../../core/groups.ts'
-import { locateCaller } from '../../runtime/caller-files.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import {
@@ -180,7 +179,7 @@ function send(this: Socket, caller: Incarnation, unbound: UnboundAddresses, data
       scopes.get(socket)?.runInAsyncScope(() => socket.emit('message', Buffer.from(bytes), sender))
     }
   }
-  const source = node.simulator.log === null ? undefined : locateCaller()
+  const source = node.simulator.locateSender()
   const transmit = (): void => {
     for (const to of unbound.route(ports, node, port, address))
       node.simulator.transmit({ from: node.id, to, content: bytes, source, deliver })
