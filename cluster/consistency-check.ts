@@ -140,8 +140,9 @@ export class ConsistencyCheck {
     return { property: level, message: `${this.#simulator.nameOf(absent[0])} has exited, so it cannot make its final read` }
   }
 
-  #describeCall({ text, node, describeEnd }: CallRecord): string {
-    return `${text} on ${this.#simulator.nameOf(node)} ${describeEnd?.() ?? 'does not return'}`
+  #describeCall({ text, node, outcome, result, describeEnd }: CallRecord): string {
+    const end = outcome === 'ok' && result === undefined ? 'returns undefined' : describeEnd?.()
+    return `${text} on ${this.#simulator.nameOf(node)} ${end ?? 'does not return'}`
   }
 
   #listReads(lines: readonly string[]): string {

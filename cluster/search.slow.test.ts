@@ -308,6 +308,15 @@ describe('the default time limit', () => {
     expect(limited).toMatchObject({ runs: 24, warnings: [], summary: expect.stringContaining('stopped after 30 s') })
     expect(await checkCluster({ ...options, beforeRun, runs: 50 })).toMatchObject({ runs: 50 })
   })
+
+  it('is mentioned if it ends the shrinking of a violation', async () => {
+    let nowMs = 0
+    vi.spyOn(clock, 'now').mockImplementation(() => nowMs)
+    onTestFinished(() => void vi.restoreAllMocks())
+    const failing = { ...options, beforeRun: () => (nowMs += 50_000), always: { never: () => false } }
+    await expect(checkCluster(failing)).rejects.toThrow('The time limit ended the shrinking')
+    await expect(checkCluster({ ...failing, runs: 1 })).rejects.not.toThrow('time limit')
+  })
 })
 
 it('lets an invariant change the values that it reads from a disk', async () => {

@@ -409,7 +409,12 @@ export class ClusterSearch {
     const maxEvents = Math.min(maxCandidateEvents, this.#test.options.maxEvents ?? maxCandidateEvents)
     const property = found.simulator.violation?.property
     const mode = { turnsAfterEvents: property === 'noFailure', ...(found.simulator.isCutShort && { maxEvents }) }
-    return this.#report(found, await shrinkPlan(found, (plan) => this.#run(plan, mode), mayContinue))
+    const shrunk = await shrinkPlan(found, (plan) => this.#run(plan, mode), mayContinue)
+    const isCutShort = clock.now() >= this.#deadlines.shrinking
+    const failed = await this.#report(found, shrunk)
+    return isCutShort
+      ? { ...failed, notes: [...failed.notes, 'The time limit ended the shrinking, so some steps may be unnecessary.'] }
+      : failed
   }
 
   /** Executes a failing run again with a log. It prefers the shrunk run, unless that fails only with a shortcut. */

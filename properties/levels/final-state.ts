@@ -183,8 +183,9 @@ function findTotalOutOfRange({ initial }: Problem, updates: readonly Operation[]
   const earlier = updates.filter(({ call }) => call < read.return)
   let least = Number(initial)
   let most = least
+  const amountOf = (update: Operation): number => counter.addition?.effect({ ...update, output: undefined })?.adds?.['total'] ?? Number.NaN
   for (const update of earlier) {
-    const amount = counter.addition?.effect({ ...update, output: undefined })?.adds?.['total'] ?? Number.NaN
+    const amount = amountOf(update)
     if (update.completion === 'ok' || amount < 0) least += amount
     if (update.completion === 'ok' || amount > 0) most += amount
     // Other sums may be rounded, and then depend on the order of the updates.
@@ -194,7 +195,12 @@ function findTotalOutOfRange({ initial }: Problem, updates: readonly Operation[]
   if (typeof total !== 'number' || (least <= total && total <= most)) return null
   const allowed = least === most ? least : `between ${least} and ${most}, depending on which indeterminate updates took effect`
   const sentence = `wrong final state: process ${read.process}'s ${describeCall(read)}, but the initial value and the updates add up to ${allowed}`
-  return createViolation(read, [...earlier, read], sentence)
+  const error = total - (total < least ? least : most)
+  const suspect = earlier.findLast((update) => update.completion === 'ok' && Math.abs(amountOf(update)) === Math.abs(error))
+  if (suspect === undefined) return createViolation(read, [...earlier, read], sentence)
+  const fate = amountOf(suspect) === error ? 'applied twice' : 'lost'
+  const call = describeCall({ ...suspect, output: undefined })
+  return createViolation(read, [...earlier, read], `${sentence}, as if process ${suspect.process}'s ${call} had been ${fate}`)
 }
 
 /** Returns one read for each result that differs from that of the same query in `lastReads`. */
