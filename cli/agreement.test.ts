@@ -315,10 +315,8 @@ describe.each<[string, string, Update, Verdict, CaveatKind[]]>([
     const [record, cell] = [recorder({ errors }), start()]
     const client = record.client()
     for (const input of [1, 2, 5]) await client.call(f, input, () => update(cell, input)).catch(() => {})
-    await client.call('read', null, () => cell.value, { final: true })
-    const checked = checkRecordedConsistency(record, level, spec)
-    const isUncompared = level === 'eventual' && verdictAt(level) === 'holds'
-    return new Agreement(checked, verdictAt(level), isUncompared ? [...kinds, 'uncompared-reads'] : kinds)
+    for (const reader of [client, record.client()]) await reader.call('read', null, () => cell.value, { final: true })
+    return new Agreement(checkRecordedConsistency(record, level, spec), verdictAt(level), kinds)
   }
 
   it('gets the verdict of its recorded history from fast-check', async () => {

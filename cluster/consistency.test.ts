@@ -64,6 +64,11 @@ describe('the final reads', () => {
     })
   })
 
+  it('of a single node are mentioned, without a warning', async () => {
+    const { summary, warnings } = await checkBriefly({ ...shareSet(() => ({})), nodes: 1, consistency: eventualSet })
+    expect([summary, warnings]).toEqual([expect.stringContaining('no replicas were compared'), []])
+  })
+
   it('may be slow, and are repeated if an update is acknowledged meanwhile', async () => {
     const options = shareSet((items) => ({
       add: (_, item) => sleep(300 * item).then(() => void items.add(item)),

@@ -106,7 +106,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly seed?: number
   /** The `replay` string of an error. Only that run is executed, in the calling process. */
   readonly replay?: string
-  /** With `replay`, the number of a step in the error's diagram, just before which the run stops in the debugger. A debugger must be attached. */
+  /** With `replay`, the number of a step in the error's diagram or the HTML report, just before which the run stops in the debugger. A debugger must be attached. */
   readonly breakAt?: number
   /**
    * The virtual time in which calls and faults begin. By default it varies between runs, from 100 ms to 40 times the longest timer, and in

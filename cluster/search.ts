@@ -564,9 +564,10 @@ export class ClusterSearch {
     if (this.#coverage.runsCutShort > 0)
       this.#warnings.add(`${plural(this.#coverage.runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`)
     const names = [...this.#listProperties(), 'noFailure']
+    const caveats = Object.values(this.#coverage.levels).flatMap((level) => level.caveats)
     const warnings = [
       ...this.#warnings,
-      ...new Set(Object.values(this.#coverage.levels).flatMap(({ caveats }) => toWarnings(caveats))),
+      ...new Set(toWarnings(caveats.filter(({ kind }) => kind !== 'uncompared-reads'))),
       ...(this.#test.host.listWarnings?.() ?? []),
       ...unusedOptions,
     ]
@@ -577,6 +578,8 @@ export class ClusterSearch {
       ...this.#omissions,
       ...this.#coverage.notes.toSorted(),
     ]
+    // A test with a single client is no mistake, so this is not a warning.
+    if (caveats.some(({ kind }) => kind === 'uncompared-reads')) lines.push('Only one node made final reads, so no replicas were compared.')
     if (this.#hasReachedDefaultLimit)
       lines.push(`The search stopped after ${defaultLimitsMs.search / 1000} s. Give runs for a sample that is the same on every machine.`)
     // Shared packages are the only shortcut that programs take.

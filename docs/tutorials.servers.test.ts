@@ -148,8 +148,9 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
 
   'first-cluster.md': (project) => {
     project.save('replica.mjs', project.readBlock('Write the node'))
-    // The tutorial's timeout is too short for a loaded machine.
-    project.save('cluster.test.mjs', project.readBlock('Write the test').replace('60_000', 'Infinity'))
+    // The tutorial's timeout and the default time limit are too short for a loaded machine.
+    const test = project.readBlock('Write the test').replace('60_000', 'Infinity').replace('signal,', 'signal, timeMs: 3_600_000,')
+    project.save('cluster.test.mjs', test)
     expect(project.runTests(1)).toContain(trimLines(project.readBlock('Read the report')))
     replaceInFile(project.pathOf('replica.mjs'), /^ {4}this\.queues = .*\n/m, project.readBlock('Fix it'))
     expect(project.runTests(0)).toContain(trimLines(project.readBlock('Fix it', 1)))
