@@ -19,8 +19,11 @@ const projectedShare = 0.04
 /** The number of states by which WebAssembly has usually taken over, if it ever does. */
 const warmUpStates = 50_000
 
-/** The number of states from which a search whose levels still grow gives at least half of the work to the walks. */
+/** The number of states from which a search whose levels keep growing gives at least half of the work to the walks. */
 const longSearchStates = 5_000_000
+
+/** The number of levels for which the growth of such a search must last. A search that peaks sooner has its end in sight. */
+const lastingLevels = 4
 
 /** The factor by which the growth from one level to the next is assumed to fall with each level, unless it has lately fallen faster. */
 const slowestDecline = 0.97
@@ -43,8 +46,7 @@ export function estimateWork({ progress, counted, hasLiveness }: SearchPosition,
 export function chooseShare(position: SearchPosition, levelsMax: number): number {
   const { levels, counted, progress } = position
   const { distinct, earlier = 0 } = progress
-  const [before = 0, last = 0] = levels.slice(-2)
-  const least = distinct > longSearchStates && last >= before ? 1 : leastShare
+  const least = distinct > longSearchStates && keepsGrowing(levels) ? 1 : leastShare
   // One uneven level can multiply a projection by a hundred.
   const total = Math.max(distinct, Math.min(projectStates(levels, levelsMax), projectStates(levels.slice(0, -1), levelsMax)))
   const isInterpreted = counted.states >= Math.max(warmUpStates, distinct - earlier)
@@ -52,14 +54,24 @@ export function chooseShare(position: SearchPosition, levelsMax: number): number
   return Math.max(least, Math.min(greatestShare, projectedShare * factor))
 }
 
-/**
- * Returns a rough estimate of the final number of states. Unlike `estimateStateCount`, it has an answer long before the end is in sight.
- * Growth is measured over two levels, because requests and replies often make it alternate.
- */
+/** Returns whether the levels grow, and will still do so after `lastingLevels` more if their growth falls as it has lately. */
+function keepsGrowing(levels: readonly number[]): boolean {
+  const [before = 0, last = 0] = levels.slice(-2)
+  let growth = measureGrowth(levels, -1)
+  const decline = Math.sqrt(growth / measureGrowth(levels, -3))
+  for (let level = 0; level < lastingLevels; level++) growth *= decline
+  return last >= before && growth >= 1
+}
+
+/** Returns the growth per level up to a level. It is measured over two, because requests and replies often make it alternate. */
+function measureGrowth(levels: readonly number[], last: number): number {
+  return Math.sqrt((levels.at(last) ?? 1) / (levels.at(last - 2) ?? 1))
+}
+
+/** Returns a rough estimate of the final number of states. Unlike `estimateStateCount`, it has an answer long before the end is in sight. */
 function projectStates(levels: readonly number[], levelsMax: number): number {
-  const measureGrowth = (last: number): number => Math.sqrt((levels.at(last) ?? 1) / (levels.at(last - 2) ?? 1))
-  let growth = measureGrowth(-1)
-  const decline = Math.min(slowestDecline, Math.sqrt(growth / measureGrowth(-3)))
+  let growth = measureGrowth(levels, -1)
+  const decline = Math.min(slowestDecline, Math.sqrt(growth / measureGrowth(levels, -3)))
   let total = levels.reduce((sum, states) => sum + states, 0)
   for (
     let level = levels.length, states = levels.at(-1) ?? 0;
