@@ -28,9 +28,9 @@ export interface Progress {
   readonly growing?: readonly string[]
   /** The number of swarm walks that have accompanied the default search. It is absent until they start. */
   readonly walks?: number
-  /** The part of a sample's budget that is spent, from 0 to 1. It is absent unless `requireExhaustive` is false. */
+  /** The spent part of the budget of a sample, or of the searches of `probeBounds`, from 0 to 1. It is absent in other searches. */
   readonly budgetSpent?: number
-  /** Whether the extra searches of the option `probeBounds` are running. The counts are then the final ones of the check. */
+  /** Whether the extra searches of the option `probeBounds` are running. The check then holds, and the counts are its final ones. */
   readonly isProbing?: true
   /** Whether a sample of the states has shown that the search would gain from the option `reduce`. */
   readonly suggestsReduce?: true

@@ -45,6 +45,19 @@ describe('progress', () => {
     expect(progressText({ ...progress, budgetSpent: 0.429 })).toMatch(/^42% of the sample: 1,234,567 states/)
   })
 
+  it.each([
+    ['at once on a terminal', true, [1, 2], 1],
+    ['once in a log if the check is slow', false, [1, 3000, 4000], 1],
+    ['nowhere in the log of a quick check', false, [1, 2999], 0],
+  ])('shows the verdict during the searches beyond the bounds %s', (_, isTTY, times, count) => {
+    const written: string[] = []
+    let time = 0
+    const line = progressLine({ isTTY, columns: 80, write: (text) => void written.push(text) }, () => time)
+    for (time of times) line.report({ ...progress, isProbing: true, budgetSpent: 0.125 })
+    const text = 'holds in 1,234,567 states; searching beyond the bounds, 12% of the budget'
+    expect(written).toEqual(Array(count).fill(expect.stringContaining(text)))
+  })
+
   it('counts the walks of the default search', () => {
     expect(progressText({ ...progress, walks: 1200 })).toMatch(/^1,234,567 states \(617,284\/s\) and 1,200 walks, /)
   })

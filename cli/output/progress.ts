@@ -31,6 +31,7 @@ export function progressLine(output: Output, now: () => number, isWalking = fals
   let drawn = false
   const started = last
   let hasAdvised = false
+  let hasShownVerdict = false
   const clear = (): void => {
     if (drawn) output.write('\r\x1b[2K')
     drawn = false
@@ -48,6 +49,11 @@ export function progressLine(output: Output, now: () => number, isWalking = fals
         hasAdvised = true
         clear()
         output.write(`${reduceAdvice}\n`)
+      }
+      // The verdict does not wait for the next interval, but a log needs no extra line if the report follows at once.
+      if (progress.isProbing && !hasShownVerdict && (output.isTTY || now() - started >= adviceMs)) {
+        hasShownVerdict = true
+        last = Number.NEGATIVE_INFINITY
       }
       say(progressText(progress, isWalking))
     },
@@ -67,7 +73,8 @@ export function createCommandProgress(json: boolean, io: Io, isWalking = false):
 
 export function progressText(progress: Progress, isWalking = false): string {
   const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [], walks, budgetSpent } = progress
-  if (progress.isProbing) return `${formatCount(distinct)} states; searching beyond the bounds`
+  const percent = Math.floor(100 * (budgetSpent ?? 0))
+  if (progress.isProbing) return `holds in ${plural(distinct, 'state')}; searching beyond the bounds, ${percent}% of the budget`
   const all = expected
     ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}`
     : ''
@@ -76,7 +83,7 @@ export function progressText(progress: Progress, isWalking = false): string {
   // Walks that only the time limit ends have no meaningful remainder.
   const left = frontier > unlimitedWalks / 2 ? '' : `, ${isWalking ? 'walks left' : 'frontier'} ${formatCount(frontier)}`
   const walked = walks ? ` and ${plural(walks, 'walk')}` : ''
-  const budget = budgetSpent === undefined ? '' : `${Math.floor(100 * budgetSpent)}% of the sample: `
+  const budget = budgetSpent === undefined ? '' : `${percent}% of the sample: `
   return `${budget}${formatCount(distinct)}${all} states${rate}${walked}${grown}, ${formatCount(generated)} generated${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
 }
 
