@@ -5,7 +5,7 @@ import { deepModelNames } from '../deep/names.ts'
 import type { CorpusCase } from './case.ts'
 import { listLockCases, listObjectCases } from './object-cases.ts'
 import { listOperationsCases } from './operations-cases.ts'
-import { createModelCase, listClusterCases } from './protocol-cases.ts'
+import { createModelCase, listClusterCases, listReplicaCases } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { raftCases } from './raft-cases.ts'
 import { designCases, editedModelCases } from './small-model-cases.ts'
@@ -13,8 +13,10 @@ import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
 import { packages } from './subjects/packages.ts'
+import { replicas } from './subjects/replicas.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
 import { reportedPackages } from './subjects/reported-packages.ts'
+import { stores } from './subjects/stores.ts'
 import { systems } from './subjects/systems.ts'
 import { workloads } from './subjects/workloads.ts'
 import { listSystemCases } from './system-cases.ts'
@@ -27,7 +29,8 @@ export const corpus: readonly CorpusCase[] = [
   ...[...packages, ...reportedPackages].flatMap(listOperationsCases),
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
-  ...Object.entries(protocols).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
+  ...Object.entries({ ...protocols, ...stores }).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
+  ...replicas.flatMap(listReplicaCases),
   ...raftCases,
   ...editedModelCases,
   ...designCases,

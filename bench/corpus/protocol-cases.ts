@@ -1,30 +1,66 @@
 /** The cases of clusters and models. Their default searches end at a time limit, which a count replaces here. */
 import { check, type Model } from 'counterpoint'
-import { ClusterError, checkCluster } from 'counterpoint/cluster'
+import { ClusterError, type ClusterOptions, type ClusterProgramOptions, checkCluster } from 'counterpoint/cluster'
 import once from 'lodash/once.js'
 import type { TestProtocol } from '../../cluster/testing/protocols.ts'
 import { type CorpusCase, seeds, unvaried } from './case.ts'
+import { formatInstallNote, type Untyped } from './releases.ts'
+
+type ReplicaOptions = ClusterOptions<Untyped> | ClusterProgramOptions
+
+/** Replicas with a bug that violates `eventual`, and its fix. */
+export interface ReplicaSubject {
+  readonly name: string
+  /** The package, if there is one. examples/found installs its two releases as `NAME-buggy` and `NAME-fixed`. */
+  readonly package?: string
+  /** Whether a search takes so long that the subject gets only one seed. */
+  readonly isSlow?: boolean
+  /** Matches the first line of the bug's report. */
+  readonly symptom: RegExp
+  create(isFixed: boolean): ReplicaOptions | Promise<ReplicaOptions>
+}
 
 const clusterRuns = { bug: 5000, fix: 300 } as const
 const modelStates = { bug: 1_000_000, fix: 10_000 } as const
 
 export function listClusterCases(name: string, { bugs, create }: TestProtocol): CorpusCase[] {
   return seeds.flatMap((seed) => {
-    const search = (runs: number, bug?: string): Promise<unknown> => checkCluster({ ...create(bug), seed, runs, quiet: true } as never)
-    const passFix = once(() => search(clusterRuns.fix))
+    const passFix = once(() => searchCluster(create(), seed, clusterRuns.fix))
     return Object.entries(bugs).map(([bug, property]) => ({
       subject: `${name}: ${bug}`,
       entryPoint: 'checkCluster',
       variation: `seed ${seed}`,
       isQuick: false,
-      findBug: () =>
-        search(clusterRuns.bug, bug).then(
-          () => null,
-          (error: unknown) => (error instanceof ClusterError && error.property === property ? error.runs : Promise.reject(error)),
-        ),
+      findBug: () => countRuns(searchCluster(create(bug), seed, clusterRuns.bug), (error) => error.property === property),
       passFix,
     }))
   })
+}
+
+export function listReplicaCases(subject: ReplicaSubject): CorpusCase[] {
+  const isBug = ({ property, message }: ClusterError): boolean =>
+    property === 'eventual' && subject.symptom.test(message.split('\n')[0] as string)
+  return (subject.isSlow ? seeds.slice(0, 1) : seeds).map((seed) => ({
+    subject: subject.name,
+    entryPoint: 'checkCluster',
+    variation: `seed ${seed}`,
+    skipNote: subject.package === undefined ? '' : formatInstallNote(subject.package),
+    isQuick: false,
+    findBug: async () => countRuns(searchCluster(await subject.create(false), seed, clusterRuns.bug), isBug),
+    passFix: async () => searchCluster(await subject.create(true), seed, clusterRuns.fix),
+  }))
+}
+
+function searchCluster(options: object, seed: number, runs: number): Promise<unknown> {
+  return checkCluster({ ...options, seed, runs, quiet: true } as never)
+}
+
+/** Resolves to the number of runs until the search found the bug, or to `null` if it passed. Rejects on any other failure. */
+function countRuns(search: Promise<unknown>, isBug: (error: ClusterError) => boolean): Promise<number | null> {
+  return search.then(
+    () => null,
+    (error: unknown) => (error instanceof ClusterError && isBug(error) ? error.runs : Promise.reject(error)),
+  )
 }
 
 /** Returns the case of a model of bench/deep, with the default seed. */

@@ -1,5 +1,6 @@
 /** Loads the buggy and the fixed release of a published package. examples/found installs them, and the gate runs without them. */
 import { existsSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { resolve } from 'import-meta-resolve'
 
 // biome-ignore lint/suspicious/noExplicitAny: The packages are not installed when the types are checked.
@@ -20,6 +21,11 @@ export function importRelease(name: string, isFixed: boolean, subpath: string): 
 /** Imports a dependency of examples/found. */
 export function importInstalled(specifier: string): Promise<Untyped> {
   return import(resolve(specifier, manifest.href))
+}
+
+/** Returns the options that run `programs/NAME-ROLE.js` of examples/found. That file imports the release that `PACKAGE` names. */
+export function locateProgram(name: string, isFixed: boolean, role: string): { entry: string; env: { PACKAGE: string } } {
+  return { entry: fileURLToPath(new URL(`programs/${name}-${role}.js`, manifest)), env: { PACKAGE: aliasOf(name, isFixed) } }
 }
 
 function aliasOf(name: string, isFixed: boolean): string {
