@@ -1,9 +1,9 @@
 /**
- * Network stacks, sync engines and file stores under crashes and network faults. Each client in programs/ exports `add(item)`, and most
- * export `list()`. A `replay` only saves time: without it, the search finds each bug within 60 runs.
+ * Network stacks, sync engines and file stores under crashes and network faults. Most clients in programs/ export `add(item)` and
+ * `list()`. A `replay` only saves time: without it, the search finds each bug within 60 runs.
  */
 import { type ClusterProgramOptions, checkCluster } from 'counterpoint/cluster'
-import { growOnlySet } from 'counterpoint/histories'
+import { growOnlySet, keyValue } from 'counterpoint/histories'
 import { describe, expect, it } from 'vitest'
 import { reportViolation, skipped, withVersion } from './found.ts'
 
@@ -128,6 +128,46 @@ describe.skipIf(skipped !== '')(`sync engines${skipped}`, () => {
 
     const programs = createYjsPrograms({ HANDSHAKE_TIMEOUT: 5000 })
     expect(await checkCluster({ ...checkAsSet('eventual'), programs, runs: 60 })).toMatchObject(cleanPass)
+  })
+
+  /** Both sides keep the log in memory, so neither may crash. */
+  const createLoguxPrograms = (env: { HANDSHAKE_TIMEOUT: number }): Options['programs'] => ({
+    server: { entry: './programs/logux-server.js', spare: ['crash'] },
+    client: { entry: './programs/logux-client.js', count: 2, spare: ['crash'], env },
+  })
+
+  it(`${withVersion('@logux/core')} never reconnects after a stalled handshake, unless ws has a timeout`, async (context) => {
+    const check = checkCluster({
+      ...checkAsSet('eventual'),
+      programs: createLoguxPrograms({ HANDSHAKE_TIMEOUT: 0 }),
+      replay:
+        'c1.ldFNCsIwEAXgu2QdSpJO_tx6gC5cuwgmxWDQ0rSCSO8uQS0JFbXrYZj53ru_0JpwLSiR8I-eUg2SfsjAumBuSwopLZT_0jyjXI0BUFrxLN6yE2Pt_Bt7_0ZhLkZkm0cT2qZz52WPDCqhJC9JWjC5siL2RUWqOndxBbWe9hi1fohbE0JEm6EfHUbxcji5dJFh5ONu7Fx_9TEVmubTAw',
+    })
+    expect(await reportViolation(check, context)).toMatch(/^eventual is violated.*never answered:\n.*GET \/ \(WebSocket\) from client-0/s)
+
+    const programs = createLoguxPrograms({ HANDSHAKE_TIMEOUT: 5000 })
+    expect(await checkCluster({ ...checkAsSet('eventual'), programs, runs: 60 })).toMatchObject(cleanPass)
+  })
+
+  it(`${withVersion('rxdb')} replaces a write with an older event of its pull stream`, async (context) => {
+    const key = (unique: number): string => `k${unique % 2}`
+    const check = checkCluster({
+      programs: {
+        server: { entry: './programs/rxdb-server.js', spare: ['crash'] },
+        client: { entry: './programs/rxdb-client.js', count: 2, spare: ['crash'], env: { PACKAGE: 'rxdb' } },
+      },
+      calls: {
+        put: { nodes: 'client', key, run: (client, value, name) => client.put(name, value) },
+        get: { nodes: 'client', key, run: (client, _, name) => client.get(name) },
+      },
+      consistency: { spec: keyValue, levels: ['eventual'] },
+      quiet: true,
+      replay:
+        'c1.q4Z62tDYzNLcwMzckBjfGxqYGRlgCYKUovwCTI8boPrEyNTAgJBvIEFJjGcM9AyMkf1jZmmAFLwpqTmJlQRdZGhuaEg9F6EEr5mhCZJzUJNIQWkJZqxbWhjCE4oRiVotjeFaTWpjdZTSMkuKnRNzcoqVrEqKSlN1lIrzk7NTQV400lHKLA4uLUgtKsssBkU_SL4WAA',
+    })
+    expect(await reportViolation(check, context)).toMatch(
+      /^eventual is violated: lost write: client-0 .* client-0 read .* an overwritten value/,
+    )
   })
 
   const createLegendPrograms = (env: { AWAITS_LIST: boolean }): Options['programs'] => ({
