@@ -28,7 +28,8 @@ it.each([
   ['replay --on lock.mjs --level mutual-exclusion --skip grant-forgotten', 0, 'reproduced, which the claim allows'],
   ['replay --on lock.mjs --only acquire-race --schedules 2 --json', 0, '"schedules": 2'],
   ['replay --on lock.mjs --html report.html', 2, '--html requires a trace'],
-  ['replay trace.json --on lock.mjs --only late-write', 2, '--only cannot be combined with a trace'],
+  ['replay trace.json --on lock.mjs --replay s1.', 2, '--replay cannot be combined with a trace'],
+  ['replay trace.json --only late-write', 2, '--only can be combined with a trace only on the result of defineSystem'],
   ['replay --on postgres', 2, 'give a trace file'],
   ['replay', 2, 'give a trace file'],
   ['fuzz chubby --on lock.mjs', 2, 'use counterpoint replay'],
@@ -59,4 +60,6 @@ it('searches once before it calls a trace prevented, and says which search found
   expect(found).toMatchObject({ verdict: 'reproduced', foundBy: 'search' })
   expect((await run('replay trace.json --on careless.mjs')).stdout).toContain(`replay --on careless.mjs --replay ${found.replay}`)
   expect((await run(`replay --on careless.mjs --replay ${found.replay}`)).status).toBe(1)
+  const { reason } = await replay('careless.mjs --only double-grant --only late-release --skip late-release --schedules 1')
+  expect(reason).toContain('a search of 1 schedule found no violation')
 })

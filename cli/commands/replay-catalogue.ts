@@ -11,12 +11,9 @@ import { commandText } from '../output/command-text.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type ResultFlags, reportResult } from '../output/result.ts'
 import type { TargetChoice } from './load-target.ts'
-import { targetOptions, toJsonDocument } from './replay-on.ts'
+import { type SelectionFlags, targetOptions, toJsonDocument } from './replay-on.ts'
 
-export interface CatalogueFlags extends TargetChoice, ResultFlags {
-  readonly only?: readonly string[]
-  readonly skip?: readonly string[]
-  readonly schedules?: number
+export interface CatalogueFlags extends TargetChoice, ResultFlags, SelectionFlags {
   readonly replay?: string
 }
 

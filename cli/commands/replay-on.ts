@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from 'node:path'
 import type { Verdict } from '../../checker/index.ts'
-import { countBy } from '../../core/collections.ts'
+import { countBy, pick } from '../../core/collections.ts'
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -51,7 +51,14 @@ import { isCluster, isSystem, type TargetChoice, targetChoiceOptions, toTargetOp
 import { superviseSteps } from './supervise-steps.ts'
 import { type LoadedTrace, linkModel, type OpenedTrace, replayLoaded, saveTrace } from './trace-file.ts'
 
-export interface TargetFlags extends TargetChoice, DriverFlags, ResultFlags {
+/** The flags that select a part of a system's catalogue. */
+export interface SelectionFlags {
+  readonly only?: readonly string[]
+  readonly skip?: readonly string[]
+  readonly schedules?: number
+}
+
+export interface TargetFlags extends TargetChoice, DriverFlags, ResultFlags, SelectionFlags {
   readonly model?: string
   readonly keep?: boolean
   readonly out?: string
@@ -169,6 +176,7 @@ async function replayOnSystem(
     const { anomalies, warnings } = await system.check({
       trace: replayed,
       signal,
+      ...pick(flags, ['only', 'skip', 'schedules']),
       // The search would only repeat its schedules.
       ...(runs.length > 0 && { only: [] }),
       ...(flags.level !== undefined && { guarantee: flags.level.split(',') }),

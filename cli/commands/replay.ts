@@ -35,7 +35,7 @@ import { loadTrace, readDocument, replayLoaded } from './trace-file.ts'
 interface Flags extends TargetFlags, NodeReplayFlags, CatalogueFlags, SpecificationFlags {}
 
 type Flag = keyof Flags
-type ModeWithTrace = 'model' | 'target' | 'cluster' | 'driverCluster' | 'nodeDriver' | 'implementationDriver'
+type ModeWithTrace = 'model' | 'target' | 'system' | 'cluster' | 'driverCluster' | 'nodeDriver' | 'implementationDriver'
 type ModeWithoutTrace = 'knownBugsOnDriver' | 'knownBugsOnCluster' | 'replayString' | 'catalogue'
 
 const commonFlags: readonly Flag[] = ['json', 'failOnWarning']
@@ -44,26 +44,30 @@ const nearbyFlags: readonly Flag[] = [...commonFlags, 'runs', 'seed', 'html']
 const knownBugFlags: readonly Flag[] = [...commonFlags, 'model', 'only', 'skip', 'runs', 'seed']
 const nodeDriverFlags: readonly Flag[] = ['driver', 'driverTimeout', 'skipProperty']
 const guidedSearchFlags: readonly Flag[] = ['set', 'property', 'maxStates', 'time', 'memory']
-const catalogueFlags: readonly Flag[] = ['only', 'skip', 'schedules', 'replay']
+const selectionFlags: readonly Flag[] = ['only', 'skip', 'schedules']
 
 /** The errors of flags that few modes accept, if there is a trace. */
 const reasons = {
-  ...Object.fromEntries(catalogueFlags.map((name) => [name, 'cannot be combined with a trace'])),
+  ...Object.fromEntries(selectionFlags.map((name) => [name, 'can be combined with a trace only on the result of defineSystem'])),
   ...Object.fromEntries(guidedSearchFlags.map((name) => [name, 'requires a node driver (--driver)'])),
+  replay: 'cannot be combined with a trace',
   seed: 'requires a search near a bundled trace, on a node driver or the options of checkCluster',
   skipProperty: 'requires a node driver, or a bundled protocol on the options of checkCluster',
   breakAt: 'requires --on with an adapter or the options of checkCluster',
 }
 
+const targetMode: Mode<Flag> = {
+  flags: [...modelFlags, 'on', 'level', 'target', 'runs', 'keep', 'out', 'record', 'html', 'breakAt'],
+  reason: 'does not apply to a replay on this target',
+  reasons,
+  conflicts: { breakAt: ['runs'] },
+}
+
 /** The modes of `replay`. A cluster is a file that exports the options of `checkCluster`, which may name a node driver. */
 export const replayModes: Record<ModeWithTrace | ModeWithoutTrace, Mode<Flag>> = {
   model: { flags: modelFlags, reason: 'requires a real system (--on or --driver)', reasons },
-  target: {
-    flags: [...modelFlags, 'on', 'level', 'target', 'runs', 'keep', 'out', 'record', 'html', 'breakAt'],
-    reason: 'does not apply to a replay on this target',
-    reasons,
-    conflicts: { breakAt: ['runs'] },
-  },
+  target: targetMode,
+  system: { ...targetMode, flags: [...targetMode.flags, ...selectionFlags] },
   cluster: { flags: [...nearbyFlags, 'on', 'skipProperty', 'breakAt'], reason: 'does not apply to a replay on these nodes' },
   driverCluster: { flags: [...nearbyFlags, 'on', 'skipProperty', 'out', 'record'], reason: 'does not apply to a replay on these nodes' },
   nodeDriver: {
@@ -78,7 +82,7 @@ export const replayModes: Record<ModeWithTrace | ModeWithoutTrace, Mode<Flag>> =
   knownBugsOnCluster: { flags: [...knownBugFlags, 'on', 'skipProperty'], reason: 'requires a trace' },
   replayString: { flags: [...commonFlags, 'on', 'replay', 'skipProperty', 'breakAt', 'html'], reason: 'cannot be combined with --replay' },
   catalogue: {
-    flags: [...commonFlags, ...catalogueFlags, 'on', 'level'],
+    flags: [...commonFlags, ...selectionFlags, 'replay', 'on', 'level'],
     reason: 'requires a trace',
     reasons: { skipProperty: reasons.skipProperty },
   },
@@ -98,7 +102,7 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--record <file>', 'save the trace with the observed outcome of every step, for `show` and `replay`')
     .option('--html <file>', 'write an HTML report that compares the model with the real system')
     .option(...breakAtOption, parseStepNumber)
-    .optionsGroup('On your own system, without a trace:')
+    .optionsGroup('On your own system, without a trace or in the search after it:')
     .option('--only <anomaly>', 'replay only this anomaly or known bug (repeatable)', collect)
     .option('--skip <anomaly>', 'leave out this anomaly or known bug (repeatable)', collect)
     .option(
@@ -195,14 +199,14 @@ function replayWithDriver(command: Commander, file: string, flags: Flags, io: Io
 
 /** Loads the target of `--on`, and replays the trace in the way that its kind selects. */
 async function replayOnTarget(command: Commander, file: string, flags: Flags, io: Io): Promise<number> {
-  validateEarly(command, ['target', 'cluster', 'driverCluster'], 'cannot be combined with --on')
+  validateEarly(command, ['target', 'system', 'cluster', 'driverCluster'], 'cannot be combined with --on')
   const loaded = await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model)
   const target = await loadTarget(flags.on as string, toTargetOptions(flags), io.cwd)
   if (isCluster(target) && (isNearbyReplay(target, loaded.trace) || findFamilyDriver(target) !== null)) {
     validateFlags(command, findFamilyDriver(target) === null ? replayModes.cluster : replayModes.driverCluster)
     return (await import('./replay-cluster.ts')).replayNearTrace(target, loaded, flags, io)
   }
-  validateFlags(command, replayModes.target)
+  validateFlags(command, isSystem(target) ? replayModes.system : replayModes.target)
   return runOnTarget(target, loaded, flags, io)
 }
 
